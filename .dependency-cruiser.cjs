@@ -2,8 +2,7 @@
 const forbid = (name, from, to, comment) => ({ name, severity: 'error', comment, from, to });
 const tests = '\\.test\\.tsx?$';
 /** Of the engine; computed from what is given, without input or output. */
-const pure =
-  '^electron/engine/((monitoring/status|changes/install/plan|.+/pure)/|incidents/causes/(?!causes[.]ts))';
+const pure = '^electron/engine/((monitoring/status|changes/install/plan|.+/pure)/|incidents/causes/(?!causes[.]ts))';
 
 /**
  * One order of the folders below `root`, from top to bottom, types included; above them all are the files that lie flat in `root` and put
@@ -194,7 +193,7 @@ module.exports = {
       'changes-use-the-port',
       { path: '^electron/engine/changes/(?!preflight/)', pathNot: tests },
       { path: '^electron/engine/hosts/ssh/(elevation|connection|command-run|pool)\\.ts$' },
-      'A change reaches hosts only through `HostPort`, so the simulated fleet can run it.',
+      'A change reaches hosts only through `HostAccess`, so the simulated fleet can run it.',
     ),
     forbid(
       'core-is-pure',

@@ -6,21 +6,21 @@ import { QueryClientProvider } from '@tanstack/react-query';
 import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
 import { installValidationMessages } from '../cluster-node/shared/contract/common/validation-messages.ts';
-import { BUNDLE_PAGE, BUNDLE_PATH } from '../electron/contract/bundle.ts';
+import { BUNDLE_PAGE_QUERY, BUNDLE_URL_PATH } from '../electron/contract/bundle.ts';
 import { openBundle, handleDroppedBundles } from './live/bundle.ts';
 import { watchFleet } from './live/fleet.ts';
 import { watchHostHealths } from './live/host-health.ts';
 import { watchIncidents } from './live/incidents/incidents.ts';
 import { watchOutages } from './live/outages.ts';
 import { watchPrompts } from './live/prompts.ts';
-import { watchTrial } from './live/trial.ts';
+import { watchTrialCluster } from './live/trial.ts';
 import { interceptLinkClicks } from './route/router.ts';
-import { App, BundleApp } from './shell/app.tsx';
+import { App, BundleViewerApp } from './shell/app.tsx';
 import { reopenLastScreen } from './shell/last-screen.ts';
 import { followTheme } from './shell/theme.ts';
 import { watchWindowActivity } from './state/attention.ts';
 import { queryClient } from './state/calls.ts';
-import { connect } from './state/connection.ts';
+import { keepEngineConnected } from './state/connection.ts';
 import { desktopBridge } from './state/desktop.ts';
 import './ui/theme.css';
 
@@ -28,24 +28,24 @@ installValidationMessages();
 followTheme();
 watchWindowActivity();
 handleDroppedBundles();
-const isBundleOnly = location.search === BUNDLE_PAGE;
-if (isBundleOnly) void openBundle(fetch(BUNDLE_PATH).then((answer) => answer.blob()));
+const isBundleOnly = location.search === BUNDLE_PAGE_QUERY;
+if (isBundleOnly) void openBundle(fetch(BUNDLE_URL_PATH).then((answer) => answer.blob()));
 else {
   reopenLastScreen();
-  connect();
+  keepEngineConnected();
   if (desktopBridge !== null) interceptLinkClicks();
   watchFleet();
   watchOutages();
   watchHostHealths();
   watchPrompts();
   watchIncidents();
-  watchTrial();
+  watchTrialCluster();
 }
 
 const root = document.getElementById('root');
 if (root === null) throw new Error('index.html has no #root');
 createRoot(root).render(
   <StrictMode>
-    <QueryClientProvider client={queryClient}>{isBundleOnly ? <BundleApp /> : <App />}</QueryClientProvider>
+    <QueryClientProvider client={queryClient}>{isBundleOnly ? <BundleViewerApp /> : <App />}</QueryClientProvider>
   </StrictMode>,
 );

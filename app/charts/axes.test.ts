@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import { columnsToRows } from '../live/rows.ts';
-import { type AxisRules, axisRangeOf, valueAxis } from './axes.ts';
+import { columnsToSampleRows } from '../live/rows.ts';
+import { type ValueAxisOptions, axisRangeOf, valueAxisProps } from './axes.ts';
 
 const line = { series: 'a', name: 'a', colour: 'red', group: null };
-const rangeFor = (a: (number | null)[], rules: AxisRules = {}) =>
-  axisRangeOf(columnsToRows({ atUnixMs: a.map((_, at) => at), series: { a } }), [line], rules);
+const rangeFor = (a: (number | null)[], rules: ValueAxisOptions = {}) =>
+  axisRangeOf(columnsToSampleRows({ atUnixMs: a.map((_, at) => at), series: { a } }), [line], rules);
 const times = (count: number, value: number) => Array.from({ length: count }, () => value);
 
-it.each<[(number | null)[], AxisRules, number[]]>([
+it.each<[(number | null)[], ValueAxisOptions, number[]]>([
   [[0.4, 3.9], {}, [0, 2, 4]],
   [[979, 12], { steps: 'whole' }, [0, 500, 1000]],
   [[1, null], { steps: 'whole' }, [0, 1, 2]],
@@ -18,7 +18,7 @@ it.each<[(number | null)[], AxisRules, number[]]>([
   [[30], { limit: { value: 50, text: '' } }, [0, 25, 50]],
   [[2], { limit: { value: 50, text: '' } }, [0, 1, 2]],
 ])('has round ticks for %j under %j', (values, rules, ticks) => {
-  expect(valueAxis({ ...rangeFor(values, rules), format: String }).ticks).toEqual(ticks);
+  expect(valueAxisProps({ ...rangeFor(values, rules), format: String }).ticks).toEqual(ticks);
 });
 
 it('names a spike instead of flattening the rest, but shows a lasting rise and a rare error', () => {

@@ -2,9 +2,9 @@
 import { getNiceTickValues } from 'recharts';
 import type { Period } from '../../electron/contract/period.ts';
 import { seriesValueAt, type SampleRow } from '../live/rows.ts';
-import { formatCompact, formatCount } from '../words/format.ts';
+import { formatCompactCount, formatCount } from '../words/format.ts';
 import type { ChartLine } from './chart-line.ts';
-import { tickText, timeTicks } from './time-axis.ts';
+import { formatTimeTick, timeTicks } from './time-axis.ts';
 
 const style = {
   type: 'number',
@@ -18,7 +18,7 @@ const style = {
 /** Ticks within this share of the axis from its end get no label, because it would be cut off. */
 const NO_ROOM = 0.04;
 
-export function timeAxis(period: Period) {
+export function timeAxisProps(period: Period) {
   const ticks = timeTicks(period);
   const lastWithRoom = period.toUnixMs - NO_ROOM * (period.toUnixMs - period.fromUnixMs);
   return {
@@ -26,7 +26,7 @@ export function timeAxis(period: Period) {
     dataKey: 't',
     domain: [period.fromUnixMs, period.toUnixMs],
     ticks,
-    tickFormatter: (t: number) => (t > lastWithRoom ? '' : tickText(t, ticks)),
+    tickFormatter: (t: number) => (t > lastWithRoom ? '' : formatTimeTick(t, ticks)),
   };
 }
 
@@ -38,7 +38,7 @@ export interface AxisRange {
 const LABEL_LETTERS = 8;
 
 /** If the axis does not begin at 0, each label shows the offset from the bottom, such as "+20". */
-export function valueAxis({ bottom, top, format }: AxisRange & { readonly format: (value: number) => string }) {
+export function valueAxisProps({ bottom, top, format }: AxisRange & { readonly format: (value: number) => string }) {
   const ticks = [bottom, (bottom + top) / 2, top];
   const absolute = new Set(ticks.map(format)).size === ticks.length ? format : formatCount;
   return {
@@ -49,13 +49,13 @@ export function valueAxis({ bottom, top, format }: AxisRange & { readonly format
     tickFormatter:
       bottom === 0
         ? absolute(top).length > LABEL_LETTERS
-          ? formatCompact
+          ? formatCompactCount
           : absolute
-        : (value: number) => `+${formatCompact(value - bottom)}`,
+        : (value: number) => `+${formatCompactCount(value - bottom)}`,
   } as const;
 }
 
-export interface AxisRules {
+export interface ValueAxisOptions {
   /** End of the axis. Default: the highest value, rounded up. */
   readonly max?: number;
   /** The values are whole numbers, or bytes. */
@@ -68,7 +68,7 @@ export interface AxisRules {
   readonly limit?: { readonly value: number; readonly text: string };
 }
 
-export interface Spike {
+export interface ChartSpike {
   readonly t: number;
   readonly value: number;
 }
@@ -85,10 +85,10 @@ const NEAR_LIMIT_RATIO = 2;
 export function axisRangeOf(
   rows: readonly SampleRow[],
   lines: readonly ChartLine[],
-  { max, steps, isCounter, limit, showsSpikes }: AxisRules,
-): AxisRange & { readonly spike: Spike | null } {
+  { max, steps, isCounter, limit, showsSpikes }: ValueAxisOptions,
+): AxisRange & { readonly spike: ChartSpike | null } {
   if (max !== undefined) return { bottom: 0, top: max, spike: null };
-  const peaks: Spike[] = [];
+  const peaks: ChartSpike[] = [];
   let lowest = Number.POSITIVE_INFINITY;
   for (const row of rows) {
     let value = -1;
@@ -108,7 +108,7 @@ export function axisRangeOf(
   return { bottom, top, spike: peak.value > top ? peak : null };
 }
 
-function roundedUp(value: number, steps: AxisRules['steps']): number {
+function roundedUp(value: number, steps: ValueAxisOptions['steps']): number {
   const unit = steps === 'binary' ? 1024 ** Math.max(0, Math.floor(Math.log2(value) / 10)) : 1;
   return (getNiceTickValues([0, value / unit], 3, steps === undefined).at(-1) ?? 1) * unit;
 }

@@ -4,20 +4,20 @@ import type { IncidentBundle } from '../../electron/contract/bundle.ts';
 import type { FaultPeriod, ChartMark, MembershipPeriod } from '../../electron/contract/history.ts';
 import type { PeriodActivity, Incident } from '../../electron/contract/incidents.ts';
 import type { Period } from '../../electron/contract/period.ts';
-import type { Recording } from '../live/recording.ts';
+import type { ChartRecording } from '../live/recording.ts';
 import { createStore } from '../state/store.ts';
 
-const nothing: Recording = { rows: [], fromUnixMs: 0, toUnixMs: 1, notice: null };
+const nothing: ChartRecording = { rows: [], fromUnixMs: 0, toUnixMs: 1, notice: null };
 
 /** All charts read this one recording, so they change together. null: not loaded yet. */
-export const RecordingContext = createContext<Recording | null>(null);
+export const ChartRecordingContext = createContext<ChartRecording | null>(null);
 
-export function useShownRecording(): Recording {
-  return useContext(RecordingContext) ?? nothing;
+export function useShownRecording(): ChartRecording {
+  return useContext(ChartRecordingContext) ?? nothing;
 }
 
 /** An earlier period of the same length, shifted to line up with the one shown. null: no comparison. */
-export const ComparisonPeriodContext = createContext<Recording | null>(null);
+export const ComparisonPeriodContext = createContext<ChartRecording | null>(null);
 
 /** What the Incidents page adds to a panel. */
 export interface IncidentOverlay {

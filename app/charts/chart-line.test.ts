@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { columnsToRows } from '../live/rows.ts';
+import { columnsToSampleRows } from '../live/rows.ts';
 import { formatLineValue, areAllLinesUnknown, formatNearestValue } from './chart-line.ts';
 import { recorded } from './recording-under-test.ts';
 
@@ -11,13 +11,13 @@ it.each([
   [{ 'n/fsyncP99Ms': [null], 'n/decidedUpTo': [null] }, 'unknown'],
   [{}, 'unknown'],
 ])('says %j as %s', (series, words) => {
-  const [row] = columnsToRows({ atUnixMs: [1], series });
+  const [row] = columnsToSampleRows({ atUnixMs: [1], series });
   expect(formatLineValue(line, row, (value) => `${value} ms`)).toBe(words);
 });
 
 it('calls a node unknown only while it is a member', () => {
   const member = { ...line, joinedAtUnixMs: 2, leftAtUnixMs: 4 };
-  const rows = columnsToRows({ atUnixMs: [1, 3, 5], series: {} });
+  const rows = columnsToSampleRows({ atUnixMs: [1, 3, 5], series: {} });
   expect(rows.map((row) => formatLineValue(member, row, String))).toEqual(['–', 'unknown', '–']);
   expect(rows.map((row) => areAllLinesUnknown([member], row))).toEqual([false, true, false]);
 });

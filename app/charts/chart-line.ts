@@ -1,8 +1,8 @@
 /** One line of a chart: its series and its style. */
-import { isPresentIn, type MemberTenure } from '../../electron/contract/history.ts';
+import { wasMemberDuring, type MemberTenure } from '../../electron/contract/history.ts';
 import { isSeriesKey } from '../../electron/contract/metrics.ts';
-import { seriesValueAt, type SampleRow, rowAt } from '../live/rows.ts';
-import { MAX_JOINED_GAP_MS } from './gaps.ts';
+import { seriesValueAt, type SampleRow, sampleRowAt } from '../live/rows.ts';
+import { MAX_JOINED_SAMPLE_GAP_MS } from './gaps.ts';
 
 /** While its node is not a member, a line has no values. That time is not shown as unknown. */
 export interface ChartLine extends MemberTenure {
@@ -30,7 +30,7 @@ export function themedChartLine(series: string, name: string, colour: string): C
 }
 
 /** "node-1 p99". */
-export function lineName({ name, part }: ChartLine): string {
+export function chartLineName({ name, part }: ChartLine): string {
   return part === undefined ? name : `${name} ${part}`;
 }
 
@@ -40,7 +40,7 @@ export function lineColourAt({ colour, formerColours }: ChartLine, at: number | 
 }
 
 /** SVG attributes of the line. */
-export function lineAttributes({ colour, isMinor, isFilled }: ChartLine) {
+export function lineSvgAttributes({ colour, isMinor, isFilled }: ChartLine) {
   return isMinor === true
     ? { stroke: colour, strokeWidth: 1.2, strokeDasharray: '1 3.5' }
     : { stroke: colour, strokeWidth: isFilled ? 1.75 : 1.25 };
@@ -64,11 +64,11 @@ export function formatNearestValue(
   { rows, at }: { rows: readonly SampleRow[]; at: number | null },
   format: (value: number) => string,
 ): string {
-  const row = rowAt(rows, at);
+  const row = sampleRowAt(rows, at);
   if (row === undefined || seriesValueAt(row, line.series) !== null) return formatLineValue(line, row, format);
-  const near = rows.filter(({ t }) => t <= row.t && row.t - t < MAX_JOINED_GAP_MS);
+  const near = rows.filter(({ t }) => t <= row.t && row.t - t < MAX_JOINED_SAMPLE_GAP_MS);
   const isKnown = (one: SampleRow) => !areAllLinesUnknown([line], one);
-  const joinedUntil = (near.findLast(isKnown) ?? row).t + MAX_JOINED_GAP_MS;
+  const joinedUntil = (near.findLast(isKnown) ?? row).t + MAX_JOINED_SAMPLE_GAP_MS;
   const next = rows.find((one) => one.t >= row.t && (isKnown(one) || one.t >= joinedUntil));
   // The next sample is not merely late: the curve is interrupted here.
   if (next !== undefined && !isKnown(next)) return formatLineValue(line, row, format);
@@ -77,7 +77,7 @@ export function formatNearestValue(
 }
 
 export function lineExistsAt(line: MemberTenure, row: SampleRow | undefined): boolean {
-  return row === undefined || isPresentIn(line, { fromUnixMs: row.t, toUnixMs: row.t });
+  return row === undefined || wasMemberDuring(line, { fromUnixMs: row.t, toUnixMs: row.t });
 }
 
 function isIdle(line: ChartLine, row: SampleRow | undefined): boolean {

@@ -9,8 +9,8 @@ import { useFaultPeriods } from '../live/fault-periods.ts';
 import { fleetStore } from '../live/fleet.ts';
 import { incidentsStore } from '../live/incidents/incidents.ts';
 import { useChartMarks } from '../live/marks.ts';
-import { type PeriodChoice, parsePeriodChoice, selectedTimeIn } from '../live/period-choice.ts';
-import { type Recording, useRecording } from '../live/recording.ts';
+import { type PeriodChoice, parsePeriodChoice, selectedTimeInQuery } from '../live/period-choice.ts';
+import { type ChartRecording, useChartRecording } from '../live/recording.ts';
 import { useRouteQuery } from '../route/router.ts';
 import { useDerivedFromNow } from '../state/clock.ts';
 import { useStore } from '../state/store.ts';
@@ -20,14 +20,14 @@ import {
   ComparisonPeriodContext,
   hoveredTime,
   IncidentOverlayContext,
-  RecordingContext,
+  ChartRecordingContext,
 } from './chart-context.ts';
 import { Crosshair, CrosshairKeys } from './crosshair.tsx';
 import { EventLane } from './event-lane.tsx';
 import { leaderSeriesKeys } from './leader-terms.ts';
 import { NodeLegend } from './legend.tsx';
 import { ZonedTimeAxis } from './time-axis-row.tsx';
-import { TimeBar } from './time-bar.tsx';
+import { PeriodToolbar } from './time-bar.tsx';
 import { seriesStartTime, trimBeforeCreation } from './trim-before-creation.ts';
 import { isolatedLineGroup } from './use-chart.ts';
 
@@ -64,7 +64,7 @@ export function ChartPanel(props: ChartPanelProps) {
   useEffect(() => {
     latest.current = recording;
   });
-  useSelections(selectedTimeIn(query));
+  useSelections(selectedTimeInQuery(query));
   const [liveFaults, liveMarks] = [useFaultPeriods(live, recording), useChartMarks(live)];
   const { faults = liveFaults, marks = liveMarks } = bundle ?? {};
   const [known, happenings] = [useStore(incidentsStore), overlay?.happenings];
@@ -82,7 +82,7 @@ export function ChartPanel(props: ChartPanelProps) {
     () => (
       <>
         <div className="sticky top-(--status-height) z-20 flex flex-wrap items-center gap-x-2 gap-y-1 rounded-t-lg bg-panel px-4 py-2">
-          <TimeBar choice={choice} clusterId={clusterId} isLoading={isLoading} latest={latest} />
+          <PeriodToolbar choice={choice} clusterId={clusterId} isLoading={isLoading} latest={latest} />
           <span className="ml-auto flex flex-wrap gap-x-1">
             <NodeLegend />
           </span>
@@ -97,7 +97,7 @@ export function ChartPanel(props: ChartPanelProps) {
     [choice, clusterId, isLoading, lanes],
   );
   return (
-    <RecordingContext value={recording}>
+    <ChartRecordingContext value={recording}>
       <ChartSubjectContext value={about}>
         <section aria-label="Over time" className="surface relative" data-testid="charts">
           {controls}
@@ -116,12 +116,12 @@ export function ChartPanel(props: ChartPanelProps) {
           </ChartControlsContext>
         </section>
       </ChartSubjectContext>
-    </RecordingContext>
+    </ChartRecordingContext>
   );
 }
 
 /** Explains why an old period has few points or none. */
-function Resolution({ recording: { fromUnixMs, toUnixMs, resolutionMs = 1000 } }: { recording: Recording }) {
+function Resolution({ recording: { fromUnixMs, toUnixMs, resolutionMs = 1000 } }: { recording: ChartRecording }) {
   if (resolutionMs <= 1000 || toUnixMs - fromUnixMs > FEW_SAMPLES * resolutionMs) return null;
   return (
     <p className="px-3.5 pb-1 text-xs text-dim">
@@ -162,7 +162,7 @@ function useRecordings({ series, clusterId, hostId }: ChartPanelProps, choice: P
     choice.kind === 'latest' && hostId === undefined
       ? { ...choice, lengthMs: Math.min(choice.lengthMs, ageMs) }
       : choice;
-  const read = useRecording(wanted, bundle === null ? asked : null, revision);
+  const read = useChartRecording(wanted, bundle === null ? asked : null, revision);
   const recording = useMemo(() => {
     if (bundle !== null) return recordingInBundle(bundle, wanted, choice.kind === 'fixed' ? choice : bundle);
     const first = hostId === undefined ? `${clusterId}/leader` : `${hostId}/cpuRatio`;
@@ -173,12 +173,12 @@ function useRecordings({ series, clusterId, hostId }: ChartPanelProps, choice: P
   return { recording, earlier: useEarlier(wanted, choice, earlierByMs) };
 }
 
-function useEarlier(keys: readonly string[], choice: PeriodChoice, byMs: number): Recording | null {
+function useEarlier(keys: readonly string[], choice: PeriodChoice, byMs: number): ChartRecording | null {
   const wanted =
     byMs === 0 || choice.kind !== 'fixed'
       ? null
       : { ...choice, fromUnixMs: choice.fromUnixMs - byMs, toUnixMs: choice.toUnixMs - byMs };
-  const found = useRecording(keys, wanted);
+  const found = useChartRecording(keys, wanted);
   return useMemo(() => {
     if (choice.kind !== 'fixed' || found === null || found.isOutdated) return null;
     return { ...found, ...choice, rows: found.rows.map(({ t, columns, index }) => ({ t: t + byMs, columns, index })) };

@@ -8,18 +8,18 @@ import {
   SLOW_SYNC_MS,
 } from '../../cluster-node/shared/contract/common/conditions.ts';
 import { formatBytes, formatPercent } from '../../cluster-node/shared/contract/common/wording.ts';
-import { type Metric, type MetricName, metricNamed } from '../../electron/contract/metrics.ts';
-import { formatCompact, formatCount, formatMs } from '../words/format.ts';
+import { type MetricDefinition, type MetricName, metricNamed } from '../../electron/contract/metrics.ts';
+import { formatCompactCount, formatCount, formatMs } from '../words/format.ts';
 import type { ChartSpec } from './use-chart.ts';
 
 type Style = Omit<ChartSpec, 'lines' | 'title'>;
 
 /** One error in ten seconds must not be shown as 0. */
-const formatRate = (value: number) => (value < 10 ? String(Number(value.toFixed(2))) : formatCompact(value));
+const formatRate = (value: number) => (value < 10 ? String(Number(value.toFixed(2))) : formatCompactCount(value));
 
 /** Charts of sizes do not cut off spikes: in a year's chart, the last week's growth must stay visible. */
-const units: Record<Metric['unit'], Style> = {
-  count: { unit: 'count', saysUnit: true, format: formatCompact, steps: 'whole', showsSpikes: true },
+const units: Record<MetricDefinition['unit'], Style> = {
+  count: { unit: 'count', saysUnit: true, format: formatCompactCount, steps: 'whole', showsSpikes: true },
   bytes: { unit: 'bytes', saysUnit: true, format: formatBytes, steps: 'binary', showsSpikes: true },
   perSecond: { unit: 'per second', format: formatRate, showsSpikes: true },
   bytesPerSecond: { unit: 'bytes per second', format: formatBytes, steps: 'binary' },

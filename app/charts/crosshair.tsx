@@ -5,8 +5,8 @@
 import { type KeyboardEvent, type PointerEvent, type ReactNode, useContext, useState } from 'react';
 import { formatDuration, roundDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../electron/contract/period.ts';
-import { fixedPeriodChoice, periodQueryParams, selectedTimeIn } from '../live/period-choice.ts';
-import { currentQuery, goToQuery } from '../route/router.ts';
+import { fixedPeriodChoice, periodQueryParams, selectedTimeInQuery } from '../live/period-choice.ts';
+import { currentRouteQuery, goToQuery } from '../route/router.ts';
 import { createStore, useStore } from '../state/store.ts';
 import { formatClock, formatDay } from '../words/format.ts';
 import { hoveredTime, IncidentOverlayContext, useShownRecording } from './chart-context.ts';
@@ -15,7 +15,7 @@ import type { TimelineSpan } from './spans.tsx';
 import { axisPercentAt, formatAxisTime, positionOnAxis } from './time-axis.ts';
 
 /** A drag shorter than this share of the axis counts as a click. */
-const LEAST_DRAG = 0.01;
+const MIN_DRAG = 0.01;
 const KEY_STEPS = 100;
 const MAX_EVENTS = 5;
 
@@ -29,7 +29,7 @@ function useSelectionEnd({ fromUnixMs, toUnixMs }: Period): (atUnixMs: number) =
   const overlay = useContext(IncidentOverlayContext);
   return (to) => {
     const from = anchor.get() ?? to;
-    if (Math.abs(to - from) > (toUnixMs - fromUnixMs) * LEAST_DRAG)
+    if (Math.abs(to - from) > (toUnixMs - fromUnixMs) * MIN_DRAG)
       goToQuery(periodQueryParams(fixedPeriodChoice(between(from, to))));
     else overlay?.onPick(to);
     anchor.set(null);
@@ -63,7 +63,7 @@ export function Crosshair({
       }}
       onPointerLeave={() => {
         setIsHovered(false);
-        hoveredTime.set(selectedTimeIn(currentQuery()));
+        hoveredTime.set(selectedTimeInQuery(currentRouteQuery()));
       }}
       onPointerDown={(event) => {
         if (event.button !== 0) return;
@@ -95,7 +95,7 @@ export function Crosshair({
 
 function Tooltip({ at, notes, children }: { at: number; notes: readonly TimelineSpan[]; children: ReactNode }) {
   const axis = useShownRecording();
-  const nearMs = (axis.toUnixMs - axis.fromUnixMs) * LEAST_DRAG;
+  const nearMs = (axis.toUnixMs - axis.fromUnixMs) * MIN_DRAG;
   const events = [...notes, ...useEventSpans()].filter(
     (one) => one.fromUnixMs - nearMs <= at && at <= one.toUnixMs + nearMs,
   );

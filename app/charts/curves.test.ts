@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { formatNearestValue } from './chart-line.ts';
-import { gapBridgePath, isolatedPointsPath, toPeakRows, curvePointsOf } from './curves.ts';
+import { gapBridgePath, isolatedPointsPath, keepPeakSamples, curvePointsOf } from './curves.ts';
 import { recorded } from './recording-under-test.ts';
 
 const line = { series: 'a', name: 'a', colour: 'red', group: null, idleWhile: 'alive' };
@@ -31,7 +31,7 @@ it('omits rows before the period', () => {
 
 it('keeps the highest values of a long period, and all of a short one', () => {
   const valuesAt = (stepMs: number) =>
-    toPeakRows(recorded({ a: '155115..' }, stepMs), [line]).rows[0]?.columns['a']?.join('');
+    keepPeakSamples(recorded({ a: '155115..' }, stepMs), [line]).rows[0]?.columns['a']?.join('');
   expect([valuesAt(5000), valuesAt(1000)]).toEqual(['555555', '155115']);
 });
 

@@ -1,9 +1,9 @@
 /** The points of a chart's curves, in a box of `PLOT_WIDTH` by `PLOT_HEIGHT`. */
-import type { Recording } from '../live/recording.ts';
-import { seriesValueAt, columnsToRows } from '../live/rows.ts';
+import type { ChartRecording } from '../live/recording.ts';
+import { seriesValueAt, columnsToSampleRows } from '../live/rows.ts';
 import type { AxisRange } from './axes.ts';
 import { type ChartLine, areAllLinesUnknown } from './chart-line.ts';
-import { MAX_JOINED_GAP_MS } from './gaps.ts';
+import { MAX_JOINED_SAMPLE_GAP_MS } from './gaps.ts';
 
 export const PLOT_WIDTH = 1000;
 export const PLOT_HEIGHT = 100;
@@ -19,7 +19,7 @@ export interface PlotPoint {
 }
 
 /** The rows of a long period alternate between lowest and highest values, which would fill the plot. This keeps the highest. */
-export function toPeakRows(recording: Recording, lines: readonly ChartLine[]): Recording {
+export function keepPeakSamples(recording: ChartRecording, lines: readonly ChartLine[]): ChartRecording {
   const { rows } = recording;
   if ((rows[2]?.t ?? 0) - (rows[0]?.t ?? 0) < MERGED_FROM_MS) return recording;
   const keys = new Set(lines.flatMap(({ series, idleWhile = series }) => [series, idleWhile]));
@@ -34,13 +34,13 @@ export function toPeakRows(recording: Recording, lines: readonly ChartLine[]): R
   });
   return {
     ...recording,
-    rows: columnsToRows({ atUnixMs: rows.map(({ t }) => t), series: Object.fromEntries(columns) }),
+    rows: columnsToSampleRows({ atUnixMs: rows.map(({ t }) => t), series: Object.fromEntries(columns) }),
   };
 }
 
 /** Values outside the axis are drawn at its end. */
 export function curvePointsOf(
-  { rows, fromUnixMs, toUnixMs }: Recording,
+  { rows, fromUnixMs, toUnixMs }: ChartRecording,
   line: ChartLine,
   { bottom, top }: AxisRange,
 ): PlotPoint[] {
@@ -54,14 +54,14 @@ export function curvePointsOf(
       drawnAt = knownAt = row.t;
     } else if (points.at(-1)?.y != null) {
       if (!areAllLinesUnknown([line], row)) knownAt = row.t;
-      if (row.t - knownAt >= MAX_JOINED_GAP_MS || row.t - drawnAt >= IDLE_JOINED_MS) points.push({ x, y: null });
+      if (row.t - knownAt >= MAX_JOINED_SAMPLE_GAP_MS || row.t - drawnAt >= IDLE_JOINED_MS) points.push({ x, y: null });
     }
   }
   return points;
 }
 
 /** A line as one curve for each of its colours. Consecutive curves share a row, so that they join. */
-export function colouredCurvesOf(recording: Recording, line: ChartLine, range: AxisRange) {
+export function colouredCurvesOf(recording: ChartRecording, line: ChartLine, range: AxisRange) {
   const { rows } = recording;
   let first = 0;
   return [...(line.formerColours ?? []), { colour: line.colour, untilUnixMs: Infinity }].map(

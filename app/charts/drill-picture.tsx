@@ -1,6 +1,6 @@
 /** A chart of a drill's report. Its shapes are drawn into the page, so that they have the console's font and theme. */
 import { createElement, memo } from 'react';
-import type { DrillPicture } from '../../electron/contract/drills.ts';
+import type { DrillReportSvg } from '../../electron/contract/drills.ts';
 
 /** Keyed by a shape's class, or else by its tag. */
 const paints: Readonly<Record<string, string>> = {
@@ -16,7 +16,7 @@ const paints: Readonly<Record<string, string>> = {
 };
 const geometry = ['x', 'y', 'x1', 'y1', 'x2', 'y2', 'width', 'height', 'rx'];
 
-export const DrillChart = memo(function Picture({ title, svg }: DrillPicture) {
+export const DrillChart = memo(function Picture({ title, svg }: DrillReportSvg) {
   // Strip the style element first: the content security policy rejects it even in a document that is only parsed.
   const root = new DOMParser().parseFromString(
     svg.replace(/<style>.*?<\/style>/s, ''),

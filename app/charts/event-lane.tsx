@@ -1,6 +1,6 @@
 /** The names of faults, changes and incidents, at their times. */
 import { type ReactNode, useContext } from 'react';
-import { isPresentIn, type ChartMark } from '../../electron/contract/history.ts';
+import { wasMemberDuring, type ChartMark } from '../../electron/contract/history.ts';
 import type { Incident } from '../../electron/contract/incidents.ts';
 import { ChartSubjectContext, useShownRecording } from './chart-context.ts';
 import { TimelineLane } from './lane.tsx';
@@ -21,7 +21,7 @@ export function useEventSpans(): (TimelineSpan & { readonly incident?: Incident 
     ...faults.map((fault) => span({ ...fault, title: `Fault: ${fault.title}` }, 'fault')),
     ...symptoms.flatMap(({ crashes = [], hostId }) =>
       crashes.map((crash) => {
-        const node = members.find((member) => member.hostId === hostId && isPresentIn(member, crash));
+        const node = members.find((member) => member.hostId === hostId && wasMemberDuring(member, crash));
         return span({ ...crash, title: `${node?.name ?? 'A node'} ${crash.isKill ? 'was killed' : 'crashed'}` }, 'bad');
       }),
     ),

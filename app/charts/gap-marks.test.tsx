@@ -1,7 +1,7 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
-import { ChartSubjectContext, RecordingContext } from './chart-context.ts';
-import { GapMarks } from './gap-marks.tsx';
+import { ChartSubjectContext, ChartRecordingContext } from './chart-context.ts';
+import { DataGapMarks } from './gap-marks.tsx';
 import { recorded } from './recording-under-test.ts';
 
 it('tells a gap that is being filled from one that is unknown', () => {
@@ -16,11 +16,11 @@ it('tells a gap that is being filled from one that is unknown', () => {
     loading: gaps.slice(1),
   };
   const html = renderToStaticMarkup(
-    <RecordingContext value={recorded({ a: '..1111..' })}>
+    <ChartRecordingContext value={recorded({ a: '..1111..' })}>
       <ChartSubjectContext value={about}>
-        <GapMarks gaps={gaps} />
+        <DataGapMarks gaps={gaps} />
       </ChartSubjectContext>
-    </RecordingContext>,
+    </ChartRecordingContext>,
   );
   expect(html).toMatch(/>unknown<.*>loading…</);
 });
@@ -28,9 +28,11 @@ it('tells a gap that is being filled from one that is unknown', () => {
 it('marks nothing as unknown before the cluster existed', () => {
   const render = (toUnixMs: number) =>
     renderToStaticMarkup(
-      <RecordingContext value={{ ...recorded({ a: '.' }), fromUnixMs: 0, toUnixMs: 100_000, startedAtUnixMs: 50_000 }}>
-        <GapMarks gaps={[{ fromUnixMs: 0, toUnixMs }]} />
-      </RecordingContext>,
+      <ChartRecordingContext
+        value={{ ...recorded({ a: '.' }), fromUnixMs: 0, toUnixMs: 100_000, startedAtUnixMs: 50_000 }}
+      >
+        <DataGapMarks gaps={[{ fromUnixMs: 0, toUnixMs }]} />
+      </ChartRecordingContext>,
     );
   expect(render(51_000)).toBe('');
   expect(render(80_000)).toMatch(/left:[^;]*50%.*>unknown</);

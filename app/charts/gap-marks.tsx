@@ -1,13 +1,13 @@
 import { useContext } from 'react';
 import type { Period } from '../../electron/contract/period.ts';
 import { cn } from '../ui/class-names.ts';
-import { ChartSubjectContext, RecordingContext, useShownRecording } from './chart-context.ts';
-import { MAX_JOINED_GAP_MS } from './gaps.ts';
+import { ChartSubjectContext, ChartRecordingContext, useShownRecording } from './chart-context.ts';
+import { MAX_JOINED_SAMPLE_GAP_MS } from './gaps.ts';
 import { positionOnAxis } from './time-axis.ts';
 
 /** Returns the function that says why a period has no data. */
-export function useGapText(): (gap: Period) => 'loading…' | 'unknown' | '–' {
-  const [recording, { loading }] = [useContext(RecordingContext), useContext(ChartSubjectContext)];
+export function useDataGapLabel(): (gap: Period) => 'loading…' | 'unknown' | '–' {
+  const [recording, { loading }] = [useContext(ChartRecordingContext), useContext(ChartSubjectContext)];
   return (gap) => {
     if (recording === null) return 'loading…';
     if (loading.some((one) => one.fromUnixMs <= gap.toUnixMs && one.toUnixMs >= gap.fromUnixMs)) return 'loading…';
@@ -16,12 +16,12 @@ export function useGapText(): (gap: Period) => 'loading…' | 'unknown' | '–' 
 }
 
 /** Hatches the unknown periods of a plot or lane, and greys those that are loading. */
-export function GapMarks({ gaps, hasLabels = true }: { gaps: readonly Period[]; hasLabels?: boolean }) {
-  const [axis, gapText] = [useShownRecording(), useGapText()];
+export function DataGapMarks({ gaps, hasLabels = true }: { gaps: readonly Period[]; hasLabels?: boolean }) {
+  const [axis, gapText] = [useShownRecording(), useDataGapLabel()];
   const { startedAtUnixMs = -Infinity } = axis;
   return gaps.map(({ fromUnixMs, toUnixMs }) => {
     // Ignore a gap right after the cluster's start, because the nodes' first samples arrive at different times.
-    if (toUnixMs <= startedAtUnixMs + MAX_JOINED_GAP_MS) return null;
+    if (toUnixMs <= startedAtUnixMs + MAX_JOINED_SAMPLE_GAP_MS) return null;
     const gap = { fromUnixMs: Math.max(fromUnixMs, startedAtUnixMs), toUnixMs };
     const isUnknown = gapText(gap) === 'unknown';
     return (

@@ -1,10 +1,10 @@
 import { type SubmitEvent, useState } from 'react';
-import { readTime } from '../../electron/shared/times.ts';
-import { timeZone } from '../state/preferences.ts';
+import { parseTimeInput } from '../../electron/shared/times.ts';
+import { timeZonePreference } from '../state/preferences.ts';
 import { cn } from '../ui/class-names.ts';
 
 /** A field for a time. A time without a date is the last such time before `now()`. */
-export function GoToTime(props: {
+export function GoToTimeField(props: {
   label: string;
   now: () => number;
   onTime: (unixMs: number) => void;
@@ -14,9 +14,9 @@ export function GoToTime(props: {
   const [problem, setProblem] = useState<string | null>(null);
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
-    const time = readTime(text, {
+    const time = parseTimeInput(text, {
       nowUnixMs: props.now(),
-      timeZone: timeZone.store.get() === 'utc' ? 'UTC' : undefined,
+      timeZone: timeZonePreference.store.get() === 'utc' ? 'UTC' : undefined,
     });
     if (typeof time !== 'number') setProblem(time.message);
     else if (time === 0) setProblem('the history does not go back that far');

@@ -1,7 +1,7 @@
 /** The charts of a host. The sync latency of its nodes is shown together with that of their disk. */
 import { memo, useMemo } from 'react';
 import type { MembershipPeriod } from '../../electron/contract/history.ts';
-import { diskSubject, type MetricName } from '../../electron/contract/metrics.ts';
+import { diskMetricSubject, type MetricName } from '../../electron/contract/metrics.ts';
 import type { HostView } from '../../electron/contract/model.ts';
 import { useHistoryCoverage } from '../live/coverage.ts';
 import { isUnsampledHost, lastKnownHostState } from '../live/last-known.ts';
@@ -67,12 +67,14 @@ function chartsOf(
     dataDisk === undefined
       ? []
       : [
-          themedChartLine(`${diskSubject(hostId, dataDisk)}/flushLatencyMs`, 'flush', 'text'),
-          themedChartLine(`${diskSubject(hostId, dataDisk)}/writeLatencyMs`, 'write', 'unknown'),
+          themedChartLine(`${diskMetricSubject(hostId, dataDisk)}/flushLatencyMs`, 'flush', 'text'),
+          themedChartLine(`${diskMetricSubject(hostId, dataDisk)}/writeLatencyMs`, 'write', 'unknown'),
         ];
   const disks = others
     .slice(0, 2)
-    .map((disk, at) => themedChartLine(`${diskSubject(hostId, disk)}/usedRatio`, disk, at === 0 ? 'text' : 'unknown'));
+    .map((disk, at) =>
+      themedChartLine(`${diskMetricSubject(hostId, disk)}/usedRatio`, disk, at === 0 ? 'text' : 'unknown'),
+    );
   return [
     chart('cpuRatio', 'busy'),
     chart('memoryUsedRatio', 'used'),

@@ -1,5 +1,5 @@
 /** Who led when, and whether clients were served. */
-import { clientStates } from '../../cluster-node/shared/contract/clients/client-service.ts';
+import { clientServiceStates } from '../../cluster-node/shared/contract/clients/client-service.ts';
 import { seriesValueAt, type ValuePeriod, type SampleRow } from '../live/rows.ts';
 import { statePeriodsIn } from './gaps.ts';
 
@@ -34,5 +34,5 @@ export function leaderTermsIn(rows: readonly SampleRow[], subject: string): Valu
 
 export function availabilityPeriodsIn(rows: readonly SampleRow[], clusterId: string) {
   const series = `${clusterId}/clientService`;
-  return statePeriodsIn(rows, (row) => clientStates[seriesValueAt(row, series) ?? -1] ?? null);
+  return statePeriodsIn(rows, (row) => clientServiceStates[seriesValueAt(row, series) ?? -1] ?? null);
 }

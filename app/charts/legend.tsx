@@ -1,14 +1,14 @@
 /** The names of a chart's lines, with their values at the selected time or the latest ones. */
 import { type ReactNode, useContext } from 'react';
-import { seriesValueAt, type SampleRow, rowAt } from '../live/rows.ts';
+import { seriesValueAt, type SampleRow, sampleRowAt } from '../live/rows.ts';
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
 import { nodeColour } from '../ui/node-colour.ts';
 import { ChartSubjectContext, hoveredTime } from './chart-context.ts';
 import { type ChartLine, lineColourAt, lineExistsAt, formatNearestValue } from './chart-line.ts';
-import { useGapText } from './gap-marks.tsx';
-import { MAX_JOINED_GAP_MS } from './gaps.ts';
-import { type Chart, lineGroupOf, isolatedLineGroup } from './use-chart.ts';
+import { useDataGapLabel } from './gap-marks.tsx';
+import { MAX_JOINED_SAMPLE_GAP_MS } from './gaps.ts';
+import { type Chart, chartLineGroupOf, isolatedLineGroup } from './use-chart.ts';
 
 /** The colours of the nodes, once for all charts of a panel. */
 export function NodeLegend() {
@@ -38,11 +38,11 @@ function Toggle({ group, title, children }: { group: number | string; title: str
 }
 
 /** All lines of a large chart, also the hidden ones. A click on one singles it out. */
-export function LineToggles({ lines }: { lines: readonly ChartLine[] }) {
+export function ChartLineToggles({ lines }: { lines: readonly ChartLine[] }) {
   return lines
     .filter(({ isMinor }) => !isMinor)
     .map((line) => (
-      <Toggle key={line.series} group={lineGroupOf(line)} title={line.name}>
+      <Toggle key={line.series} group={chartLineGroupOf(line)} title={line.name}>
         <Stroke colour={line.colour} />
         {line.name}
       </Toggle>
@@ -50,7 +50,7 @@ export function LineToggles({ lines }: { lines: readonly ChartLine[] }) {
 }
 
 /** A node's value is marked only by the node's colour, because `NodeLegend` already shows the names. */
-export function Legend({ chart }: { chart: Chart }) {
+export function ChartLegend({ chart }: { chart: Chart }) {
   const [at, { members }] = [useStore(hoveredTime), useContext(ChartSubjectContext)];
   const lines = mainLinesAt(chart, at);
   return (chart.annotate ? lines.slice(-1) : lines).map((line) => (
@@ -69,14 +69,14 @@ export function Legend({ chart }: { chart: Chart }) {
 }
 
 function mainLinesAt({ lines, recording }: Chart, at: number | null): ChartLine[] {
-  const row = rowAt(recording.rows, at);
+  const row = sampleRowAt(recording.rows, at);
   return lines
     .filter((line) => !line.isMinor && (lineExistsAt(line, row) || seriesValueAt(row, line.series) !== null))
     .map((line) => ({ ...line, colour: lineColourAt(line, at) }));
 }
 
 /** All values at one time, beside the pointer. */
-export function ValuesTooltip({ chart, at }: { chart: Chart; at: number }) {
+export function ChartValuesTooltip({ chart, at }: { chart: Chart; at: number }) {
   const minors = chart.lines.filter(({ isMinor }) => isMinor);
   const values = mainLinesAt(chart, at).map((line) => (
     <div key={line.series} className="flex items-center gap-1.5 whitespace-nowrap">
@@ -99,16 +99,16 @@ export function ValuesTooltip({ chart, at }: { chart: Chart; at: number }) {
 
 /** Counters from different times cannot be compared, so this finds the last row with the most values. */
 function commonTime({ recording: { rows }, lines }: Chart, at: number | null): number | null {
-  const end = rowAt(rows, at)?.t ?? 0;
+  const end = sampleRowAt(rows, at)?.t ?? 0;
   const countIn = (row: SampleRow) => lines.filter(({ series }) => seriesValueAt(row, series) !== null).length;
-  const near = rows.filter(({ t }) => t <= end && end - t < MAX_JOINED_GAP_MS);
+  const near = rows.filter(({ t }) => t <= end && end - t < MAX_JOINED_SAMPLE_GAP_MS);
   return near.sort((a, b) => countIn(a) - countIn(b)).at(-1)?.t ?? at;
 }
 
 function Value({ chart, line, at: pointed }: { chart: Chart; line: ChartLine; at: number | null }) {
   const at = chart.isCounter ? commonTime(chart, pointed) : pointed;
   const { drawn, earlier, format } = chart;
-  const gapText = useGapText()({ fromUnixMs: at ?? drawn.toUnixMs, toUnixMs: at ?? drawn.toUnixMs });
+  const gapText = useDataGapLabel()({ fromUnixMs: at ?? drawn.toUnixMs, toUnixMs: at ?? drawn.toUnixMs });
   const figure = formatNearestValue(line, { rows: drawn.rows, at }, format);
   return (
     <span className="min-w-5 text-left text-text tabular-nums">

@@ -1,10 +1,10 @@
 /** The plot of a chart: value axis, marks and curves. Labels stay outside the area that the curves may cover. */
 import { memo, useMemo } from 'react';
 import { Curve } from 'recharts';
-import type { Recording } from '../live/recording.ts';
+import type { ChartRecording } from '../live/recording.ts';
 import { seriesValueAt } from '../live/rows.ts';
-import { valueAxis } from './axes.ts';
-import { type ChartLine, areAllLinesUnknown, lineAttributes } from './chart-line.ts';
+import { valueAxisProps } from './axes.ts';
+import { type ChartLine, areAllLinesUnknown, lineSvgAttributes } from './chart-line.ts';
 import {
   gapBridgePath,
   isolatedPointsPath,
@@ -13,7 +13,7 @@ import {
   colouredCurvesOf,
   PLOT_WIDTH,
 } from './curves.ts';
-import { GapMarks } from './gap-marks.tsx';
+import { DataGapMarks } from './gap-marks.tsx';
 import { findDataGaps } from './gaps.ts';
 import { ChartMarks } from './marks.tsx';
 import type { Chart } from './use-chart.ts';
@@ -26,7 +26,7 @@ const pen = { fill: 'none', strokeLinecap: 'round', vectorEffect: 'non-scaling-s
  */
 const PlotLines = memo(function PlotLines({ chart }: { chart: Chart }) {
   const curves = useMemo(() => {
-    const curvesOf = (recording: Recording, lines: readonly ChartLine[]) =>
+    const curvesOf = (recording: ChartRecording, lines: readonly ChartLine[]) =>
       lines.flatMap((line) => colouredCurvesOf(recording, line, chart));
     const main = chart.lines.filter(({ isMinor }) => !isMinor);
     const minor = chart.lines.filter(({ isMinor }) => isMinor);
@@ -50,7 +50,7 @@ const PlotLines = memo(function PlotLines({ chart }: { chart: Chart }) {
         <Curve
           key={id}
           {...pen}
-          {...lineAttributes(line)}
+          {...lineSvgAttributes(line)}
           points={points}
           strokeOpacity={0.35 / Math.sqrt(ranges.length)}
         />
@@ -69,7 +69,7 @@ const PlotLines = memo(function PlotLines({ chart }: { chart: Chart }) {
 
 export const Plot = memo(function Plot({ chart }: { chart: Chart }) {
   const { recording, lines, bottom, top, limit } = chart;
-  const { ticks, tickFormatter } = valueAxis(chart);
+  const { ticks, tickFormatter } = valueAxisProps(chart);
   const at = (value: number) => ({ top: `${Math.max(0, (100 * (top - value)) / (top - bottom))}%` });
   const gaps = findDataGaps(recording, (row) => !areAllLinesUnknown(lines, row));
   const isMeasured = recording.rows.some((row) => lines.some(({ series }) => seriesValueAt(row, series) !== null));
@@ -82,7 +82,7 @@ export const Plot = memo(function Plot({ chart }: { chart: Chart }) {
           </span>
         </div>
       ))}
-      <GapMarks gaps={gaps} hasLabels={!(chart.isCounter && isMeasured)} />
+      <DataGapMarks gaps={gaps} hasLabels={!(chart.isCounter && isMeasured)} />
       <ChartMarks />
       {!isMeasured && gaps.length === 0 && (
         <span className="absolute top-1/2 left-1/2 -translate-1/2 bg-panel px-1">idle</span>
@@ -100,7 +100,7 @@ export const Plot = memo(function Plot({ chart }: { chart: Chart }) {
 });
 
 function PlotLine({ line, points, isCounter }: { line: ChartLine; points: PlotPoint[]; isCounter: boolean }) {
-  const style = { ...lineAttributes(line), ...pen };
+  const style = { ...lineSvgAttributes(line), ...pen };
   const dots = line.isMinor ? '' : isolatedPointsPath(points);
   return (
     <>

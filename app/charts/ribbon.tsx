@@ -1,12 +1,12 @@
 import type { ReactNode } from 'react';
-import { isPresentIn, type MemberTenure } from '../../electron/contract/history.ts';
+import { wasMemberDuring, type MemberTenure } from '../../electron/contract/history.ts';
 import { periodMs } from '../../electron/shared/periods.ts';
 import type { ValuePeriod } from '../live/rows.ts';
 import { textColourOn } from '../ui/node-colour.ts';
 import { useShownRecording } from './chart-context.ts';
 import { Crosshair } from './crosshair.tsx';
-import { GapMarks, useGapText } from './gap-marks.tsx';
-import { stateAt } from './gaps.ts';
+import { DataGapMarks, useDataGapLabel } from './gap-marks.tsx';
+import { periodValueAt } from './gaps.ts';
 import { TimelineLane } from './lane.tsx';
 import { positionOnAxis } from './time-axis.ts';
 
@@ -14,7 +14,7 @@ import { positionOnAxis } from './time-axis.ts';
 const MIN_LABELLED_RATIO = 0.025;
 
 /** `colour` and `ink` are CSS colours. */
-export interface StateStyle {
+export interface StateRibbonStyle {
   readonly text: string;
   readonly colour: string;
   readonly ink?: string;
@@ -27,16 +27,16 @@ export function StateRibbon<T>(props: {
   name: string;
   about: string;
   states: readonly ValuePeriod<T>[];
-  styleFor: (state: T) => StateStyle;
+  styleFor: (state: T) => StateRibbonStyle;
   tenure?: MemberTenure;
   children?: ReactNode;
 }) {
   const { name, about, states, styleFor, tenure = {} } = props;
-  const [axis, gapText] = [useShownRecording(), useGapText()];
+  const [axis, gapText] = [useShownRecording(), useDataGapLabel()];
   const textAt = (atUnixMs: number | null) => {
-    const state = stateAt(states, axis, atUnixMs);
+    const state = periodValueAt(states, axis, atUnixMs);
     const instant = { fromUnixMs: atUnixMs ?? axis.toUnixMs, toUnixMs: atUnixMs ?? axis.toUnixMs };
-    const missing = isPresentIn(tenure, instant) ? gapText(instant) : 'not a member';
+    const missing = wasMemberDuring(tenure, instant) ? gapText(instant) : 'not a member';
     return `${about}: ${state === null ? missing : styleFor(state).text}`;
   };
   const starts = [...states.map(({ fromUnixMs }) => fromUnixMs), tenure.leftAtUnixMs ?? axis.toUnixMs];
@@ -49,7 +49,7 @@ export function StateRibbon<T>(props: {
   return (
     <TimelineLane name={name} about={textAt(null)}>
       <div aria-hidden className="relative isolate h-5">
-        <GapMarks gaps={gaps} hasLabels={false} />
+        <DataGapMarks gaps={gaps} hasLabels={false} />
         {states.map(({ value, ...period }) => {
           const { text, colour, ink = textColourOn(colour), severity } = styleFor(value);
           return (

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { layoutSpans } from './spans.tsx';
+import { layoutTimelineSpans } from './spans.tsx';
 
 const span = (text: string, at: number, priority = 0) => ({
   text,
@@ -9,7 +9,7 @@ const span = (text: string, at: number, priority = 0) => ({
   priority,
 });
 const namesOf = (...spans: ReturnType<typeof span>[]) =>
-  layoutSpans(spans, { fromUnixMs: 0, toUnixMs: 100 }, 1000)
+  layoutTimelineSpans(spans, { fromUnixMs: 0, toUnixMs: 100 }, 1000)
     .filter(({ room }) => room > 0)
     .sort((a, b) => a.left - b.left);
 const fault = span('Fault: node-2 is cut off', 54);

@@ -1,7 +1,7 @@
 /** Periods as bars with a name each. They take one row: names are shortened or omitted to fit, and the crosshair shows all. */
 import type { Period } from '../../electron/contract/period.ts';
 import { axisPercentAt, positionOnAxis } from './time-axis.ts';
-import { useWidth } from './use-width.ts';
+import { useElementWidth } from './use-width.ts';
 
 export interface TimelineSpan extends Period {
   readonly text: string;
@@ -17,7 +17,7 @@ const MIN_LETTERS = 12;
 const RESERVED_LETTERS = 24;
 
 /** Names are placed by priority, then newest first. `left` and `room` position the name, in percent. */
-export function layoutSpans(spans: readonly TimelineSpan[], axis: Period, widthPx: number) {
+export function layoutTimelineSpans(spans: readonly TimelineSpan[], axis: Period, widthPx: number) {
   const widthOf = (letters: number) => (100 * (letters + 1) * LETTER_PX) / widthPx;
   const taken: { left: number; right: number }[] = [];
   const freeUpTo = (from: number) =>
@@ -40,10 +40,10 @@ export function layoutSpans(spans: readonly TimelineSpan[], axis: Period, widthP
 }
 
 export function TimelineSpans({ spans, axis }: { spans: readonly TimelineSpan[]; axis: Period }) {
-  const [widthPx, measure] = useWidth();
+  const [widthPx, measure] = useElementWidth();
   return (
     <div ref={measure} className="name relative h-5 text-2xs/4">
-      {layoutSpans(spans, axis, widthPx)
+      {layoutTimelineSpans(spans, axis, widthPx)
         .toReversed()
         .map(({ span, left, room, isAtEnd }) => (
           <div key={`${span.fromUnixMs} ${span.text}`}>

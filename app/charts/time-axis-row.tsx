@@ -1,19 +1,19 @@
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
-import { formatZone } from '../words/format.ts';
+import { formatTimeZone } from '../words/format.ts';
 import { hoveredTime, useShownRecording } from './chart-context.ts';
 import { TimelineLane } from './lane.tsx';
-import { formatAxisTime, axisPercentAt, timeLabels } from './time-axis.ts';
-import { useWidth } from './use-width.ts';
+import { formatAxisTime, axisPercentAt, timeAxisLabels } from './time-axis.ts';
+import { useElementWidth } from './use-width.ts';
 
 /** The labels of a time axis, and the selected time. `className` must position it. */
 export function TimeAxis({ className }: { className: string }) {
   const recording = useShownRecording();
-  const [widthPx, measure] = useWidth();
+  const [widthPx, measure] = useElementWidth();
   return (
     <div ref={measure} className={cn('h-4 text-2xs whitespace-nowrap text-faint', className)}>
       {recording.rows.length > 0 &&
-        timeLabels(recording, widthPx).map(({ t, text }) => (
+        timeAxisLabels(recording, widthPx).map(({ t, text }) => (
           <span key={t} className="absolute -translate-x-1/2" style={{ left: `${axisPercentAt(t, recording)}%` }}>
             {text}
           </span>
@@ -26,7 +26,7 @@ export function TimeAxis({ className }: { className: string }) {
 /** The axis of a panel's lanes. */
 export function ZonedTimeAxis() {
   return (
-    <TimelineLane name={formatZone(useShownRecording().toUnixMs)} about="Time zone">
+    <TimelineLane name={formatTimeZone(useShownRecording().toUnixMs)} about="Time zone">
       <TimeAxis className="relative top-0.5" />
     </TimelineLane>
   );

@@ -1,18 +1,18 @@
 import { expect, it } from 'vitest';
-import { timeZone } from '../state/preferences.ts';
-import { positionOnAxis, tickText, timeLabels, timeTicks } from './time-axis.ts';
+import { timeZonePreference } from '../state/preferences.ts';
+import { positionOnAxis, formatTimeTick, timeAxisLabels, timeTicks } from './time-axis.ts';
 
 it('places few ticks at round times, and shows seconds only if needed', () => {
-  timeZone.choose('utc');
+  timeZonePreference.choose('utc');
   const texts = (fromUnixMs: number, lengthMs: number) =>
-    timeTicks({ fromUnixMs, toUnixMs: fromUnixMs + lengthMs }).map((tick, _, ticks) => tickText(tick, ticks));
+    timeTicks({ fromUnixMs, toUnixMs: fromUnixMs + lengthMs }).map((tick, _, ticks) => formatTimeTick(tick, ticks));
   const evening = Date.UTC(2026, 11, 17, 22, 58, 7);
   expect(texts(evening, 300_000)).toEqual(['22:59', '23:00', '23:01', '23:02', '23:03']);
   expect(texts(evening, 30_000)).toEqual(['22:58:10', '22:58:15', '22:58:20', '22:58:25', '22:58:30', '22:58:35']);
   expect(texts(evening, 86_400_000)).toEqual(['18 Dec', '03:00', '06:00', '09:00', '12:00', '15:00', '18:00', '21:00']);
   expect(texts(evening, 14 * 86_400_000)).toHaveLength(7);
   expect(texts(evening, 365 * 86_400_000)).toEqual(['Jan 2027', 'Apr 2027', 'Jul 2027', 'Oct 2027']);
-  timeZone.choose('local');
+  timeZonePreference.choose('local');
 });
 
 it('places times outside the axis at its end', () => {
@@ -23,7 +23,7 @@ it('places times outside the axis at its end', () => {
 it.each([240, 460, 1500])('keeps labels apart at every zoom on an axis of %i pixels', (widthPx) => {
   const fromUnixMs = Date.UTC(2026, 11, 25, 22, 58, 7);
   for (let lengthMs = 10_000; lengthMs < 400 * 86_400_000; lengthMs *= 1.3) {
-    const labels = timeLabels({ fromUnixMs, toUnixMs: fromUnixMs + lengthMs }, widthPx);
+    const labels = timeAxisLabels({ fromUnixMs, toUnixMs: fromUnixMs + lengthMs }, widthPx);
     expect(labels.length).toBeGreaterThan(1);
     for (const [at, { t, text }] of labels.slice(1).entries())
       expect(((t - labels[at]!.t) / lengthMs) * widthPx).toBeGreaterThan(7 * text.length);

@@ -1,6 +1,6 @@
 import { timeTicks as localTicks, utcTicks } from 'd3-time';
 import { MINUTE_MS, type Period } from '../../electron/contract/period.ts';
-import { timeZone } from '../state/preferences.ts';
+import { timeZonePreference } from '../state/preferences.ts';
 import { formatClock, formatDate, formatDateTime, formatDay } from '../words/format.ts';
 
 const HALF_DAY_MS = 12 * 60 * MINUTE_MS;
@@ -13,14 +13,14 @@ const MIN_STEP_PX = 64;
 
 /** About six ticks at round times in the selected time zone. */
 export function timeTicks({ fromUnixMs, toUnixMs }: Period): readonly number[] {
-  const ticksOf = timeZone.store.get() === 'utc' ? utcTicks : localTicks;
+  const ticksOf = timeZonePreference.store.get() === 'utc' ? utcTicks : localTicks;
   return ticksOf(new Date(fromUnixMs), new Date(toUnixMs), 6)
     .map(Number)
     .filter((tick) => tick % 1000 === 0);
 }
 
 /** Shows seconds only if the ticks need them. Midnight shows the date, and ticks that are months apart show the year. */
-export function tickText(atUnixMs: number, ticks: readonly number[]): string {
+export function formatTimeTick(atUnixMs: number, ticks: readonly number[]): string {
   const clock = formatClock(atUnixMs);
   if (ticks.length > 1 && ticks.every((tick) => formatDateTime(tick).includes('-01 00:00')))
     return `${formatDay(atUnixMs).slice(2)} ${formatDate(atUnixMs).slice(0, 4)}`;
@@ -29,9 +29,13 @@ export function tickText(atUnixMs: number, ticks: readonly number[]): string {
 }
 
 /** The labels of as many evenly spaced ticks as fit on an axis of this width. */
-export function timeLabels(period: Period, widthPx: number): { readonly t: number; readonly text: string }[] {
+export function timeAxisLabels(period: Period, widthPx: number): { readonly t: number; readonly text: string }[] {
   const ticks = timeTicks(period);
-  const labels = ticks.map((t) => ({ t, text: tickText(t, ticks), x: (axisPercentAt(t, period) / 100) * widthPx }));
+  const labels = ticks.map((t) => ({
+    t,
+    text: formatTimeTick(t, ticks),
+    x: (axisPercentAt(t, period) / 100) * widthPx,
+  }));
   const labelPx = LETTER_PX * Math.max(0, ...labels.map(({ text }) => text.length));
   // Check every pair of labels, because ticks on odd days are closer together at the end of a month.
   const overlaps = (every: number) =>

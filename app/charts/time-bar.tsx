@@ -15,17 +15,17 @@ import {
   shiftPeriod,
   zoomPeriod,
 } from '../live/period-choice.ts';
-import type { Recording } from '../live/recording.ts';
-import { goToQuery, useLinkAtTime, useRouteQuery } from '../route/router.ts';
+import type { ChartRecording } from '../live/recording.ts';
+import { goToQuery, useLinkKeepingPeriod, useRouteQuery } from '../route/router.ts';
 import { engineNow, useNow } from '../state/clock.ts';
 import { createStore } from '../state/store.ts';
 import { BusyIndicator } from '../ui/busy.tsx';
 import { Button } from '../ui/button.tsx';
-import { IconAction } from '../ui/icon-action.tsx';
+import { IconActionButton } from '../ui/icon-action.tsx';
 import { SegmentedControl } from '../ui/segmented.tsx';
 import { formatAge, formatClock, formatDate, formatDay } from '../words/format.ts';
 import { hoveredTime, IncidentOverlayContext } from './chart-context.ts';
-import { GoToTime } from './go-to-time.tsx';
+import { GoToTimeField } from './go-to-time.tsx';
 
 /** A date older than this is shown with its year. */
 const HALF_YEAR_MS = 183 * 86_400_000;
@@ -33,17 +33,17 @@ const HALF_YEAR_MS = 183 * 86_400_000;
 /** The period that "Resume" returns to. */
 const lastLatest = createStore<PeriodChoice>(defaultPeriodChoice);
 
-export const TimeBar = memo(function TimeBar(props: {
+export const PeriodToolbar = memo(function TimeBar(props: {
   choice: PeriodChoice;
   /** The cluster for which a fixed period can be explained. null: none. */
   clusterId: string | null;
   isLoading: boolean;
   /** The shown recording. A ref, so that new data does not render the bar again. */
-  latest: RefObject<Recording | null>;
+  latest: RefObject<ChartRecording | null>;
 }) {
   const { choice, clusterId, isLoading, latest } = props;
   const overlay = useContext(IncidentOverlayContext);
-  const linkTo = useLinkAtTime();
+  const linkTo = useLinkKeepingPeriod();
   const now = () => overlay?.bundle?.toUnixMs ?? engineNow();
   useEffect(() => {
     if (choice.kind === 'latest') lastLatest.set(choice);
@@ -72,22 +72,22 @@ export const TimeBar = memo(function TimeBar(props: {
         />
       )}
       <span className="-mx-1 flex">
-        <IconAction label="Zoom in" onClick={zoom(0.5)}>
+        <IconActionButton label="Zoom in" onClick={zoom(0.5)}>
           <ZoomIn aria-hidden className="size-4" />
-        </IconAction>
-        <IconAction label="Zoom out" onClick={zoom(2)}>
+        </IconActionButton>
+        <IconActionButton label="Zoom out" onClick={zoom(2)}>
           <ZoomOut aria-hidden className="size-4" />
-        </IconAction>
-        <IconAction label="Earlier" onClick={move((shown) => shiftPeriod(shown, -0.5, now()))}>
+        </IconActionButton>
+        <IconActionButton label="Earlier" onClick={move((shown) => shiftPeriod(shown, -0.5, now()))}>
           <ChevronLeft aria-hidden className="size-4" />
-        </IconAction>
+        </IconActionButton>
         {choice.kind === 'fixed' && (
-          <IconAction label="Later" onClick={move((shown) => shiftPeriod(shown, 0.5, now()))}>
+          <IconActionButton label="Later" onClick={move((shown) => shiftPeriod(shown, 0.5, now()))}>
             <ChevronRight aria-hidden className="size-4" />
-          </IconAction>
+          </IconActionButton>
         )}
       </span>
-      <GoToTime
+      <GoToTimeField
         label="Go to time"
         now={now}
         onTime={(at) => goToQuery(periodQueryParams(periodChoiceAround(at, now()), at))}

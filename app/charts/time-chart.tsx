@@ -4,11 +4,11 @@ import { memo, type ReactNode, useCallback, useContext, useMemo, useState } from
 import { createStore, useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
 import { Dialog } from '../ui/dialog.tsx';
-import { ChartControlsContext, timeAxisMargins, RecordingContext } from './chart-context.ts';
-import { formatNearestValue, lineName } from './chart-line.ts';
+import { ChartControlsContext, timeAxisMargins, ChartRecordingContext } from './chart-context.ts';
+import { formatNearestValue, chartLineName } from './chart-line.ts';
 import { Crosshair } from './crosshair.tsx';
-import { ExportButtons } from './export/export-buttons.tsx';
-import { Legend, LineToggles, ValuesTooltip } from './legend.tsx';
+import { ChartExportButtons } from './export/export-buttons.tsx';
+import { ChartLegend, ChartLineToggles, ChartValuesTooltip } from './legend.tsx';
 import { Plot } from './plot.tsx';
 import { TimelineSpans } from './spans.tsx';
 import { TimeAxis } from './time-axis-row.tsx';
@@ -18,7 +18,7 @@ import { type Chart, type ChartSpec, isolatedLineGroup, useChart } from './use-c
 export const TimeChart = memo(function TimeChart({ spec, isLarge = false }: { spec: ChartSpec; isLarge?: boolean }) {
   const { title, unit, lines } = spec;
   const chart = useChart(spec);
-  const isLoading = useContext(RecordingContext) === null;
+  const isLoading = useContext(ChartRecordingContext) === null;
   const notes = chart.annotate?.(chart.recording, chart.lines) ?? [];
   const margins = isLarge ? timeAxisMargins : 'mr-4 ml-16';
   return (
@@ -27,16 +27,16 @@ export const TimeChart = memo(function TimeChart({ spec, isLarge = false }: { sp
       className="flex min-w-0 flex-col py-1.5"
     >
       <div className={cn('flex items-center gap-x-1.5 px-4 whitespace-nowrap text-faint', isLarge && 'flex-wrap')}>
-        {isLarge ? <LineToggles lines={lines} /> : <Title spec={spec} />}
+        {isLarge ? <ChartLineToggles lines={lines} /> : <Title spec={spec} />}
         <span className="mr-auto truncate">
           {!spec.saysUnit && unit}
           {lines.some(({ isMinor }) => isMinor) && ', p99, median'}
         </span>
         {chart.spike && <span className="text-dim">↑ peak {chart.format(chart.spike.value)}</span>}
-        {isLarge && <ExportButtons chart={chart} />}
+        {isLarge && <ChartExportButtons chart={chart} />}
       </div>
       <div className="flex min-h-5 grow flex-wrap content-start gap-x-2 px-4">
-        {!isLoading && <Legend chart={chart} />}
+        {!isLoading && <ChartLegend chart={chart} />}
       </div>
       {notes.length > 0 && (
         <div className={cn(margins, '-mb-2.5')}>
@@ -51,7 +51,7 @@ export const TimeChart = memo(function TimeChart({ spec, isLarge = false }: { sp
         ) : (
           <>
             <Plot chart={chart} />
-            <Crosshair notes={notes} renderValues={(at) => <ValuesTooltip chart={chart} at={at} />} />
+            <Crosshair notes={notes} renderValues={(at) => <ChartValuesTooltip chart={chart} at={at} />} />
             <TimeAxis className="absolute inset-x-0 top-full mt-1" />
           </>
         )}
@@ -111,7 +111,7 @@ export function ChartGrid({ title, specs }: { title?: string; specs: readonly Ch
 }
 
 function summary({ title, unit, lines, format, recording: { rows } }: Chart): string {
-  const latest = lines.map((line) => `${lineName(line)} ${formatNearestValue(line, { rows, at: null }, format)}`);
+  const latest = lines.map((line) => `${chartLineName(line)} ${formatNearestValue(line, { rows, at: null }, format)}`);
   return `${title}, ${unit}. Latest: ${latest.join(', ')}.`;
 }
 

@@ -1,5 +1,5 @@
 import { useMemo } from 'react';
-import { isPresentIn, type MembershipPeriod } from '../../electron/contract/history.ts';
+import { wasMemberDuring, type MembershipPeriod } from '../../electron/contract/history.ts';
 import { parsePeriodChoice, resolvePeriod } from '../live/period-choice.ts';
 import { useRouteQuery } from '../route/router.ts';
 import { useDerivedFromNow } from '../state/clock.ts';
@@ -8,7 +8,7 @@ import { useDerivedFromNow } from '../state/clock.ts';
 export function useMembersOfPeriod(all: readonly MembershipPeriod[]): readonly MembershipPeriod[] {
   const choice = parsePeriodChoice(useRouteQuery());
   const text = useDerivedFromNow((now) =>
-    JSON.stringify(all.filter((member) => isPresentIn(member, resolvePeriod(choice, now)))),
+    JSON.stringify(all.filter((member) => wasMemberDuring(member, resolvePeriod(choice, now)))),
   );
   return useMemo(() => JSON.parse(text) as MembershipPeriod[], [text]);
 }

@@ -1,7 +1,7 @@
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Action, ActionConsequence } from '../../electron/contract/actions.ts';
 
-export interface ActionButton {
+export interface ConfirmButtonSpec {
   /** Label: verb and object. */
   readonly run: string;
   /** Red (`dangerSolid`) only for actions that stop writes or delete data. */
@@ -11,7 +11,7 @@ export interface ActionButton {
 const variants = { plain: 'primary', fault: 'faultSolid', danger: 'dangerSolid' } as const;
 
 /** The label says if writes will stop, so that nobody stops all writes with a button that only says "Stop node-2". */
-export function confirmButtonOf(consequence: ActionConsequence, kind: Action['kind']): ActionButton {
+export function confirmButtonOf(consequence: ActionConsequence, kind: Action['kind']): ConfirmButtonSpec {
   const { run, tone } = consequence.words;
   const loss = writeLossOf(consequence);
   // A button that deletes data need not mention writes.

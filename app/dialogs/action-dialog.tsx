@@ -3,22 +3,22 @@ import { useState } from 'react';
 import type { Action } from '../../electron/contract/actions.ts';
 import { useCluster } from '../live/fleet.ts';
 import { useOperation } from '../live/operations.ts';
-import { calls } from '../state/calls.ts';
+import { engineCalls } from '../state/calls.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { confirmButtonOf } from './action-button.ts';
 import { ChangeDialog } from './change-dialog.tsx';
 import { ClientLimitDialog } from './client-limit-dialog.tsx';
-import { ConsequenceView } from './consequence-view.tsx';
+import { ActionConsequenceView } from './consequence-view.tsx';
 import { OperationProgress } from './operation-progress.tsx';
-import { RecoveryDialog } from './recovery/recovery-dialog.tsx';
-import { useDialog } from './requests.ts';
-import { rememberLeader } from './undo.ts';
+import { RecoverClusterDialog } from './recovery/recovery-dialog.tsx';
+import { useCurrentDialog } from './requests.ts';
+import { rememberLeaderForUndo } from './undo.ts';
 
 export function GlobalDialogs() {
-  const [request, onClose] = useDialog();
+  const [request, onClose] = useCurrentDialog();
   if (request?.kind === 'operation') return <OperationDialog operationId={request.operationId} onClose={onClose} />;
   // This dialog is rendered here, because the outage band disappears while the recovery runs.
-  if (request?.kind === 'recover') return <RecoveryDialog clusterId={request.clusterId} onClose={onClose} />;
+  if (request?.kind === 'recover') return <RecoverClusterDialog clusterId={request.clusterId} onClose={onClose} />;
   if (request?.kind === 'clientLimit')
     return <ClientLimitDialog key={request.opening} request={request} onClose={onClose} />;
   if (request?.kind !== 'action') return null;
@@ -44,19 +44,19 @@ function ActionDialog({ action, onClose }: { action: Action; onClose: () => void
       // Fill in the name. Otherwise the preview would be refused until the name is typed.
       order={destroys ? { ...action, confirmName: name } : action}
       preview={{
-        ask: calls.actions.preview.call,
+        ask: engineCalls.actions.preview.call,
         // Do not refresh this preview: the consent would then cover a limit that another operator has set meanwhile.
         ...(action.kind !== 'clientUnlimit' && { follows: 'cluster' }),
         busy: 'Computing the consequences…',
-        render: (consequence) => <ConsequenceView consequence={consequence} cluster={cluster} />,
+        render: (consequence) => <ActionConsequenceView consequence={consequence} cluster={cluster} />,
         terms: (consequence) => {
           const { run: verb, variant } = confirmButtonOf(consequence, action.kind);
           return { title: consequence.words.title, verb, variant };
         },
       }}
       run={async (order, { shown, why }) => {
-        const begun = await calls.actions.run.call({ ...order, why, consent: shown.consent });
-        if (action.kind === 'failover') rememberLeader(begun.operationId, cluster?.leader?.nodeId);
+        const begun = await engineCalls.actions.run.call({ ...order, why, consent: shown.consent });
+        if (action.kind === 'failover') rememberLeaderForUndo(begun.operationId, cluster?.leader?.nodeId);
         return begun;
       }}
     />

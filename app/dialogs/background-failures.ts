@@ -26,13 +26,13 @@ export function dismissBackgroundFailure(id: number): void {
   backgroundFailures.set(backgroundFailures.get().filter((one) => one.id !== id));
 }
 
-export type NamedChange = Pick<BackgroundFailure, 'title' | 'clusterName'>;
+export type ChangeLabel = Pick<BackgroundFailure, 'title' | 'clusterName'>;
 
 /**
  * The call behind a `ChangeDialog`. It continues if the dialog is closed. `onSuccess` and `onError` run only while the
  * dialog is open, because another may be open later. `onSettled` always runs.
  */
-export function useChangeMutation<T, V extends NamedChange>(options: MutationOptions<T, Error, V>) {
+export function useChangeMutation<T, V extends ChangeLabel>(options: MutationOptions<T, Error, V>) {
   const [isOpen] = useState(() => createStore(true));
   useEffect(() => {
     isOpen.set(true);
@@ -41,7 +41,7 @@ export function useChangeMutation<T, V extends NamedChange>(options: MutationOpt
   return useMutation(dialogMutationOptions(isOpen.get, options));
 }
 
-export function dialogMutationOptions<T, V extends NamedChange>(
+export function dialogMutationOptions<T, V extends ChangeLabel>(
   isOpen: () => boolean,
   options: MutationOptions<T, Error, V>,
 ): MutationOptions<T, Error, V> {

@@ -6,18 +6,18 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ComponentProps, type ReactNode, useLayoutEffect, useId, useReducer, useState } from 'react';
 import type { Failure } from '../../electron/contract/model.ts';
 import type { ChangePreview } from '../../electron/contract/preview.ts';
-import { isRunning, useOperation } from '../live/operations.ts';
+import { isOperationRunning, useOperation } from '../live/operations.ts';
 import { debouncedQuery } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
 import { BusyIndicator } from '../ui/busy.tsx';
 import type { Button } from '../ui/button.tsx';
-import { CheckField } from '../ui/check-field.tsx';
+import { CheckboxField } from '../ui/check-field.tsx';
 import { Dialog, type DialogButton } from '../ui/dialog.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
 import { TextField } from '../ui/field.tsx';
 import { type FormFields, useForm } from '../ui/use-form.ts';
-import { type NamedChange, useChangeMutation } from './background-failures.ts';
-import { StartedOperation } from './operation-progress.tsx';
+import { type ChangeLabel, useChangeMutation } from './background-failures.ts';
+import { StartedOperationView } from './operation-progress.tsx';
 
 /** What the operator is asked. A preview may override each of these. */
 interface Terms {
@@ -51,7 +51,7 @@ type AnyPreview =
       })
   | undefined;
 
-export interface PreviewConfig<Order, Shown> {
+export interface ChangePreviewConfig<Order, Shown> {
   readonly ask: (order: Order, options: { signal: AbortSignal }) => Promise<Shown>;
   readonly render: (shown: Shown) => ReactNode;
   readonly terms?: (shown: Shown) => Partial<Terms>;
@@ -69,14 +69,14 @@ interface Agreed<Shown> {
 }
 
 /** The cluster that a change concerns. */
-export interface ChangedCluster {
+export interface TargetCluster {
   readonly clusterId: string;
   readonly clusterName: string;
 }
 
 interface Props<Order, Shown, Result> extends Terms {
   readonly onClose: () => void;
-  readonly cluster?: ChangedCluster;
+  readonly cluster?: TargetCluster;
   readonly closeLabel?: string | undefined;
   /** The test id of the button that runs the change. */
   readonly testId?: string;
@@ -88,7 +88,7 @@ interface Props<Order, Shown, Result> extends Terms {
   readonly runsOnEnter?: boolean;
   /** The request built from the form. null: a field is missing or wrong. */
   readonly order: Order | null;
-  readonly preview?: PreviewConfig<NoInfer<Order>, Shown>;
+  readonly preview?: ChangePreviewConfig<NoInfer<Order>, Shown>;
 
   /** If the result has an `operationId`, the dialog follows that operation. Otherwise it closes, unless `renderResult` is set. */
   readonly run: (order: Order, agreed: Agreed<Shown>) => Promise<Result>;
@@ -124,7 +124,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   const [hasLeftForm, setLeftForm] = useState(false);
   const [round, previewAgain] = useReducer((count: number) => count + 1, 0);
   const sending = useChangeMutation({
-    mutationFn: (sent: Agreed<Shown> & NamedChange & { order: Order }) => props.run(sent.order, sent),
+    mutationFn: (sent: Agreed<Shown> & ChangeLabel & { order: Order }) => props.run(sent.order, sent),
     onSuccess: (result) => {
       if (!isDone(result)) previewAgain();
       else if (props.onDone) props.onDone(result);
@@ -189,7 +189,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
 
   if (sent !== null && (operationId !== null || props.renderResult)) {
     const hasSucceeded = operationId === null || operation?.state === 'succeeded';
-    const hasFailed = operation !== null && !isRunning(operation) && !hasSucceeded;
+    const hasFailed = operation !== null && !isOperationRunning(operation) && !hasSucceeded;
     const repeat = () => sending.mutate(sent.variables);
     return (
       <Dialog
@@ -205,7 +205,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
         ]}
       >
         <div className={column}>
-          {operationId !== null && <StartedOperation operation={operation} />}
+          {operationId !== null && <StartedOperationView operation={operation} />}
           {hasSucceeded && props.renderResult?.(sent.data, sent.variables.shown)}
         </div>
       </Dialog>
@@ -291,7 +291,7 @@ const isRefused = (shown: AnyPreview) => Boolean(shown?.refusals?.length);
 /** `isOutdated`: the displayed preview belongs to earlier input. */
 function usePreviewOf<Order, Shown>(
   order: Order | null,
-  preview: PreviewConfig<Order, Shown> | undefined,
+  preview: ChangePreviewConfig<Order, Shown> | undefined,
   { subject, enabled }: { subject: string; enabled: boolean },
 ) {
   const isWanted = order !== null && preview !== undefined;
@@ -325,7 +325,7 @@ function useConsent({ accept = [], confirm }: Terms, subject: string) {
   const fields = (
     <>
       {boxes.map((box) => (
-        <CheckField
+        <CheckboxField
           key={box.label}
           {...box}
           checked={isTicked(box)}

@@ -1,17 +1,17 @@
 /** Asks for a client, a rate and a duration, and previews the limit. */
 import { useQuery } from '@tanstack/react-query';
-import { clientSelectorsOf, totalOf } from '../../cluster-node/shared/contract/clients/client-calls.ts';
+import { clientSelectorsOf, sumCounts } from '../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
   clientSelectorSchema,
-  limitRateSchema,
-  MAX_LIMIT_RATE,
-  MAX_LIMIT_TTL_MS,
-  MAX_SELECTOR_LENGTH,
-  MIN_LIMIT_TTL_MS,
+  clientLimitRateSchema,
+  MAX_CLIENT_LIMIT_RATE,
+  MAX_CLIENT_LIMIT_TTL_MS,
+  MAX_CLIENT_SELECTOR_LENGTH,
+  MIN_CLIENT_LIMIT_TTL_MS,
 } from '../../cluster-node/shared/contract/clients/client-limits.ts';
-import { readDuration } from '../../electron/contract/quantities.ts';
+import { parseDurationInput } from '../../electron/contract/quantities.ts';
 import { useCluster } from '../live/fleet.ts';
-import { calls } from '../state/calls.ts';
+import { engineCalls } from '../state/calls.ts';
 import { TextField } from '../ui/field.tsx';
 import { remedyHints } from '../ui/hints.tsx';
 import { MessageList } from '../ui/message-list.tsx';
@@ -25,11 +25,11 @@ const REFRESH_MS = 3000;
 /** The report lists only the busiest clients, so the rate of any other is unknown. */
 function usePresentRate(clusterId: string, selector: string): number | null {
   const { data, error } = useQuery(
-    calls.clients.traffic.queryOptions({ input: { clusterId }, refetchInterval: REFRESH_MS }),
+    engineCalls.clients.traffic.queryOptions({ input: { clusterId }, refetchInterval: REFRESH_MS }),
   );
   const matching = data?.clients.filter((one) => clientSelectorsOf(one).includes(selector.trim())) ?? [];
   if (data === undefined || error !== null || matching.length === 0) return null;
-  const requests = matching.reduce((sum, one) => sum + totalOf(one.calls), 0);
+  const requests = matching.reduce((sum, one) => sum + sumCounts(one.calls), 0);
   return (requests * 1000) / Math.max(1000, data.toUnixMs - data.fromUnixMs);
 }
 
@@ -49,12 +49,16 @@ export function ClientLimitDialog({
   const initial = { client: request.client, rate: request.rate?.toString(), ttl: '60m' };
   const form = useForm(initial, (values, reject) => {
     const client = clientSelectorSchema.safeParse(values.client.trim()).data;
-    const rate = !values.rate?.trim() ? undefined : limitRateSchema.safeParse(Number(values.rate)).data;
-    const durationMs = readDuration(values.ttl, { min: MIN_LIMIT_TTL_MS, max: MAX_LIMIT_TTL_MS, step: 1 });
-    if (values.client.trim().length > MAX_SELECTOR_LENGTH)
-      reject('client', `Enter at most ${MAX_SELECTOR_LENGTH} characters.`);
+    const rate = !values.rate?.trim() ? undefined : clientLimitRateSchema.safeParse(Number(values.rate)).data;
+    const durationMs = parseDurationInput(values.ttl, {
+      min: MIN_CLIENT_LIMIT_TTL_MS,
+      max: MAX_CLIENT_LIMIT_TTL_MS,
+      step: 1,
+    });
+    if (values.client.trim().length > MAX_CLIENT_SELECTOR_LENGTH)
+      reject('client', `Enter at most ${MAX_CLIENT_SELECTOR_LENGTH} characters.`);
     if (rate === undefined && values.rate !== undefined)
-      reject('rate', `Enter a whole number from 0 to ${MAX_LIMIT_RATE}.`);
+      reject('rate', `Enter a whole number from 0 to ${MAX_CLIENT_LIMIT_RATE}.`);
     if (typeof durationMs !== 'number') return reject('ttl', durationMs.message);
     return client === undefined || rate === undefined ? null : { kind, clusterId, client, rate, durationMs };
   });
@@ -71,7 +75,7 @@ export function ClientLimitDialog({
       asksWhy
       order={form.order}
       preview={{
-        ask: calls.actions.preview.call,
+        ask: engineCalls.actions.preview.call,
         follows: 'typing',
         render: ({ refusals, remedies, warnings }) => (
           <>
@@ -81,7 +85,7 @@ export function ClientLimitDialog({
         ),
         terms: ({ words }) => ({ verb: words.run }),
       }}
-      run={(order, { shown, why }) => calls.actions.run.call({ ...order, why, consent: shown.consent })}
+      run={(order, { shown, why }) => engineCalls.actions.run.call({ ...order, why, consent: shown.consent })}
     >
       <div className="grid grid-cols-2 gap-3">
         <TextField

@@ -1,7 +1,7 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
 import type { ActionConsequence } from '../../electron/contract/actions.ts';
-import { ConsequenceView } from './consequence-view.tsx';
+import { ActionConsequenceView } from './consequence-view.tsx';
 
 it('says where to find the remedy of a refusal', () => {
   const availability = { working: 2, voters: 3, tolerates: 0, writable: true } as ActionConsequence['before'];
@@ -14,6 +14,8 @@ it('says where to find the remedy of a refusal', () => {
     after: availability,
     expectedUnavailabilityMs: 0,
   };
-  const html = renderToStaticMarkup(<ConsequenceView consequence={consequence as ActionConsequence} cluster={null} />);
+  const html = renderToStaticMarkup(
+    <ActionConsequenceView consequence={consequence as ActionConsequence} cluster={null} />,
+  );
   expect(html).toContain('Nodes › Status');
 });

@@ -8,10 +8,10 @@ import { cn } from '../ui/class-names.ts';
 import { Collapsible } from '../ui/collapsible.tsx';
 import { remedyHints } from '../ui/hints.tsx';
 import { MessageList } from '../ui/message-list.tsx';
-import { Swatch } from '../ui/swatch.tsx';
+import { NodeColourSwatch } from '../ui/swatch.tsx';
 import { writeLossOf } from './action-button.ts';
 
-export function ConsequenceView(props: {
+export function ActionConsequenceView(props: {
   consequence: ActionConsequence;
   cluster: ClusterView | null;
   compact?: boolean;
@@ -66,7 +66,7 @@ export function ConsequenceView(props: {
               describeLeader(consequence)
             ) : (
               <span className="inline-flex items-center gap-1.5">
-                <Swatch memberSlot={leader.memberSlot} />
+                <NodeColourSwatch memberSlot={leader.memberSlot} />
                 {leader.name}
                 {props.cluster?.leader?.nodeId === leader.nodeId && <span className="text-faint">unchanged</span>}
               </span>

@@ -1,15 +1,15 @@
 /** Checks of text fields. Each returns the message to show below the field. null: valid or empty. */
 import { folderSchema, nameSchema } from '../../electron/contract/model.ts';
 
-export function nameProblem(name: string): string | null {
+export function nameFieldProblem(name: string): string | null {
   return name === '' ? null : (nameSchema.safeParse(name).error?.issues[0]?.message ?? null);
 }
 
-export function folderProblem(folder: string): string | null {
+export function folderFieldProblem(folder: string): string | null {
   return folder === '' ? null : (folderSchema.safeParse(folder).error?.issues[0]?.message ?? null);
 }
 
-export function portProblem(port: string): string | null {
+export function portFieldProblem(port: string): string | null {
   if (port === '') return null;
   return /^\d+$/.test(port) && Number(port) >= 1 && Number(port) <= 65535
     ? null

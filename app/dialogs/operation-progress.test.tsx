@@ -1,10 +1,10 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { describe, expect, it, vi } from 'vitest';
 import type { Failure, Operation } from '../../electron/contract/model.ts';
-import { progressRatio, OperationProgress } from './operation-progress.tsx';
+import { operationProgressRatio, OperationProgress } from './operation-progress.tsx';
 
 vi.mock('../state/clock.ts', () => ({ useNow: () => 1000 }));
-vi.mock('../live/operations.ts', () => ({ isRunning: () => false }));
+vi.mock('../live/operations.ts', () => ({ isOperationRunning: () => false }));
 
 const message = 'No file was written.';
 
@@ -31,13 +31,13 @@ it("keeps the lines of a node's log apart, in the failure and in its step", () =
   expect(html.match(/whitespace-pre-line[^>]*>did not start\n/g)).toHaveLength(2);
 });
 
-describe('progressRatio', () => {
+describe('operationProgressRatio', () => {
   function ratioAt(operationId: string, [done, known]: readonly [number, number], state = 'running'): number {
     const steps = Array.from({ length: known }, (_, at) => ({
       state: at < done ? 'succeeded' : 'pending',
       progressRatio: null,
     }));
-    return progressRatio({ operationId, kind: 'membersChange', state, steps } as Operation);
+    return operationProgressRatio({ operationId, kind: 'membersChange', state, steps } as Operation);
   }
 
   it('moves on with each step when more steps become known, and is full only at the end', () => {

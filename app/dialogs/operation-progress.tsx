@@ -3,18 +3,18 @@ import { Progress } from '@base-ui/react/progress';
 import { useMutation } from '@tanstack/react-query';
 import { Check, CircleDashed, CircleHelp, Equal, Loader, Minus, X } from 'lucide-react';
 import { useEffect } from 'react';
-import { formatDuration, plural } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, pluralizeWithCommas } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Operation, OperationStep } from '../../electron/contract/model.ts';
-import { isRunning } from '../live/operations.ts';
-import { calls } from '../state/calls.ts';
+import { isOperationRunning } from '../live/operations.ts';
+import { engineCalls } from '../state/calls.ts';
 import { useNow } from '../state/clock.ts';
 import { createStore } from '../state/store.ts';
-import { withBreakPoints } from '../ui/breakable.tsx';
+import { withLineBreakHints } from '../ui/breakable.tsx';
 import { BusyIndicator } from '../ui/busy.tsx';
 import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { FailureNote } from '../ui/failure-note.tsx';
-import { Prose } from '../ui/prose.tsx';
+import { TextWithInlineCode } from '../ui/prose.tsx';
 
 const ended = new Set<OperationStep['state']>(['succeeded', 'unchanged', 'skipped', 'failed', 'unknown']);
 
@@ -43,14 +43,14 @@ export function OperationProgress({ operation }: { operation: Operation }) {
         </span>
         <span className="ml-auto text-xs text-faint">
           {/* No total: an operation may find further steps as it runs. */}
-          {done > 0 && `${plural(done, 'step')} done · `}
+          {done > 0 && `${pluralizeWithCommas(done, 'step')} done · `}
           {formatDuration(Math.max(0, (operation.endedAtUnixMs ?? now) - operation.startedAtUnixMs))}
         </span>
-        {isRunning(operation) && <StopButton operationId={operation.operationId} />}
+        {isOperationRunning(operation) && <StopButton operationId={operation.operationId} />}
       </div>
-      <ProgressBar operation={operation} />
+      <OperationProgressBar operation={operation} />
       {operation.outcome !== null && operation.outcome !== operation.failure?.message && (
-        <Prose text={operation.outcome} />
+        <TextWithInlineCode text={operation.outcome} />
       )}
       {shown.map((failure) => (
         <FailureNote key={`${failure.host} ${failure.step} ${failure.message}`} failure={failure} />
@@ -77,7 +77,7 @@ export function OperationProgress({ operation }: { operation: Operation }) {
 
 /** The button reports no outcome, because the operation's progress view shows how it ended. */
 function StopButton({ operationId }: { operationId: string }) {
-  const stop = useMutation(calls.operations.stop.mutationOptions());
+  const stop = useMutation(engineCalls.operations.stop.mutationOptions());
   const isAsked = stop.isPending || stop.isSuccess;
   return (
     <Button
@@ -92,7 +92,7 @@ function StopButton({ operationId }: { operationId: string }) {
   );
 }
 
-export function ProgressBar({ operation }: { operation: Operation }) {
+export function OperationProgressBar({ operation }: { operation: Operation }) {
   const tone =
     operation.state === 'failed'
       ? 'bg-bad'
@@ -102,7 +102,7 @@ export function ProgressBar({ operation }: { operation: Operation }) {
           ? 'bg-ok'
           : 'bg-accent';
   return (
-    <Progress.Root value={Math.round(progressRatio(operation) * 100)} aria-label={operation.title}>
+    <Progress.Root value={Math.round(operationProgressRatio(operation) * 100)} aria-label={operation.title}>
       <Progress.Track className="h-1.5 overflow-hidden rounded-full bg-raise">
         <Progress.Indicator className={cn('h-full rounded-full transition-[width] duration-300', tone)} />
       </Progress.Track>
@@ -120,9 +120,9 @@ function StepLine({ step, now }: { step: OperationStep; now: number }) {
         {step.step}{' '}
         {step.detail !== null &&
           (step.failure ? (
-            <Prose className={detail} text={step.detail} />
+            <TextWithInlineCode className={detail} text={step.detail} />
           ) : (
-            <span className={detail}>{withBreakPoints(step.detail)}</span>
+            <span className={detail}>{withLineBreakHints(step.detail)}</span>
           ))}
       </span>
       <span className="shrink-0 text-xs whitespace-nowrap text-faint">
@@ -141,7 +141,7 @@ function groupByHost(steps: readonly OperationStep[]): { host: string | null; st
 }
 
 /** `operation` null: the engine has not reported it yet. */
-export function StartedOperation({ operation }: { operation: Operation | null }) {
+export function StartedOperationView({ operation }: { operation: Operation | null }) {
   return operation === null ? (
     <BusyIndicator>Started. Waiting for progress…</BusyIndicator>
   ) : (
@@ -185,7 +185,7 @@ export function useWatchedOperation(operationId: string): void {
  * How far the bar of an operation is filled. An operation learns its steps as it goes, so the share of finished steps can
  * fall. The bar must not: each finished step fills its share of what is still empty.
  */
-export function progressRatio({ operationId, kind, state, steps }: Operation): number {
+export function operationProgressRatio({ operationId, kind, state, steps }: Operation): number {
   if (state !== 'pending' && state !== 'running') {
     shown.delete(operationId);
     return 1;

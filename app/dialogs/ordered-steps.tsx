@@ -1,6 +1,6 @@
-import { Prose } from '../ui/prose.tsx';
+import { TextWithInlineCode } from '../ui/prose.tsx';
 /** The steps of a change, in order. */
-export function OrderedSteps({ runs }: { runs: readonly string[] | undefined }) {
+export function ChangeStepList({ runs }: { runs: readonly string[] | undefined }) {
   if (!runs?.length) return null;
   return (
     <ol
@@ -9,7 +9,7 @@ export function OrderedSteps({ runs }: { runs: readonly string[] | undefined }) 
     >
       {runs.map((run) => (
         <li key={run} className="py-0.5 [overflow-wrap:anywhere]">
-          <Prose text={run} />
+          <TextWithInlineCode text={run} />
         </li>
       ))}
     </ol>

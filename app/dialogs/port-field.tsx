@@ -1,6 +1,6 @@
 /** A field for a TCP port. The placeholder says what an empty field means. */
 import { TextField } from '../ui/field.tsx';
-import { portProblem } from './field-problems.ts';
+import { portFieldProblem } from './field-problems.ts';
 
 interface PortFieldProps {
   readonly label: string;
@@ -15,7 +15,7 @@ export function PortField({ value, onChange, ...styles }: PortFieldProps) {
     <TextField
       {...styles}
       inputMode="numeric"
-      problem={portProblem(value)}
+      problem={portFieldProblem(value)}
       value={value}
       onChange={(event) => onChange(event.target.value)}
     />

@@ -3,10 +3,10 @@ import { actionSchema } from '../../electron/contract/actions.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import type { Remedy } from '../../electron/contract/remedies.ts';
 import { settingTexts } from '../../electron/contract/settings.ts';
-import { linkToRevokeBy } from '../route/data-places.ts';
+import { linkToRevokeClientLeases } from '../route/data-places.ts';
 import { navDestinationOf, opensDialog } from '../route/destinations.ts';
-import { goTo } from '../route/router.ts';
-import { goToDestination, openActionDialog, openLimitDialog } from './requests.ts';
+import { goToRoute } from '../route/router.ts';
+import { goToNavDestination, openActionDialog, openClientLimitDialog } from './requests.ts';
 
 /** A label that ends in "…" opens a dialog. Nothing is changed before the operator agrees there. */
 export interface RemedyAction {
@@ -35,13 +35,16 @@ function actionOf(
   { clusterId, nodes, maintenance, leaving = [] }: Cluster,
 ): RemedyAction | undefined {
   if (kind === 'endMaintenance' && maintenance)
-    return { label: `Go to ${host}`, run: () => goTo({ screen: 'host', hostId: maintenance.hostId, tab: 'overview' }) };
+    return {
+      label: `Go to ${host}`,
+      run: () => goToRoute({ screen: 'host', hostId: maintenance.hostId, tab: 'overview' }),
+    };
   const toJob = (job: Remedy['kind'], label?: string, nodeId?: string): RemedyAction | undefined => {
     const destination = navDestinationOf(job);
     if (destination === undefined) return undefined;
     return {
       label: `${label ?? destination.label}${opensDialog(destination) ? '…' : ''}`,
-      run: () => goToDestination(destination, clusterId, nodeId),
+      run: () => goToNavDestination(destination, clusterId, nodeId),
     };
   };
   const toContinue = {
@@ -56,7 +59,7 @@ function actionOf(
     ...(client && {
       limitClient: {
         label: `${rate === 0 ? 'Block' : 'Limit'} ${client}…`,
-        run: () => openLimitDialog(clusterId, client, rate),
+        run: () => openClientLimitDialog(clusterId, client, rate),
       },
       unlimitClient: {
         label: `Remove the limit on ${client}…`,
@@ -64,7 +67,7 @@ function actionOf(
       },
       revokeLeases: {
         label: `Revoke the leases of ${client}…`,
-        run: () => location.assign(linkToRevokeBy(clusterId, client)),
+        run: () => location.assign(linkToRevokeClientLeases(clusterId, client)),
       },
     }),
     healFaults: { label: 'Heal everything…', run: () => openActionDialog({ kind: 'healAll', clusterId }) },
@@ -78,7 +81,7 @@ function actionOf(
     restartCluster: toJob(kind, 'Continue the restart'),
     adoptCluster: {
       label: 'Adopt the cluster again',
-      run: () => goTo({ screen: 'cluster', clusterId, tab: 'settings' }),
+      run: () => goToRoute({ screen: 'cluster', clusterId, tab: 'settings' }),
     },
   };
   const node = [...nodes, ...leaving].find((one) => one.name === name);
@@ -90,8 +93,14 @@ function actionOf(
     replaceNode: toJob(kind, `Replace ${name}`, nodeId),
     replaceWithOtherPorts: toJob(kind, `Replace ${name}`, nodeId),
     removeNode: toJob(kind, `Remove ${name}`, nodeId),
-    showLog: { label: `Logs of ${name}`, run: () => goTo({ screen: 'cluster', clusterId, tab: 'journal', nodeId }) },
-    showHost: { label: `Go to ${host ?? 'its host'}`, run: () => goTo({ screen: 'host', hostId, tab: 'overview' }) },
+    showLog: {
+      label: `Logs of ${name}`,
+      run: () => goToRoute({ screen: 'cluster', clusterId, tab: 'journal', nodeId }),
+    },
+    showHost: {
+      label: `Go to ${host ?? 'its host'}`,
+      run: () => goToRoute({ screen: 'host', hostId, tab: 'overview' }),
+    },
   };
   // A post-mortem may name a node that has left since.
   return kind in ofNode ? node && ofNode[kind] : (ofCluster[kind] ?? toJob(kind));

@@ -1,16 +1,16 @@
 /** Which dialog is open: the preview of an action, an operation, or a dialog of a screen. */
 import type { Action } from '../../electron/contract/actions.ts';
-import type { MembersChange } from '../../electron/contract/members.ts';
+import type { MembershipChange } from '../../electron/contract/members.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import {
-  type ClusterDialog,
+  type ClusterDialogKind,
   type NavDestination,
-  type FleetDialog,
-  linkToDestination,
+  type FleetDialogKind,
+  linkToNavDestination,
   opensDialog,
 } from '../route/destinations.ts';
 import { parseRoute } from '../route/route.ts';
-import { goTo } from '../route/router.ts';
+import { goToRoute } from '../route/router.ts';
 import { createStore, useStore } from '../state/store.ts';
 import type { DialogButton } from '../ui/dialog.tsx';
 
@@ -25,22 +25,22 @@ export type DialogRequest =
       readonly opening: number;
     }
   | { readonly kind: 'operation'; readonly operationId: string }
-  | { readonly kind: ClusterDialog | 'recover'; readonly clusterId: string }
+  | { readonly kind: ClusterDialogKind | 'recover'; readonly clusterId: string }
   /** `nodeId` and `hostIds` are selected at first. */
   | {
       readonly kind: 'members';
       readonly clusterId: string;
-      readonly change: MembersChange['kind'];
+      readonly change: MembershipChange['kind'];
       readonly nodeId: string;
     }
-  | { readonly kind: FleetDialog; readonly hostIds?: string[] | undefined };
+  | { readonly kind: FleetDialogKind; readonly hostIds?: string[] | undefined };
 
 const opened = createStore<DialogRequest | null>(null);
 
 export const openDialog: (request: DialogRequest) => void = opened.set;
 
 /** The open dialog, and a function that closes it unless another one has replaced it. */
-export function useDialog(): [DialogRequest | null, () => void] {
+export function useCurrentDialog(): [DialogRequest | null, () => void] {
   const request = useStore(opened);
   const close = () => {
     if (opened.get() === request) opened.set(null);
@@ -57,7 +57,7 @@ export function openActionDialog(action: Action): void {
 let openings = 0;
 
 /** Opens the form of a limit. Without `rate`, the form proposes one from the client's traffic. */
-export function openLimitDialog(clusterId: string, client: string, rate?: number): void {
+export function openClientLimitDialog(clusterId: string, client: string, rate?: number): void {
   openings += 1;
   openDialog({ kind: 'clientLimit', clusterId, client, rate, opening: openings });
 }
@@ -67,22 +67,22 @@ export interface ClusterDialogProps {
   readonly onClose: () => void;
 }
 
-export function openClusterDialog(kind: ClusterDialog | 'recover', clusterId: string): void {
+export function openClusterDialog(kind: ClusterDialogKind | 'recover', clusterId: string): void {
   openDialog({ kind, clusterId });
 }
 
 /** Opens a job's page and its dialog. If the job's cluster is already on the screen, the dialog opens over the current tab. */
-export function goToDestination(destination: NavDestination, clusterId: string, nodeId = ''): void {
+export function goToNavDestination(destination: NavDestination, clusterId: string, nodeId = ''): void {
   const { tab, dialog } = destination;
-  if (dialog === 'limit') return openLimitDialog(clusterId, '');
+  if (dialog === 'limit') return openClientLimitDialog(clusterId, '');
   if (dialog === 'recover') return openClusterDialog(dialog, clusterId);
   if (tab === undefined) {
-    goTo({ screen: 'fleet' });
+    goToRoute({ screen: 'fleet' });
     return openDialog({ kind: dialog });
   }
   const { query, change } = destination;
-  if (query) return location.assign(linkToDestination(destination, clusterId));
-  if (!opensDialog(destination) || shownSubject() !== clusterId) goTo({ screen: 'cluster', clusterId, tab });
+  if (query) return location.assign(linkToNavDestination(destination, clusterId));
+  if (!opensDialog(destination) || shownSubject() !== clusterId) goToRoute({ screen: 'cluster', clusterId, tab });
   if (change) openDialog({ kind: 'members', clusterId, change, nodeId });
   else if (dialog) openClusterDialog(dialog, clusterId);
 }
@@ -101,7 +101,7 @@ export function closeStaleDialog(): void {
 
 export function openClusterButton(clusterId: string, onClose: () => void): DialogButton {
   const onClick = () => {
-    goTo({ screen: 'cluster', clusterId, tab: 'overview' });
+    goToRoute({ screen: 'cluster', clusterId, tab: 'overview' });
     onClose();
   };
   return { label: 'Open the cluster', variant: 'primary', onClick };

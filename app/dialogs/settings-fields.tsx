@@ -1,7 +1,7 @@
 /** The fields for the settings of a new or existing cluster. */
 import {
   type ClusterSettings,
-  readSetting,
+  parseSetting,
   type SettingName,
   type SettingsChange,
   settingNames,
@@ -14,7 +14,7 @@ export type SettingsForm = Readonly<Partial<Record<SettingName, string>>>;
 
 /** null: a field is invalid. */
 export function settingsChangeFromForm(typed: SettingsForm): SettingsChange | null {
-  const changes = settingNames.map((name) => (typed[name] === undefined ? {} : readSetting(name, typed[name])));
+  const changes = settingNames.map((name) => (typed[name] === undefined ? {} : parseSetting(name, typed[name])));
   return changes.some((change) => typeof change === 'string') ? null : Object.assign({}, ...changes);
 }
 
@@ -39,7 +39,7 @@ export function SettingsFields({ names = settingNames, before, typed, onChange }
         };
         const options = choices?.map((value) => ({ value, label: value }));
         if (options) return <SelectField key={name} {...field} hint={meaning} options={options} />;
-        const change = readSetting(name, text);
+        const change = parseSetting(name, text);
         return (
           <TextField
             key={name}

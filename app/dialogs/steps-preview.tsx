@@ -1,19 +1,19 @@
 import type { Failure } from '../../electron/contract/model.ts';
 import type { PlannedStepsRequest } from '../../electron/contract/planned-steps.ts';
-import { calls } from '../state/calls.ts';
+import { engineCalls } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
 import { Collapsible } from '../ui/collapsible.tsx';
 import { MessageList } from '../ui/message-list.tsx';
-import type { PreviewConfig } from './change-dialog.tsx';
-import { OrderedSteps } from './ordered-steps.tsx';
+import type { ChangePreviewConfig } from './change-dialog.tsx';
+import { ChangeStepList } from './ordered-steps.tsx';
 
 /** A preview that consists only of a list of steps. An incomplete request shows no steps; running it reports the error. */
-export const stepsPreview: PreviewConfig<
+export const stepsPreviewConfig: ChangePreviewConfig<
   PlannedStepsRequest,
   { runs: string[]; refusals?: string[] | undefined; warnings?: string[] | undefined; failure?: Failure }
 > = {
   ask: (order, options) =>
-    calls.plans.steps.call(order, options).catch((error: unknown) => ({ runs: [], failure: failureOf(error) })),
+    engineCalls.plans.steps.call(order, options).catch((error: unknown) => ({ runs: [], failure: failureOf(error) })),
   follows: 'typing',
   render: ({ runs, refusals = [], warnings = [], failure }) =>
     refusals.length > 0 ? (
@@ -22,7 +22,7 @@ export const stepsPreview: PreviewConfig<
       <>
         {runs.length > 0 && (
           <Collapsible title="Steps">
-            <OrderedSteps runs={runs} />
+            <ChangeStepList runs={runs} />
           </Collapsible>
         )}
         <MessageList tone="warning" items={warnings} />

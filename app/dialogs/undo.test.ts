@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ClusterView, Operation } from '../../electron/contract/model.ts';
-import { rememberLeader, undoActionFor } from './undo.ts';
+import { rememberLeaderForUndo, undoActionFor } from './undo.ts';
 
 const operation = (changes: Partial<Operation>) =>
   ({ operationId: 'o-1', state: 'succeeded', nodeId: 'n-2', startedAtUnixMs: 100, ...changes }) as Operation;
@@ -35,7 +35,7 @@ it('heals the fault that was injected, not an older one', () => {
 
 it('moves the leader back while the new one still leads', () => {
   expect(undoActionFor(operation({ kind: 'failover' }), cluster)).toBeNull();
-  rememberLeader('o-1', 'n-1');
+  rememberLeaderForUndo('o-1', 'n-1');
   expect(undoActionFor(operation({ kind: 'failover' }), cluster)?.action).toMatchObject({
     kind: 'failover',
     target: 'n-1',

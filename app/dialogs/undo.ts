@@ -10,7 +10,7 @@ export interface UndoAction {
 /** The previous leader, by the id of the operation that moved the leadership. Only for operations of this window. */
 const leadersBefore = new Map<string, string>();
 
-export function rememberLeader(operationId: string, nodeId: string | undefined): void {
+export function rememberLeaderForUndo(operationId: string, nodeId: string | undefined): void {
   if (nodeId !== undefined) leadersBefore.set(operationId, nodeId);
 }
 

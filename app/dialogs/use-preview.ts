@@ -2,7 +2,7 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import type { Action, ActionConsequence } from '../../electron/contract/actions.ts';
 import type { Failure } from '../../electron/contract/model.ts';
-import { calls, debouncedQuery } from '../state/calls.ts';
+import { engineCalls, debouncedQuery } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
 
 const AGAIN_MS = 2_000;
@@ -14,7 +14,7 @@ export interface ActionPreviewState {
 
 /** `action` null: no preview. `delayMs`: waits before a request, while the operator is still drawing. */
 export function useActionPreview(action: Action | null, delayMs = 0): ActionPreviewState {
-  const options = calls.actions.preview.queryOptions({ input: action ?? skipToken, refetchInterval: AGAIN_MS });
+  const options = engineCalls.actions.preview.queryOptions({ input: action ?? skipToken, refetchInterval: AGAIN_MS });
   const { data = null, error } = useQuery(debouncedQuery(delayMs, options));
   return error === null ? { consequence: data, failure: null } : { consequence: null, failure: failureOf(error) };
 }

@@ -1,17 +1,21 @@
 import { Copy, X } from 'lucide-react';
 import { Button } from '../ui/button.tsx';
-import { IconAction } from '../ui/icon-action.tsx';
+import { IconActionButton } from '../ui/icon-action.tsx';
 import { ScrollRegion } from '../ui/scroll-region.tsx';
 import { formatClock, formatDate } from '../words/format.ts';
 import { logLevelOf } from './journal-row.tsx';
-import type { JournalLane } from './lane.ts';
+import type { JournalLineSource } from './lane.ts';
 import type { JournalLine } from './lines.ts';
-import { readLogLine } from './log-line.ts';
+import { parseNodeLogLine } from './log-line.ts';
 
 /** The selected line in full. */
-export function SelectedLogLine(props: { line: JournalLine; lane: JournalLane | undefined; onClose: () => void }) {
+export function SelectedLogLine(props: {
+  line: JournalLine;
+  lane: JournalLineSource | undefined;
+  onClose: () => void;
+}) {
   const { line, lane } = props;
-  const { read } = readLogLine(line.line);
+  const { read } = parseNodeLogLine(line.line);
   return (
     <section aria-label="Selected line" className="border-t border-line px-3 py-2" data-testid="journal-chosen">
       <header className="flex items-center gap-3 text-xs text-faint">
@@ -28,9 +32,9 @@ export function SelectedLogLine(props: { line: JournalLine; lane: JournalLane | 
         >
           <Copy aria-hidden className="size-3.5" /> Copy raw line
         </Button>
-        <IconAction label="Close the line" onClick={props.onClose}>
+        <IconActionButton label="Close the line" onClick={props.onClose}>
           <X aria-hidden className="size-4" />
-        </IconAction>
+        </IconActionButton>
       </header>
       <ScrollRegion label="Text of the line" className="mt-1 max-h-44 overflow-auto">
         <p className="text-sm break-words whitespace-pre-wrap">{read?.message ?? line.line}</p>

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import type { JournalBatch, JournalPageRequest } from '../../electron/contract/journal.ts';
-import { connection, type EngineClient } from '../state/connection.ts';
+import { engineConnectionStore, type EngineClient } from '../state/connection.ts';
 import { JournalFeed } from './feed.ts';
 
 /** The lines from `from` to `to`, one per millisecond. */
@@ -20,7 +20,11 @@ async function openFeed(page: (request: JournalPageRequest) => Promise<JournalBa
     await new Promise((resolve) => signal.addEventListener('abort', resolve));
   };
   const client = { journal: { watch: async (...args: Parameters<typeof watch>) => watch(...args), page } };
-  connection.set({ ...connection.get(), state: 'online', client: client as unknown as EngineClient });
+  engineConnectionStore.set({
+    ...engineConnectionStore.get(),
+    state: 'online',
+    client: client as unknown as EngineClient,
+  });
   const feed = new JournalFeed({ kind: 'host', hostId: 'h-1' });
   onTestFinished(feed.start());
   await new Promise<void>((resolve) => {

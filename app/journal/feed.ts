@@ -7,21 +7,21 @@ import type { Failure } from '../../electron/contract/model.ts';
 import { failureOf } from '../state/failure.ts';
 import { followStream } from '../live/follow.ts';
 import { engineNow } from '../state/clock.ts';
-import { engine } from '../state/connection.ts';
+import { engineClient } from '../state/connection.ts';
 import { createStore, type ReactiveStore } from '../state/store.ts';
 import {
-  appendLines,
+  appendJournalLines,
   firstLineCursor,
   lastLineCursor,
   type JournalLine,
   journalLineKey,
   MAX_JOURNAL_LINES,
-  linesOfBatch,
+  journalLinesOfBatch,
 } from './lines.ts';
 
 const PAGE_LINES = 1000;
 
-export interface JournalState {
+export interface JournalFeedState {
   /** null: no answer yet. */
   readonly lines: readonly JournalLine[] | null;
   /** What is shown while paused. null: not paused, new lines are shown as they arrive. */
@@ -46,7 +46,7 @@ interface Held {
 const now: JournalCursor = { atUnixMs: null, positions: {} };
 
 export class JournalFeed {
-  readonly store: ReactiveStore<JournalState> = createStore<JournalState>({
+  readonly store: ReactiveStore<JournalFeedState> = createStore<JournalFeedState>({
     lines: null,
     held: null,
     sources: new Map(),
@@ -72,15 +72,15 @@ export class JournalFeed {
     });
   }
 
-  #set(change: Partial<JournalState>): void {
+  #set(change: Partial<JournalFeedState>): void {
     this.store.set({ ...this.store.get(), ...change });
   }
 
   #take(batch: JournalBatch): void {
     const { lines, held } = this.store.get();
-    const news = linesOfBatch(batch);
+    const news = journalLinesOfBatch(batch);
     this.#set({
-      lines: appendLines(lines ?? [], news),
+      lines: appendJournalLines(lines ?? [], news),
       held: held && { ...held, newLines: held.newLines + news.length },
       sources: this.#reported(batch.sources),
       failure: null,
@@ -115,7 +115,7 @@ export class JournalFeed {
     const [batch] = await this.#pages(place, ['before']);
     const { held } = this.store.get();
     if (batch === undefined || held === null) return;
-    const lines = [...linesOfBatch(batch), ...held.lines];
+    const lines = [...journalLinesOfBatch(batch), ...held.lines];
     const isApart = held.isApart || lines.length > MAX_JOURNAL_LINES;
     this.#set({ held: { ...held, lines: lines.slice(0, MAX_JOURNAL_LINES), isWhole: isEmpty(batch), isApart } });
   };
@@ -126,7 +126,7 @@ export class JournalFeed {
     const [batch] = place === null ? [] : await this.#pages(place, ['after']);
     const { held } = this.store.get();
     if (batch === undefined || held === null) return;
-    const lines = [...held.lines, ...linesOfBatch(batch)].slice(-MAX_JOURNAL_LINES);
+    const lines = [...held.lines, ...journalLinesOfBatch(batch)].slice(-MAX_JOURNAL_LINES);
     // A short page does not mean the end: a node may not have answered, or its lines may be long.
     const meetsLive = newest !== undefined && lines.some((line) => journalLineKey(line) === journalLineKey(newest));
     this.#set({ held: { ...held, lines, isWhole: false, isApart: !(meetsLive && haveAnswered(batch)) } });
@@ -137,7 +137,7 @@ export class JournalFeed {
     const place = { atUnixMs: Math.min(selectedUnixMs, engineNow()), positions: {} };
     const [before, after] = await this.#pages(place, ['before', 'after']);
     if (before === undefined || after === undefined) return;
-    const lines = [...linesOfBatch(before), ...linesOfBatch(after)];
+    const lines = [...journalLinesOfBatch(before), ...journalLinesOfBatch(after)];
     this.#set({ held: { lines, isWhole: isEmpty(before), isApart: true, newLines: 0, selectedUnixMs } });
   };
 
@@ -149,7 +149,7 @@ export class JournalFeed {
     this.#set({ isLoading: true, failure: null });
     try {
       const ask = (take: 'before' | 'after') =>
-        engine().journal.page({ of: this.#of, from, take, lines: PAGE_LINES }, { signal });
+        engineClient().journal.page({ of: this.#of, from, take, lines: PAGE_LINES }, { signal });
       const batches = await Promise.all(sides.map(ask));
       if (signal.aborted) return [];
       this.#set({ isLoading: false, sources: this.#reported(batches.flatMap(({ sources }) => sources)) });

@@ -1,7 +1,7 @@
 /** Filters journal lines. */
 import type { JournalLine } from './lines.ts';
 
-export interface LineFilter {
+export interface JournalLineFilter {
   /**
    * Words that a line must contain, ignoring case. A leading minus excludes lines with that word. Quotes keep several
    * words together.
@@ -13,7 +13,7 @@ export interface LineFilter {
   readonly hidden: ReadonlySet<string>;
 }
 
-export function filterLines(lines: readonly JournalLine[], filter: LineFilter): readonly JournalLine[] {
+export function filterJournalLines(lines: readonly JournalLine[], filter: JournalLineFilter): readonly JournalLine[] {
   const words = parseSearchTerms(filter.text);
   if (words.length === 0 && filter.level === 0 && filter.hidden.size === 0) return lines;
   return lines.filter((line) => {

@@ -4,7 +4,7 @@ import { useNowInSeconds } from '../state/clock.ts';
 import { ScrollRegion } from '../ui/scroll-region.tsx';
 import { formatDate } from '../words/format.ts';
 import { JournalRow } from './journal-row.tsx';
-import type { JournalLane } from './lane.ts';
+import type { JournalLineSource } from './lane.ts';
 import { type JournalLine, journalLineKey } from './lines.ts';
 
 const steps: Partial<Record<string, number>> = { ArrowDown: 1, ArrowUp: -1, PageDown: 20, PageUp: -20 };
@@ -13,7 +13,7 @@ const steps: Partial<Record<string, number>> = { ArrowDown: 1, ArrowUp: -1, Page
 export function JournalList(props: {
   label: string;
   lines: readonly JournalLine[];
-  lanes: ReadonlyMap<string, JournalLane>;
+  lanes: ReadonlyMap<string, JournalLineSource>;
   isFollowing: boolean;
   selectedUnixMs: number | null;
   selected: string | null;

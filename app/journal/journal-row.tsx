@@ -1,11 +1,11 @@
 import { memo } from 'react';
-import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../cluster-node/shared/contract/common/wording.ts';
 import { cn } from '../ui/class-names.ts';
 import { nodeColour } from '../ui/node-colour.ts';
 import { formatClock, formatDate } from '../words/format.ts';
-import type { JournalLane } from './lane.ts';
+import type { JournalLineSource } from './lane.ts';
 import { type JournalLine, journalLineKey } from './lines.ts';
-import { type LogLevel, readLogLine } from './log-line.ts';
+import { type LogLevel, parseNodeLogLine } from './log-line.ts';
 
 const washes: Partial<Record<LogLevel, string>> = { warn: 'bg-warnwash', error: 'bg-badwash', fatal: 'bg-badwash' };
 const tones: Record<LogLevel, string> = {
@@ -25,7 +25,7 @@ export function logLevelOf(level: number | null): LogLevel | null {
 
 interface RowProps {
   readonly line: JournalLine;
-  readonly lane: JournalLane | undefined;
+  readonly lane: JournalLineSource | undefined;
   readonly today: string;
   readonly isSelected: boolean;
   readonly onSelect: (key: string | null) => void;
@@ -59,7 +59,7 @@ export const JournalRow = memo(function JournalRow(props: RowProps) {
       <span className="name truncate font-medium text-dim">{line.identifier ?? lane?.name ?? line.sourceId}</span>
       {line.leftOut > 0 ? (
         <span className="col-span-2 truncate font-medium text-warn">
-          ⋯ {plural(line.leftOut, 'line')} omitted: too many to show
+          ⋯ {pluralizeWithCommas(line.leftOut, 'line')} omitted: too many to show
         </span>
       ) : (
         <>
@@ -72,7 +72,7 @@ export const JournalRow = memo(function JournalRow(props: RowProps) {
 });
 
 function Said({ line }: { line: string }) {
-  const { read } = readLogLine(line);
+  const { read } = parseNodeLogLine(line);
   if (read === null) return <span className="truncate font-mono text-xs">{line}</span>;
   return (
     <span className="truncate">

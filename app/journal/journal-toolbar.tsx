@@ -1,13 +1,13 @@
 import { ArrowDownToLine, Copy, Download, Pause } from 'lucide-react';
 import { type ReactNode, useEffect, useRef } from 'react';
-import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
-import { GoToTime } from '../charts/go-to-time.tsx';
+import { pluralizeWithCommas } from '../../cluster-node/shared/contract/common/wording.ts';
+import { GoToTimeField } from '../charts/go-to-time.tsx';
 import { engineNow } from '../state/clock.ts';
 import { Button } from '../ui/button.tsx';
 import { FilterField } from '../ui/filter-field.tsx';
-import { IconAction } from '../ui/icon-action.tsx';
+import { IconActionButton } from '../ui/icon-action.tsx';
 import { SegmentedControl } from '../ui/segmented.tsx';
-import type { LineFilter } from './filter.ts';
+import type { JournalLineFilter } from './filter.ts';
 
 const levels = [
   { value: 0, label: 'All' },
@@ -16,8 +16,8 @@ const levels = [
 ] as const;
 
 export function JournalToolbar(props: {
-  filter: LineFilter;
-  onFilter: (filter: LineFilter) => void;
+  filter: JournalLineFilter;
+  onFilter: (filter: JournalLineFilter) => void;
   /** Lines that arrived since the pause. null: not paused. */
   newLines: number | null;
   onHold: () => void;
@@ -49,7 +49,7 @@ export function JournalToolbar(props: {
         {props.children}
       </div>
       <div className="ml-auto flex items-end gap-1.5">
-        <GoToTime label="Go to a time in the logs" now={engineNow} onTime={props.onTime} className="h-8" />
+        <GoToTimeField label="Go to a time in the logs" now={engineNow} onTime={props.onTime} className="h-8" />
         {newLines === null ? (
           <Button onClick={props.onHold} data-testid="journal-hold">
             <Pause aria-hidden className="size-4" /> Pause
@@ -57,15 +57,15 @@ export function JournalToolbar(props: {
         ) : (
           <Button variant="primary" onClick={props.onFollow} data-testid="journal-follow">
             <ArrowDownToLine aria-hidden className="size-4" />
-            {newLines === 0 ? 'Follow' : `Follow · ${plural(newLines, 'new line')}`}
+            {newLines === 0 ? 'Follow' : `Follow · ${pluralizeWithCommas(newLines, 'new line')}`}
           </Button>
         )}
-        <IconAction label="Copy the lines shown" onClick={props.onCopy}>
+        <IconActionButton label="Copy the lines shown" onClick={props.onCopy}>
           <Copy aria-hidden className="size-4" />
-        </IconAction>
-        <IconAction label="Save the lines shown" onClick={props.onSave}>
+        </IconActionButton>
+        <IconActionButton label="Save the lines shown" onClick={props.onSave}>
           <Download aria-hidden className="size-4" />
-        </IconAction>
+        </IconActionButton>
       </div>
     </div>
   );

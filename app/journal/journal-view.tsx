@@ -1,31 +1,31 @@
 /** The logs of several nodes, or of one host, merged by time and updated live, with filters. */
 import { ChevronDown, ChevronUp } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
-import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { JournalScope } from '../../electron/contract/journal.ts';
-import { selectedTimeIn, parsePeriodChoice } from '../live/period-choice.ts';
+import { selectedTimeInQuery, parsePeriodChoice } from '../live/period-choice.ts';
 import { useRouteQuery } from '../route/router.ts';
-import { connection } from '../state/connection.ts';
+import { engineConnectionStore } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
 import { saveFile } from '../ui/save-file.ts';
 import { formatCount, formatDateTime } from '../words/format.ts';
 import { SelectedLogLine } from './chosen-line.tsx';
-import { type JournalState, JournalFeed } from './feed.ts';
-import { filterLines, type LineFilter } from './filter.ts';
+import { type JournalFeedState, JournalFeed } from './feed.ts';
+import { filterJournalLines, type JournalLineFilter } from './filter.ts';
 import { JournalList } from './journal-list.tsx';
 import { JournalToolbar } from './journal-toolbar.tsx';
-import type { JournalLane } from './lane.ts';
+import type { JournalLineSource } from './lane.ts';
 import { type JournalLine, journalLineKey } from './lines.ts';
-import { UnreachableLogSources, SourceToggles } from './source-strip.tsx';
+import { UnreachableLogSources, LogSourceToggles } from './source-strip.tsx';
 
 export interface JournalViewProps {
   /** The component's `key` must change whenever this scope changes. */
   readonly of: JournalScope;
   /** For the name of a saved file. */
   readonly name: string;
-  readonly lanes: readonly JournalLane[];
+  readonly lanes: readonly JournalLineSource[];
   /** The only source that is shown at first. null: all. */
   readonly only?: string | null;
 }
@@ -34,13 +34,13 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
   const [feed] = useState(() => new JournalFeed(of));
   useEffect(() => feed.start(), [feed]);
   const query = useRouteQuery();
-  const reached = useStore(connection, ({ client }) => client !== null);
+  const reached = useStore(engineConnectionStore, ({ client }) => client !== null);
   useEffect(() => {
     const range = parsePeriodChoice(query);
-    if (reached && range.kind === 'fixed') void feed.goTo(selectedTimeIn(query) ?? range.fromUnixMs);
+    if (reached && range.kind === 'fixed') void feed.goTo(selectedTimeInQuery(query) ?? range.fromUnixMs);
   }, [feed, query, reached]);
   const journal = useStore(feed.store);
-  const [filter, setFilter] = useState<LineFilter>(() => ({
+  const [filter, setFilter] = useState<JournalLineFilter>(() => ({
     text: '',
     level: 0,
     hidden: new Set(only === null ? [] : lanes.map((lane) => lane.sourceId).filter((each) => each !== only)),
@@ -48,7 +48,7 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
   const [selected, setSelected] = useState<string | null>(null);
   const { held } = journal;
   const all = held?.lines ?? journal.lines;
-  const shown = useMemo(() => filterLines(all ?? [], filter), [all, filter]);
+  const shown = useMemo(() => filterJournalLines(all ?? [], filter), [all, filter]);
   const byId = useMemo(() => new Map(lanes.map((lane) => [lane.sourceId, lane])), [lanes]);
   const chosen = selected === null ? undefined : shown.find((line) => journalLineKey(line) === selected);
   const text = () => journalText(shown, byId);
@@ -67,7 +67,11 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
         }
       >
         {lanes.length > 1 && (
-          <SourceToggles lanes={lanes} hidden={filter.hidden} onChange={(hidden) => setFilter({ ...filter, hidden })} />
+          <LogSourceToggles
+            lanes={lanes}
+            hidden={filter.hidden}
+            onChange={(hidden) => setFilter({ ...filter, hidden })}
+          />
         )}
       </JournalToolbar>
       <UnreachableLogSources lanes={lanes} sources={journal.sources} />
@@ -108,13 +112,13 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
 }
 
 /** Notes of the hosts about lines that they cannot show, such as those of other users. */
-function Notes({ journal }: { journal: JournalState }) {
+function Notes({ journal }: { journal: JournalFeedState }) {
   const notes = [...journal.sources.values()].flatMap(({ note }) => note ?? []);
   return notes.length === 0 ? null : <p className="text-xs text-dim">{notes.join(' ')}</p>;
 }
 
 /** The period of the loaded lines, and buttons to load more. */
-function Extent({ journal, shown, feed }: { journal: JournalState; shown: number; feed: JournalFeed }) {
+function Extent({ journal, shown, feed }: { journal: JournalFeedState; shown: number; feed: JournalFeed }) {
   const { held, isLoading } = journal;
   const all = held?.lines ?? journal.lines ?? [];
   const first = all[0];
@@ -122,7 +126,9 @@ function Extent({ journal, shown, feed }: { journal: JournalState; shown: number
     <header className="flex h-9 items-center gap-3 border-b border-line px-3 text-xs text-faint">
       {first !== undefined && (
         <span data-testid="journal-extent">
-          {shown === all.length ? plural(shown, 'line') : `${formatCount(shown)} of ${plural(all.length, 'line')}`}{' '}
+          {shown === all.length
+            ? pluralizeWithCommas(shown, 'line')
+            : `${formatCount(shown)} of ${pluralizeWithCommas(all.length, 'line')}`}{' '}
           since {formatDateTime(first.atUnixMs)}
         </span>
       )}
@@ -152,7 +158,7 @@ function Extent({ journal, shown, feed }: { journal: JournalState; shown: number
 }
 
 /** Journal lines as text for the clipboard or a file: oldest first, times in UTC. */
-function journalText(lines: readonly JournalLine[], lanes: ReadonlyMap<string, JournalLane>): string {
+function journalText(lines: readonly JournalLine[], lanes: ReadonlyMap<string, JournalLineSource>): string {
   return lines
     .map((line) => {
       const name = lanes.get(line.sourceId)?.name ?? line.sourceId;

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import type { JournalBatch } from '../../electron/contract/journal.ts';
-import { filterLines } from './filter.ts';
+import { filterJournalLines } from './filter.ts';
 import {
-  appendLines,
+  appendJournalLines,
   firstLineCursor,
   lastLineCursor,
   type JournalLine,
   MAX_JOURNAL_LINES,
-  linesOfBatch,
+  journalLinesOfBatch,
 } from './lines.ts';
 
 const line = (sourceId: string, atUnixMs: number, text = 'said', level = 30): JournalLine => ({
@@ -23,10 +23,12 @@ const times = (lines: readonly JournalLine[]) => lines.map(({ atUnixMs }) => atU
 
 it('inserts late lines by time, and limits the number of lines', () => {
   const before = [1, 4, 6, 9].map((at) => line('a', at));
-  expect(times(appendLines(before, [line('b', 5), line('b', 7), line('b', 10)]))).toEqual([1, 4, 5, 6, 7, 9, 10]);
-  expect(appendLines(before, [])).toBe(before);
+  expect(times(appendJournalLines(before, [line('b', 5), line('b', 7), line('b', 10)]))).toEqual([
+    1, 4, 5, 6, 7, 9, 10,
+  ]);
+  expect(appendJournalLines(before, [])).toBe(before);
   const many = Array.from({ length: MAX_JOURNAL_LINES }, (_, at) => line('a', at));
-  expect(times(appendLines(many, [line('a', MAX_JOURNAL_LINES)])).at(0)).toBe(1);
+  expect(times(appendJournalLines(many, [line('a', MAX_JOURNAL_LINES)])).at(0)).toBe(1);
 });
 
 it('shows once where lines were left out, before the next line', () => {
@@ -39,7 +41,7 @@ it('shows once where lines were left out, before the next line', () => {
       { ...source, sourceId: 'b', skippedLines: 0 },
     ],
   };
-  expect(linesOfBatch(batch).map(({ leftOut }) => leftOut)).toEqual([7, 0, 0, 0]);
+  expect(journalLinesOfBatch(batch).map(({ leftOut }) => leftOut)).toEqual([7, 0, 0, 0]);
 });
 
 it('gives the place to continue from for each source', () => {
@@ -52,7 +54,7 @@ it('gives the place to continue from for each source', () => {
 it('filters by words, excluded words, level and source', () => {
   const lines = [line('a', 1, 'Disk full', 50), line('a', 2, 'disk slow', 40), line('b', 3, 'elected')];
   const filtered = (text: string, level = 0, hidden: string[] = []) =>
-    times(filterLines(lines, { text, level, hidden: new Set(hidden) }));
+    times(filterJournalLines(lines, { text, level, hidden: new Set(hidden) }));
   expect(filtered('')).toEqual([1, 2, 3]);
   expect(filtered('DISK')).toEqual([1, 2]);
   expect(filtered('disk -full')).toEqual([2]);

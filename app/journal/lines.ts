@@ -14,7 +14,7 @@ export function journalLineKey({ sourceId, position, leftOut }: JournalLine): st
 }
 
 /** The batch's lines. Where lines were left out, an extra entry says how many. */
-export function linesOfBatch({ entries, sources }: JournalBatch): JournalLine[] {
+export function journalLinesOfBatch({ entries, sources }: JournalBatch): JournalLine[] {
   const leftOut = new Map(sources.map(({ sourceId, skippedLines }) => [sourceId, skippedLines]));
   return entries.flatMap((entry): JournalLine[] => {
     const count = leftOut.get(entry.sourceId) ?? 0;
@@ -25,7 +25,10 @@ export function linesOfBatch({ entries, sources }: JournalBatch): JournalLine[] 
 }
 
 /** Appends new lines. Lines of a host that answered late are inserted where their time belongs. */
-export function appendLines(before: readonly JournalLine[], news: readonly JournalLine[]): readonly JournalLine[] {
+export function appendJournalLines(
+  before: readonly JournalLine[],
+  news: readonly JournalLine[],
+): readonly JournalLine[] {
   const firstAt = news[0]?.atUnixMs;
   if (firstAt === undefined) return before;
   const from = before.findLastIndex(({ atUnixMs }) => atUnixMs <= firstAt) + 1;

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { formatBallot } from '../../electron/contract/model.ts';
 
-export interface LogLine {
+export interface NodeLogLine {
   readonly raw: string;
   /** null: not a record of the node's logger. Such lines are shown unchanged. */
   readonly read: {
@@ -26,7 +26,7 @@ const recordSchema = z.looseObject({
   msg: z.string().default(''),
 });
 
-export function readLogLine(raw: string): LogLine {
+export function parseNodeLogLine(raw: string): NodeLogLine {
   const record = recordOf(raw);
   if (record === null) return { raw, read: null };
   const at = new Date(record.time ?? Number.NaN).getTime();

@@ -2,13 +2,13 @@ import { TriangleAlert } from 'lucide-react';
 import type { JournalSource } from '../../electron/contract/journal.ts';
 import { useNow } from '../state/clock.ts';
 import { cn } from '../ui/class-names.ts';
-import { Swatch } from '../ui/swatch.tsx';
+import { NodeColourSwatch } from '../ui/swatch.tsx';
 import { formatAge } from '../words/format.ts';
-import type { JournalLane } from './lane.ts';
+import type { JournalLineSource } from './lane.ts';
 
 /** Buttons that show or hide the lines of each node. */
-export function SourceToggles(props: {
-  lanes: readonly JournalLane[];
+export function LogSourceToggles(props: {
+  lanes: readonly JournalLineSource[];
   hidden: ReadonlySet<string>;
   onChange: (hidden: ReadonlySet<string>) => void;
 }) {
@@ -35,7 +35,9 @@ export function SourceToggles(props: {
               isShown ? 'bg-raise text-text' : 'text-faint line-through',
             )}
           >
-            {memberSlot !== null && <Swatch memberSlot={memberSlot} className={cn(!isShown && 'opacity-40')} />}
+            {memberSlot !== null && (
+              <NodeColourSwatch memberSlot={memberSlot} className={cn(!isShown && 'opacity-40')} />
+            )}
             {name}
           </button>
         );
@@ -52,7 +54,7 @@ export function UnreachableLogSources({
   lanes,
   sources,
 }: {
-  lanes: readonly JournalLane[];
+  lanes: readonly JournalLineSource[];
   sources: ReadonlyMap<string, JournalSource>;
 }) {
   const now = useNow();

@@ -3,8 +3,8 @@ import { type IncidentBundle, queryBundleHistory, readBundle } from '../../elect
 import type { Period } from '../../electron/contract/period.ts';
 import { formatRoute } from '../route/route.ts';
 import { createStore } from '../state/store.ts';
-import type { Recording } from './recording.ts';
-import { MAX_CHART_POINTS, columnsToRows } from './rows.ts';
+import type { ChartRecording } from './recording.ts';
+import { MAX_CHART_POINTS, columnsToSampleRows } from './rows.ts';
 
 export type OpenedBundle =
   | { readonly kind: 'none' | 'reading' }
@@ -55,8 +55,10 @@ export function recordingInBundle(
   bundle: IncidentBundle,
   keys: readonly string[],
   { fromUnixMs, toUnixMs }: Period,
-): Recording {
-  const rows = columnsToRows(queryBundleHistory(bundle, { keys, fromUnixMs, toUnixMs, maxPoints: MAX_CHART_POINTS }));
+): ChartRecording {
+  const rows = columnsToSampleRows(
+    queryBundleHistory(bundle, { keys, fromUnixMs, toUnixMs, maxPoints: MAX_CHART_POINTS }),
+  );
   return {
     rows,
     fromUnixMs,

@@ -1,13 +1,13 @@
 /** The present and former members of each cluster, and the parts of its history that are still loading. */
 import { useQuery } from '@tanstack/react-query';
-import { calls } from '../state/calls.ts';
+import { engineCalls } from '../state/calls.ts';
 
 const AGAIN_MS = { loading: 1500, complete: 10_000 };
 
 /** The last answer is kept, so that charts also open while the engine does not respond. */
 export function useHistoryCoverage(enabled = true) {
   return useQuery(
-    calls.history.coverage.queryOptions({
+    engineCalls.history.coverage.queryOptions({
       enabled,
       gcTime: Infinity,
       refetchInterval: ({ state }) =>

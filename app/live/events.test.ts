@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { TimelineEvent } from '../../electron/contract/timeline-event.ts';
-import { addEvents } from './events.ts';
+import { mergeTimelineEvents } from './events.ts';
 
 const event = (eventId: number, atUnixMs: number): TimelineEvent => ({
   eventId,
@@ -14,7 +14,7 @@ const event = (eventId: number, atUnixMs: number): TimelineEvent => ({
 });
 
 it('sorts the newest first, without duplicates, up to the limit', () => {
-  const before = addEvents([], [event(1, 10), event(2, 20)], 3);
-  const after = addEvents(before, [event(2, 20), event(3, 15), event(4, 20)], 3);
+  const before = mergeTimelineEvents([], [event(1, 10), event(2, 20)], 3);
+  const after = mergeTimelineEvents(before, [event(2, 20), event(3, 15), event(4, 20)], 3);
   expect(after.map((each) => each.eventId)).toEqual([4, 2, 3]);
 });

@@ -6,7 +6,7 @@ import { followStream } from './follow.ts';
 const none: readonly TimelineEvent[] = [];
 
 /** `limit`: 1 to 500. */
-export function useEvents(clusterId: string, limit: number): readonly TimelineEvent[] {
+export function useTimelineEvents(clusterId: string, limit: number): readonly TimelineEvent[] {
   const [known, setKnown] = useState({ clusterId, events: none });
   useEffect(
     () =>
@@ -15,7 +15,7 @@ export function useEvents(clusterId: string, limit: number): readonly TimelineEv
         onValue: (batch) =>
           setKnown((before) => ({
             clusterId,
-            events: addEvents(before.clusterId === clusterId ? before.events : none, batch, limit),
+            events: mergeTimelineEvents(before.clusterId === clusterId ? before.events : none, batch, limit),
           })),
         whenItEnds: 'reopen',
       }),
@@ -25,7 +25,7 @@ export function useEvents(clusterId: string, limit: number): readonly TimelineEv
 }
 
 /** Newest first, at most `limit`. Removes duplicates: a subscription repeats some events after a reconnect. */
-export function addEvents(
+export function mergeTimelineEvents(
   before: readonly TimelineEvent[],
   batch: readonly TimelineEvent[],
   limit: number,

@@ -7,7 +7,7 @@ import { useMemo } from 'react';
 import type { FaultPeriod } from '../../electron/contract/history.ts';
 import type { FaultView } from '../../electron/contract/model.ts';
 import type { Period } from '../../electron/contract/period.ts';
-import { calls } from '../state/calls.ts';
+import { engineCalls } from '../state/calls.ts';
 import { useStore } from '../state/store.ts';
 import { fleetStore } from './fleet.ts';
 
@@ -30,7 +30,7 @@ export function useFaultPeriods(clusterId: string | null, whole: Period | null):
       ? null
       : { clusterId, fromUnixMs: whole.fromUnixMs, toUnixMs: whole.toUnixMs };
   const { data: answered = none } = useQuery(
-    calls.history.faults.queryOptions({ input: question ?? skipToken, placeholderData: keepPreviousData }),
+    engineCalls.history.faults.queryOptions({ input: question ?? skipToken, placeholderData: keepPreviousData }),
   );
   const recorded = question === null ? none : answered;
   return useMemo(() => mergeFaultPeriods(reported, recorded), [reported, recorded]);

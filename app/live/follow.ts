@@ -1,5 +1,5 @@
 /** Subscriptions that resume after a reconnect. */
-import { connection, type EngineClient } from '../state/connection.ts';
+import { engineConnectionStore, type EngineClient } from '../state/connection.ts';
 import { abortableDelay } from './pause.ts';
 
 const REOPEN_AFTER_MS = 1_000;
@@ -24,10 +24,10 @@ export function followStream<T>(options: {
           if (stop.signal.aborted) return;
           options.onValue(value);
         }
-        if (options.whenItEnds === 'stop' && connection.get().client === client) return;
+        if (options.whenItEnds === 'stop' && engineConnectionStore.get().client === client) return;
       } catch (error) {
         if (stop.signal.aborted) return;
-        if (connection.get().client === client) options.onError?.(error);
+        if (engineConnectionStore.get().client === client) options.onError?.(error);
       }
       await abortableDelay(REOPEN_AFTER_MS, stop.signal);
     }
@@ -40,13 +40,13 @@ function onlineClient(signal: AbortSignal): Promise<EngineClient | null> {
   return new Promise((resolve) => {
     let release = () => {};
     const update = () => {
-      const { client } = connection.get();
+      const { client } = engineConnectionStore.get();
       if (client === null && !signal.aborted) return;
       release();
       signal.removeEventListener('abort', update);
       resolve(signal.aborted ? null : client);
     };
-    release = connection.subscribe(update);
+    release = engineConnectionStore.subscribe(update);
     signal.addEventListener('abort', update);
     update();
   });

@@ -1,7 +1,7 @@
 /** The figures of a host in a table's row. */
 import type { HostHealthSummary } from '../../electron/contract/host-health.ts';
 import type { ClusterView, HostView, NodeView } from '../../electron/contract/model.ts';
-import { type DeduplicatedReasons, deduplicateHostReasons } from '../../electron/shared/one-computer.ts';
+import { type DeduplicatedHostReasons, deduplicateHostReasons } from '../../electron/shared/one-computer.ts';
 import { lastKnownHostState, lastKnownNodeState } from './last-known.ts';
 
 export interface HostRowData {
@@ -10,7 +10,7 @@ export interface HostRowData {
   readonly health: HostHealthSummary | null;
   readonly nodes: readonly NodeView[];
   /** The host's findings, without those that another host on the same computer shows already. */
-  readonly shownReasons: DeduplicatedReasons;
+  readonly shownReasons: DeduplicatedHostReasons;
 }
 
 export function buildHostRows(
@@ -29,13 +29,13 @@ export function buildHostRows(
 }
 
 /** Used share of the disk with the nodes' data. Without nodes: of the fullest disk. */
-export function diskRatio(host: HostView): number | null {
+export function hostDiskUsedRatio(host: HostView): number | null {
   const disks = lastKnownHostState(host).sample?.disks ?? [];
   const data = disks.filter((disk) => disk.holdsData);
   return highest((data.length > 0 ? data : disks).map((disk) => usedRatio(disk.totalBytes, disk.freeBytes)));
 }
 
-export function memoryRatio(host: HostView): number | null {
+export function hostMemoryUsedRatio(host: HostView): number | null {
   const { sample } = lastKnownHostState(host);
   return usedRatio(sample?.memoryTotalBytes, sample?.memoryAvailableBytes);
 }

@@ -3,7 +3,7 @@ import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { fromJsonDiffs } from '../../electron/contract/json-diff.ts';
 import type { HostHealth, HostHealthSummary } from '../../electron/contract/host-health.ts';
 import { whileVisible } from '../state/attention.ts';
-import { calls } from '../state/calls.ts';
+import { engineCalls } from '../state/calls.ts';
 import { createStore, useStore } from '../state/store.ts';
 import { followStream } from './follow.ts';
 
@@ -32,5 +32,5 @@ const ASK_INTERVAL_MS = 10_000;
 
 /** The health of one host with disks, forecasts and drives, requested every ten seconds. */
 export function useHostHealth(hostId: string): UseQueryResult<HostHealth> {
-  return useQuery(calls.health.get.queryOptions({ input: { hostId }, refetchInterval: ASK_INTERVAL_MS }));
+  return useQuery(engineCalls.health.get.queryOptions({ input: { hostId }, refetchInterval: ASK_INTERVAL_MS }));
 }

@@ -4,7 +4,7 @@ import { formatAge } from '../words/format.ts';
 import { fleetStore } from './fleet.ts';
 
 /** The time that is left, in words. null: the host is not in maintenance. */
-export function useMaintenanceLeft(hostId: string): string | null {
+export function useMaintenanceTimeLeft(hostId: string): string | null {
   const read = () => {
     const { clusters = [], atUnixMs = 0 } = fleetStore.get() ?? {};
     const ends = clusters.flatMap(({ maintenance }) => (maintenance?.hostId === hostId ? maintenance.untilUnixMs : []));
@@ -14,7 +14,7 @@ export function useMaintenanceLeft(hostId: string): string | null {
 }
 
 export function MaintenanceMark({ hostId }: { hostId: string }) {
-  const left = useMaintenanceLeft(hostId);
+  const left = useMaintenanceTimeLeft(hostId);
   if (left === null) return null;
   return (
     <span className="block text-xs font-medium text-warn" data-testid="maintenance-mark">

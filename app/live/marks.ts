@@ -2,7 +2,7 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';
 import type { ChartMark } from '../../electron/contract/history.ts';
-import { calls, refreshQueries } from '../state/calls.ts';
+import { engineCalls, refreshQueries } from '../state/calls.ts';
 import { useStore } from '../state/store.ts';
 import { fleetStore } from './fleet.ts';
 
@@ -18,10 +18,11 @@ export function useChartMarks(clusterId: string | null): readonly ChartMark[] {
     return [operations, nodes.map(({ sample }) => sample?.startedAtUnixMs)].join();
   });
   useEffect(() => {
-    if (occasion !== '') for (const call of [calls.history.marks, calls.history.coverage]) refreshQueries(call);
+    if (occasion !== '')
+      for (const call of [engineCalls.history.marks, engineCalls.history.coverage]) refreshQueries(call);
   }, [occasion]);
   const { data = none } = useQuery(
-    calls.history.marks.queryOptions({
+    engineCalls.history.marks.queryOptions({
       input: clusterId === null ? skipToken : { clusterId },
       refetchInterval: ASK_AGAIN_MS,
     }),

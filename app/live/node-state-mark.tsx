@@ -1,10 +1,10 @@
 import { Hourglass, OctagonAlert, TriangleAlert } from 'lucide-react';
 import { cn } from '../ui/class-names.ts';
 import { NodeCondition } from '../ui/condition.tsx';
-import type { NodeState } from './node-state.ts';
+import type { NodeDisplayState } from './node-state.ts';
 
 /** A node's state in one word. A faulty node is highlighted, and a node that only lacks its peers is grey. */
-export function NodeStateMark({ state: { condition, trouble, isWaiting } }: { state: NodeState }) {
+export function NodeStateMark({ state: { condition, trouble, isWaiting } }: { state: NodeDisplayState }) {
   if (isWaiting)
     return (
       <span className="inline-flex items-center gap-1.5 align-middle text-dim">

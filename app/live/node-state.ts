@@ -3,7 +3,7 @@ import type { Diagnosis } from '../../electron/contract/diagnoses.ts';
 import type { ClusterView, NodeView } from '../../electron/contract/model.ts';
 import { useEngineConnected } from '../state/connection.ts';
 
-export interface NodeState {
+export interface NodeDisplayState {
   readonly condition: NodeView['condition'];
   /** The most serious first. */
   readonly diagnoses: readonly Diagnosis[];
@@ -31,7 +31,11 @@ const words: Readonly<Partial<Record<Diagnosis['kind'], string>>> = {
 };
 
 /** `isCurrent` false: the engine does not answer, so its diagnoses are old. */
-export function nodeStateOf(node: NodeView, cluster: Pick<ClusterView, 'diagnoses'>, isCurrent: boolean): NodeState {
+export function nodeDisplayStateOf(
+  node: NodeView,
+  cluster: Pick<ClusterView, 'diagnoses'>,
+  isCurrent: boolean,
+): NodeDisplayState {
   const condition = isCurrent ? node.condition : 'unknown';
   const diagnoses = isCurrent ? (cluster.diagnoses ?? []).filter(({ nodeIds }) => nodeIds.includes(node.nodeId)) : [];
   const [worst] = diagnoses;
@@ -44,10 +48,10 @@ export function nodeStateOf(node: NodeView, cluster: Pick<ClusterView, 'diagnose
 }
 
 /** The background of a node's row. */
-export function nodeRowBackground({ trouble }: NodeState): string | false {
+export function nodeRowBackground({ trouble }: NodeDisplayState): string | false {
   return trouble !== null && (trouble.level === 'bad' ? 'bg-badwash' : 'bg-warnwash');
 }
 
-export function useNodeState(node: NodeView, cluster: ClusterView): NodeState {
-  return nodeStateOf(node, cluster, useEngineConnected());
+export function useNodeDisplayState(node: NodeView, cluster: ClusterView): NodeDisplayState {
+  return nodeDisplayStateOf(node, cluster, useEngineConnected());
 }

@@ -31,7 +31,7 @@ export function waitForOperation(operationId: string): Promise<Operation> {
   return new Promise((resolve, reject) => {
     const stop = followStream({
       open: (client, signal) => client.operations.watch({ operationId }, { signal }),
-      onValue: (operation) => !isRunning(operation) && resolve(operation),
+      onValue: (operation) => !isOperationRunning(operation) && resolve(operation),
       onError: (error) => {
         stop();
         reject(error);
@@ -41,6 +41,6 @@ export function waitForOperation(operationId: string): Promise<Operation> {
   });
 }
 
-export function isRunning(operation: Operation): boolean {
+export function isOperationRunning(operation: Operation): boolean {
   return operation.state === 'pending' || operation.state === 'running';
 }

@@ -8,7 +8,7 @@ import {
   HISTORY_RETENTION_DAYS,
   MINUTE_MS,
   type Period,
-  periodNotice,
+  historyRangeNotice,
 } from '../../electron/contract/period.ts';
 
 export type PeriodChoice =
@@ -29,7 +29,7 @@ export const recentPeriodPresets = [
 export const defaultPeriodChoice: PeriodChoice = { kind: 'latest', lengthMs: recentPeriodPresets[0].value };
 
 /** The shortest period. Samples arrive once a second. */
-export const MIN_PERIOD_MS = 10_000;
+export const MIN_CHART_PERIOD_MS = 10_000;
 const MAX_MS = HISTORY_RETENTION_DAYS * DAY_MS;
 
 /** "last=1h" or "from=2026-12-17T23:51:00.000Z&to=…" → its period. Anything else gives `defaultPeriodChoice`. */
@@ -51,7 +51,7 @@ function periodIn(given: URLSearchParams): Period | null {
 /** Why the charts show less, or something else, than the period in an address. null: they show that period. */
 export function periodChoiceNotice(query: string, nowUnixMs: number): string | null {
   const asked = periodIn(new URLSearchParams(query));
-  return asked && periodNotice(asked, nowUnixMs);
+  return asked && historyRangeNotice(asked, nowUnixMs);
 }
 
 /** The reverse of `parsePeriodChoice`. `defaultPeriodChoice` gives an empty text. */
@@ -75,7 +75,7 @@ export function periodQueryParams(choice: PeriodChoice, atUnixMs: number | null 
 }
 
 /** The time that a URL query selects. null: none. */
-export function selectedTimeIn(query: string): number | null {
+export function selectedTimeInQuery(query: string): number | null {
   const at = Date.parse(new URLSearchParams(query).get('at') ?? '');
   return at >= 0 ? at : null;
 }
@@ -92,7 +92,7 @@ export function periodChoiceAround(atUnixMs: number, nowUnixMs: number): PeriodC
 
 /** A fixed period in whole seconds. One that is too short or too long is adjusted around its middle. */
 export function fixedPeriodChoice({ fromUnixMs, toUnixMs }: Period): PeriodChoice {
-  const lengthMs = Math.min(MAX_MS, Math.max(MIN_PERIOD_MS, Math.abs(toUnixMs - fromUnixMs)));
+  const lengthMs = Math.min(MAX_MS, Math.max(MIN_CHART_PERIOD_MS, Math.abs(toUnixMs - fromUnixMs)));
   const from = Math.round(((fromUnixMs + toUnixMs) / 2 - lengthMs / 2) / 1000) * 1000;
   return { kind: 'fixed', fromUnixMs: from, toUnixMs: from + Math.round(lengthMs / 1000) * 1000 };
 }

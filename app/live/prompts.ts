@@ -1,9 +1,9 @@
 /** Questions of the engine to the operator: passphrases, passwords, one-time codes. */
-import type { Prompt } from '../../electron/contract/login.ts';
+import type { OperatorPrompt } from '../../electron/contract/login.ts';
 import { createStore } from '../state/store.ts';
 import { followStream } from './follow.ts';
 
-export const pendingPrompts = createStore<readonly Prompt[]>([]);
+export const pendingPrompts = createStore<readonly OperatorPrompt[]>([]);
 
 /** Keeps `pendingPrompts` current. Called once. The engine asks only while a window follows the prompts. */
 export function watchPrompts(): void {

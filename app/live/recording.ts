@@ -12,9 +12,9 @@ import { fleetStore } from './fleet.ts';
 import { followStream } from './follow.ts';
 import { abortableDelay } from './pause.ts';
 import { type PeriodChoice, resolvePeriod } from './period-choice.ts';
-import { applyBatch, type SampleRow, columnsToRows } from './rows.ts';
+import { applySeriesBatch, type SampleRow, columnsToSampleRows } from './rows.ts';
 
-export interface Recording extends Period {
+export interface ChartRecording extends Period {
   /** The cluster did not exist before this time, so nothing before it is unknown. */
   readonly startedAtUnixMs?: number;
   readonly rows: readonly SampleRow[];
@@ -39,10 +39,10 @@ const IDLE_STEP_MS = 5000;
  * The latest recordings, by request. They are shown at once when a screen is opened again, also while the engine does
  * not answer.
  */
-const kept = new Map<string, Recording>();
+const kept = new Map<string, ChartRecording>();
 const MAX_KEPT = 16;
 
-function keep(question: string, recording: Recording): void {
+function keep(question: string, recording: ChartRecording): void {
   kept.delete(question);
   kept.set(question, recording);
   const [oldest] = kept.keys();
@@ -54,17 +54,21 @@ function keep(question: string, recording: Recording): void {
  * loaded. React renders a recording in a transition, so all charts switch to new data together, even on a busy
  * computer. The history is read again whenever `revision` changes.
  */
-export function useRecording(keys: readonly string[], choice: PeriodChoice | null, revision = ''): Recording | null {
+export function useChartRecording(
+  keys: readonly string[],
+  choice: PeriodChoice | null,
+  revision = '',
+): ChartRecording | null {
   const question = JSON.stringify([keys, choice]);
   const request = useMemo(() => ({ question, revision }), [question, revision]);
-  const [answer, setAnswer] = useState<{ question: string; keys: readonly string[]; recording: Recording } | null>(
+  const [answer, setAnswer] = useState<{ question: string; keys: readonly string[]; recording: ChartRecording } | null>(
     null,
   );
   useEffect(() => {
     const asked = request.question;
     const [wanted, period] = JSON.parse(asked) as [string[], PeriodChoice | null];
     if (period === null) return;
-    const show = (next: Recording) => {
+    const show = (next: ChartRecording) => {
       keep(asked, next);
       startTransition(() => setAnswer({ question: asked, keys: wanted, recording: next }));
     };
@@ -90,7 +94,7 @@ export function useRecording(keys: readonly string[], choice: PeriodChoice | nul
 }
 
 interface Reader {
-  readonly show: (recording: Recording) => void;
+  readonly show: (recording: ChartRecording) => void;
   readonly fail: (error: unknown) => void;
 }
 
@@ -101,7 +105,7 @@ function followLatest(keys: string[], windowMs: number, { show, fail }: Reader):
   return followStream({
     open: (client, signal) => client.history.live({ keys, windowMs }, { signal }),
     onValue: (batch) => {
-      rows = applyBatch(rows, batch, windowMs);
+      rows = applySeriesBatch(rows, batch, windowMs);
       if (batch.reset) notice = batch.notice;
       const toUnixMs = rows.at(-1)?.t;
       // An engine that has just started has not recorded a second yet.
@@ -130,14 +134,14 @@ async function* answers(
   client: EngineClient,
   { keys, choice }: { keys: string[]; choice: PeriodChoice },
   signal: AbortSignal,
-): AsyncGenerator<Recording, void, void> {
+): AsyncGenerator<ChartRecording, void, void> {
   for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs *= 1.5) {
     const { fromUnixMs, toUnixMs } = resolvePeriod(choice, Math.floor(engineNow() / 1000) * 1000);
     const answer = await client.history.query({ keys, fromUnixMs, toUnixMs }, { signal });
     yield {
       fromUnixMs,
       toUnixMs,
-      rows: columnsToRows(answer),
+      rows: columnsToSampleRows(answer),
       notice: answer.notice,
       resolutionMs: answer.resolutionMs,
     };

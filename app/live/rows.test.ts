@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import {
-  applyBatch,
+  applySeriesBatch,
   seriesValueAt,
   groupIntoValuePeriods,
   MAX_CHART_POINTS,
   type SampleRow,
-  rowAt,
-  columnsToRows,
+  sampleRowAt,
+  columnsToSampleRows,
 } from './rows.ts';
 
 const WINDOW_MS = 300_000;
@@ -17,14 +17,14 @@ const batchOf = (reset: boolean, atUnixMs: number[], column: (number | null)[], 
   series: { [key]: column },
 });
 
-describe('applyBatch', () => {
+describe('applySeriesBatch', () => {
   it('replaces on reset and appends otherwise', () => {
-    const first = applyBatch(
-      columnsToRows({ atUnixMs: [1], series: {} }),
+    const first = applySeriesBatch(
+      columnsToSampleRows({ atUnixMs: [1], series: {} }),
       batchOf(true, [1000, 2000], [1, 2]),
       WINDOW_MS,
     );
-    const second = applyBatch(first, batchOf(false, [3000], [3]), WINDOW_MS);
+    const second = applySeriesBatch(first, batchOf(false, [3000], [3]), WINDOW_MS);
     expect(second.map((row) => [row.t, seriesValueAt(row, 'n-1/commitP99Ms')])).toEqual([
       [1000, 1],
       [2000, 2],
@@ -34,21 +34,21 @@ describe('applyBatch', () => {
   });
 
   it('drops rows outside the window', () => {
-    const rows = applyBatch([], batchOf(true, [0, 1000, 400_000], [1, 2, 3]), WINDOW_MS);
+    const rows = applySeriesBatch([], batchOf(true, [0, 1000, 400_000], [1, 2, 3]), WINDOW_MS);
     expect(rows.map((row) => row.t)).toEqual([400_000]);
   });
 
   it('never keeps more rows than a chart may have points', () => {
     let rows: readonly SampleRow[] = [];
     for (let second = 0; second < 5_000; second += 1)
-      rows = applyBatch(rows, batchOf(false, [second * 1000], [second]), 3_600_000);
+      rows = applySeriesBatch(rows, batchOf(false, [second * 1000], [second]), 3_600_000);
     expect(rows.length).toBeLessThanOrEqual(MAX_CHART_POINTS + 1);
     expect(rows.at(-1)?.t).toBe(4_999_000);
   });
 
   it('merges rows: highest latency, latest count, known values over unknown ones', () => {
     const key = 'n-1/decidedUpTo';
-    const rows = applyBatch(
+    const rows = applySeriesBatch(
       [],
       { reset: true, atUnixMs: [6000, 7000, 8000], series: { 'n-1/commitP99Ms': [9, 4, null], [key]: [1, 2, 3] } },
       3_600_000,
@@ -64,19 +64,19 @@ describe('applyBatch', () => {
     ['c-1/leader', [1, 1, 3], 3],
     ['c-1/failedCallsPerSecond', [0, 40, 0], 40],
   ])('merges %s %j into %i', (key, column, kept) => {
-    const rows = applyBatch([], batchOf(false, [6000, 7000, 8000], column, key), 3_600_000);
+    const rows = applySeriesBatch([], batchOf(false, [6000, 7000, 8000], column, key), 3_600_000);
     expect(rows.map((row) => seriesValueAt(row, key))).toEqual([kept]);
   });
 
   it('keeps unknown as unknown', () => {
-    const [row] = applyBatch([], batchOf(true, [1000], [null]), WINDOW_MS);
+    const [row] = applySeriesBatch([], batchOf(true, [1000], [null]), WINDOW_MS);
     expect([row?.t, seriesValueAt(row, 'n-1/commitP99Ms')]).toEqual([1000, null]);
   });
 });
 
 describe('groupIntoValuePeriods', () => {
   it('joins equal neighbours without gaps', () => {
-    const rows = applyBatch(
+    const rows = applySeriesBatch(
       [],
       batchOf(true, [1000, 2000, 3000, 4000, 5000], [1, 1, null, 2, 2], 'c/leader'),
       WINDOW_MS,
@@ -89,8 +89,8 @@ describe('groupIntoValuePeriods', () => {
   });
 });
 
-describe('rowAt', () => {
-  const rows = columnsToRows({ atUnixMs: [1000, 2000, 4000], series: {} });
+describe('sampleRowAt', () => {
+  const rows = columnsToSampleRows({ atUnixMs: [1000, 2000, 4000], series: {} });
 
   it.each([
     [0, 1000],
@@ -101,10 +101,10 @@ describe('rowAt', () => {
     [9999, 4000],
     [null, 4000],
   ])('finds the nearest to %s at %s', (wanted, found) => {
-    expect(rowAt(rows, wanted)?.t).toBe(found);
+    expect(sampleRowAt(rows, wanted)?.t).toBe(found);
   });
 
   it('finds nothing if there are no rows', () => {
-    expect(rowAt([], 1000)).toBeUndefined();
+    expect(sampleRowAt([], 1000)).toBeUndefined();
   });
 });

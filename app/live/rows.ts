@@ -2,7 +2,7 @@
  * History as rows for charts: one row per sample time, with all series of a screen. Rows are immutable, so charts can
  * be memoised. There are at most `MAX_CHART_POINTS`: rows that are closer together are merged.
  */
-import { mergeValues, splitSeriesKey } from '../../electron/contract/metrics.ts';
+import { mergeSampleValues, splitSeriesKey } from '../../electron/contract/metrics.ts';
 import type { SeriesBatch } from '../../electron/contract/series.ts';
 
 export const MAX_CHART_POINTS = 600;
@@ -26,19 +26,19 @@ export function seriesValueAt(row: SampleRow | undefined, series: string): numbe
   return row?.columns[series]?.[row.index] ?? null;
 }
 
-export function columnsToRows({ atUnixMs, series }: Columns): SampleRow[] {
+export function columnsToSampleRows({ atUnixMs, series }: Columns): SampleRow[] {
   return atUnixMs.map((t, index) => ({ t, columns: series, index }));
 }
 
 /** Adds a batch, and drops rows that are older than `windowMs` before the newest. */
-export function applyBatch(
+export function applySeriesBatch(
   rows: readonly SampleRow[],
   batch: Columns & Pick<SeriesBatch, 'reset'>,
   windowMs: number,
 ): readonly SampleRow[] {
   const bucketMs = windowMs / MAX_CHART_POINTS;
   const next: SampleRow[] = batch.reset ? [] : [...rows];
-  for (const row of columnsToRows(batch)) {
+  for (const row of columnsToSampleRows(batch)) {
     const last = next.at(-1);
     if (last !== undefined && Math.floor(last.t / bucketMs) === Math.floor(row.t / bucketMs))
       next[next.length - 1] = merge(last, row);
@@ -52,12 +52,14 @@ export function applyBatch(
 function merge(earlier: SampleRow, later: SampleRow): SampleRow {
   const columns: Record<string, (number | null)[]> = {};
   for (const key of Object.keys({ ...earlier.columns, ...later.columns }))
-    columns[key] = [mergeValues(splitSeriesKey(key).metric, seriesValueAt(earlier, key), seriesValueAt(later, key))];
+    columns[key] = [
+      mergeSampleValues(splitSeriesKey(key).metric, seriesValueAt(earlier, key), seriesValueAt(later, key)),
+    ];
   return { t: later.t, columns, index: 0 };
 }
 
 /** The row nearest to a time, or the newest if `atUnixMs` is null. undefined: there are no rows. */
-export function rowAt(rows: readonly SampleRow[], atUnixMs: number | null): SampleRow | undefined {
+export function sampleRowAt(rows: readonly SampleRow[], atUnixMs: number | null): SampleRow | undefined {
   if (atUnixMs === null) return rows.at(-1);
   let low = 0;
   let high = rows.length - 1;

@@ -6,7 +6,7 @@ import { useStore } from '../state/store.ts';
 import { formatTimestamp } from '../words/format.ts';
 import { fleetStore } from './fleet.ts';
 
-export function useHealth(cluster: ClusterView): ClusterView['health'] {
+export function useClusterHealth(cluster: ClusterView): ClusterView['health'] {
   const reached = useEngineConnected();
   const knownAt = useStore(fleetStore, (value) => value?.atUnixMs ?? 0);
   const { health } = cluster;

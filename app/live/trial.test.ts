@@ -1,12 +1,12 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { isTrialAwaited, trialStore, watchTrial } from './trial.ts';
+import { isTrialClusterAwaited, trialClusterStore, watchTrialCluster } from './trial.ts';
 
-const { goTo, shown } = vi.hoisted(() => ({
-  goTo: vi.fn<(route: unknown) => void>(),
+const { goToRoute, shown } = vi.hoisted(() => ({
+  goToRoute: vi.fn<(route: unknown) => void>(),
   shown: { fleet: {}, listeners: new Set<() => void>() },
 }));
-vi.mock('../route/router.ts', () => ({ goTo }));
-vi.mock('../state/calls.ts', () => ({ calls: { console: { about: { call: () => Promise.resolve({}) } } } }));
+vi.mock('../route/router.ts', () => ({ goToRoute }));
+vi.mock('../state/calls.ts', () => ({ engineCalls: { console: { about: { call: () => Promise.resolve({}) } } } }));
 vi.mock('./follow.ts', () => ({ followStream: () => () => undefined }));
 vi.mock('./fleet.ts', () => ({
   fleetStore: {
@@ -19,7 +19,7 @@ vi.mock('./fleet.ts', () => ({
 }));
 vi.stubGlobal('location', { hash: '#/fleet' });
 vi.stubGlobal('document', { hidden: true, querySelector: () => null });
-watchTrial();
+watchTrialCluster();
 
 function show(lifecycle: string, state: string, origin = 'lab'): void {
   shown.fleet = { clusters: [{ clusterId: 'c-1', origin, lifecycle }], operations: [{ clusterId: 'c-1', state }] };
@@ -27,26 +27,26 @@ function show(lifecycle: string, state: string, origin = 'lab'): void {
 }
 
 afterEach(() => {
-  trialStore.set(null);
-  isTrialAwaited.set(false);
-  goTo.mockClear();
+  trialClusterStore.set(null);
+  isTrialClusterAwaited.set(false);
+  goToRoute.mockClear();
 });
 
 it('opens the trial once, also if its setup failed and was continued', () => {
-  isTrialAwaited.set(true);
+  isTrialClusterAwaited.set(true);
   show('provisioning', 'running');
   show('incomplete', 'failed');
   show('provisioned', 'running');
-  expect(trialStore.get()).toBeNull();
+  expect(trialClusterStore.get()).toBeNull();
   show('provisioned', 'succeeded');
   show('provisioned', 'succeeded');
-  expect(trialStore.get()).toEqual({ clusterId: 'c-1', isLoaded: true });
-  expect(goTo.mock.calls).toEqual([[{ screen: 'cluster', clusterId: 'c-1', tab: 'overview' }]]);
+  expect(trialClusterStore.get()).toEqual({ clusterId: 'c-1', isLoaded: true });
+  expect(goToRoute.mock.calls).toEqual([[{ screen: 'cluster', clusterId: 'c-1', tab: 'overview' }]]);
 });
 
 it('puts no load on a cluster that was not asked for as a trial', () => {
   show('provisioned', 'succeeded');
-  isTrialAwaited.set(true);
+  isTrialClusterAwaited.set(true);
   show('provisioned', 'succeeded', 'operator');
-  expect(trialStore.get()).toBeNull();
+  expect(trialClusterStore.get()).toBeNull();
 });

@@ -2,40 +2,41 @@
 import * as z from 'zod';
 import type { Operation } from '../../electron/contract/model.ts';
 import { parseRoute } from '../route/route.ts';
-import { goTo } from '../route/router.ts';
-import { calls } from '../state/calls.ts';
+import { goToRoute } from '../route/router.ts';
+import { engineCalls } from '../state/calls.ts';
 import { persistedStore } from '../state/preferences.ts';
 import { fleetStore } from './fleet.ts';
 import { followStream } from './follow.ts';
-import { isRunning } from './operations.ts';
+import { isOperationRunning } from './operations.ts';
 
-export const trialStore = persistedStore(
+export const trialClusterStore = persistedStore(
   'trial',
   z.object({ clusterId: z.string(), isLoaded: z.boolean() }).nullable(),
   null,
 );
 
 /** Whether to open the trial cluster once it is ready. Persisted, because the setup may fail and be continued later. */
-export const isTrialAwaited = persistedStore('trialAwaited', z.boolean(), false);
+export const isTrialClusterAwaited = persistedStore('trialAwaited', z.boolean(), false);
 
 function welcomeIfReady(): void {
-  if (!isTrialAwaited.get()) return;
+  if (!isTrialClusterAwaited.get()) return;
   const { clusters = [], operations = [] } = fleetStore.get() ?? {};
   const ready = clusters.find(({ origin, lifecycle }) => origin === 'lab' && lifecycle === 'provisioned');
-  if (ready === undefined || operations.some((one) => one.clusterId === ready.clusterId && isRunning(one))) return;
-  isTrialAwaited.set(false);
+  if (ready === undefined || operations.some((one) => one.clusterId === ready.clusterId && isOperationRunning(one)))
+    return;
+  isTrialClusterAwaited.set(false);
   welcome(ready.clusterId);
 }
 
 function welcome(clusterId: string): void {
-  trialStore.set({ clusterId, isLoaded: true });
+  trialClusterStore.set({ clusterId, isLoaded: true });
   // Somebody who has gone elsewhere or opened a dialog meanwhile is not interrupted.
   const isWaiting = parseRoute(location.hash).screen === 'fleet' && document.querySelector('[role=dialog]') === null;
-  if (isWaiting) goTo({ screen: 'cluster', clusterId, tab: 'overview' });
+  if (isWaiting) goToRoute({ screen: 'cluster', clusterId, tab: 'overview' });
 }
 
 /** Opens the trial when it is ready, and starts and stops its load. Called once. */
-export function watchTrial(): void {
+export function watchTrialCluster(): void {
   let load: { clusterId: string; stop: () => void } | null = null;
   const update = () => {
     const clusterId = loadedCluster();
@@ -43,7 +44,7 @@ export function watchTrial(): void {
     load?.stop();
     load = clusterId === undefined ? null : { clusterId, stop: loadOn(clusterId) };
   };
-  trialStore.subscribe(update);
+  trialClusterStore.subscribe(update);
   fleetStore.subscribe(update);
   fleetStore.subscribe(welcomeIfReady);
   const release = fleetStore.subscribe(() => {
@@ -56,10 +57,10 @@ export function watchTrial(): void {
 const WITHOUT_LOAD: ReadonlySet<Operation['kind']> = new Set(['drillRun', 'clusterRestore', 'clusterRecover']);
 
 function loadedCluster(): string | undefined {
-  const { clusterId, isLoaded = false } = trialStore.get() ?? {};
+  const { clusterId, isLoaded = false } = trialClusterStore.get() ?? {};
   const { clusters = [], operations = [] } = fleetStore.get() ?? {};
   const isPaused = operations.some(
-    (one) => one.clusterId === clusterId && isRunning(one) && WITHOUT_LOAD.has(one.kind),
+    (one) => one.clusterId === clusterId && isOperationRunning(one) && WITHOUT_LOAD.has(one.kind),
   );
   return isLoaded && !isPaused && clusters.some((one) => one.clusterId === clusterId) ? clusterId : undefined;
 }
@@ -75,6 +76,6 @@ function loadOn(clusterId: string): () => void {
 /** `synod demo` creates the trial before it opens a window. */
 async function welcomeToDemo(): Promise<void> {
   const { clusterId } = fleetStore.get()?.clusters.find(({ origin }) => origin === 'lab') ?? {};
-  if (clusterId === undefined || clusterId === trialStore.get()?.clusterId) return;
-  if ((await calls.console.about.call()).isDemo) welcome(clusterId);
+  if (clusterId === undefined || clusterId === trialClusterStore.get()?.clusterId) return;
+  if ((await engineCalls.console.about.call()).isDemo) welcome(clusterId);
 }

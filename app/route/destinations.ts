@@ -1,10 +1,10 @@
 /** Where each job is done. Hints, the buttons of remedies, the fleet's menu and the palette all read this table. */
-import type { MembersChange } from '../../electron/contract/members.ts';
+import type { MembershipChange } from '../../electron/contract/members.ts';
 import type { Remedy } from '../../electron/contract/remedies.ts';
 import { type ClusterTab, formatRoute } from './route.ts';
 
 /** The dialogs that every tab of a cluster can show. */
-export type ClusterDialog =
+export type ClusterDialogKind =
   | 'restart'
   | 'timeouts'
   | 'settings'
@@ -22,7 +22,7 @@ export type ClusterDialog =
   | 'restoreToTime'
   | 'restoreInPlace';
 
-export type FleetDialog =
+export type FleetDialogKind =
   | 'addHost'
   | 'importHosts'
   | 'checkHosts'
@@ -48,14 +48,14 @@ interface ClusterDestination extends Job {
   readonly preposition?: string;
   readonly tab: ClusterTab;
   readonly query?: string;
-  readonly dialog?: ClusterDialog | 'recover' | 'limit';
+  readonly dialog?: ClusterDialogKind | 'recover' | 'limit';
   /** Opens the dialog for this change of members. */
-  readonly change?: MembersChange['kind'];
+  readonly change?: MembershipChange['kind'];
 }
 
 interface FleetDestination extends Job {
   readonly tab?: undefined;
-  readonly dialog: FleetDialog;
+  readonly dialog: FleetDialogKind;
   readonly needsHosts?: boolean;
 }
 
@@ -251,7 +251,7 @@ export const navDestinationOf = (kind: Remedy['kind']) =>
 
 export const opensDialog = (destination: NavDestination) => 'dialog' in destination || 'change' in destination;
 
-export function linkToDestination(destination: NavDestination, clusterId: string): string {
+export function linkToNavDestination(destination: NavDestination, clusterId: string): string {
   if (destination.tab === undefined) return formatRoute({ screen: 'fleet' });
   const { tab, query } = destination;
   return formatRoute({ screen: 'cluster', clusterId, tab }) + (query ? `?${query}` : '');

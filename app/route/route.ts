@@ -3,7 +3,7 @@
  */
 
 /** The pages of a cluster: the name of each one's tab, and of its section if the tab has several. */
-export const tabNames = {
+export const clusterTabNames = {
   overview: ['Overview'],
   charts: ['Charts'],
   nodes: ['Nodes', 'Status'],
@@ -18,12 +18,12 @@ export const tabNames = {
   settings: ['Settings', 'General'],
   access: ['Settings', 'Access'],
 } as const;
-export type ClusterTab = keyof typeof tabNames;
-export const clusterTabs = Object.keys(tabNames) as readonly ClusterTab[];
+export type ClusterTab = keyof typeof clusterTabNames;
+export const clusterTabs = Object.keys(clusterTabNames) as readonly ClusterTab[];
 
 /** A page's name for use outside its tab. The sections "Status" and "General" would be unclear, so they use the tab's name. */
-export function pageName(tab: ClusterTab): string {
-  const [name, section = name] = tabNames[tab];
+export function clusterPageName(tab: ClusterTab): string {
+  const [name, section = name] = clusterTabNames[tab];
   return tab === 'nodes' || tab === 'settings' ? name : section;
 }
 
@@ -89,7 +89,7 @@ export function formatRouteAtTime(route: Route, query: string): string {
 }
 
 /** `query` with some settings replaced. null removes one. */
-export function changedQuery(query: string, changes: Readonly<Record<string, string | null>>): string {
+export function withQueryChanges(query: string, changes: Readonly<Record<string, string | null>>): string {
   const settings = new URLSearchParams(query);
   for (const [name, value] of Object.entries(changes))
     if (value === null) settings.delete(name);

@@ -1,10 +1,10 @@
 /** Reads and changes the address of the current screen. */
 import { useSyncExternalStore } from 'react';
-import { changedQuery, formatRouteAtTime, parseRoute, type Route } from './route.ts';
+import { withQueryChanges, formatRouteAtTime, parseRoute, type Route } from './route.ts';
 
 /** Keeps the period. */
-export function goTo(route: Route): void {
-  location.hash = formatRouteAtTime(route, currentQuery());
+export function goToRoute(route: Route): void {
+  location.hash = formatRouteAtTime(route, currentRouteQuery());
 }
 
 /**
@@ -23,9 +23,9 @@ export function interceptLinkClicks(): void {
   window.addEventListener('auxclick', follow);
 }
 
-/** Like `goTo`, but replaces the current entry of the browser's history. */
+/** Like `goToRoute`, but replaces the current entry of the browser's history. */
 export function replaceRoute(route: Route): void {
-  location.replace(formatRouteAtTime(route, currentQuery()));
+  location.replace(formatRouteAtTime(route, currentRouteQuery()));
 }
 
 function subscribe(listener: () => void): () => void {
@@ -44,25 +44,25 @@ export function useRoute(): Route {
 
 /** The part of the address after "?": settings of a screen, such as the period of its charts. */
 export function useRouteQuery(): string {
-  return useSyncExternalStore(subscribe, currentQuery);
+  return useSyncExternalStore(subscribe, currentRouteQuery);
 }
 
-export function currentQuery(): string {
+export function currentRouteQuery(): string {
   return location.hash.split('?')[1] ?? '';
 }
 
 /** Returns a function that makes links which keep the current period. */
-export function useLinkAtTime(): (route: Route) => string {
+export function useLinkKeepingPeriod(): (route: Route) => string {
   const query = useRouteQuery();
   return (route) => formatRouteAtTime(route, query);
 }
 
-type Settings = Parameters<typeof changedQuery>[1];
+type Settings = Parameters<typeof withQueryChanges>[1];
 
 /** The current address with some settings after "?" replaced. */
 export function urlWithQuery(changes: Settings): string {
   const [path = ''] = location.hash.split('?');
-  const query = changedQuery(currentQuery(), changes);
+  const query = withQueryChanges(currentRouteQuery(), changes);
   return query === '' ? path : `${path}?${query}`;
 }
 

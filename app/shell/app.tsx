@@ -11,10 +11,10 @@ import { ClusterScreen } from '../screens/cluster/cluster-screen.tsx';
 import { FleetScreen } from '../screens/fleet/fleet-screen.tsx';
 import { HostScreen } from '../screens/host/host-screen.tsx';
 import { SettingsScreen } from '../screens/settings/settings-screen.tsx';
-import { timeZone } from '../state/preferences.ts';
+import { timeZonePreference } from '../state/preferences.ts';
 import { useStore } from '../state/store.ts';
 import { TerminalDock } from '../terminal/terminal-dock.tsx';
-import { OpenedRunbook } from '../ui/runbook-link.tsx';
+import { OpenedRunbookDialog } from '../ui/runbook-link.tsx';
 import { useTransitionValue } from '../ui/use-transition-value.ts';
 import { ConnectionNotice } from './connection-notice.tsx';
 import { ErrorBoundary } from './error-boundary.tsx';
@@ -34,7 +34,7 @@ export function App() {
   // The old screen stays visible while the new one is rendered.
   const shown = useTransitionValue(route);
   // Times are shown everywhere, so a change of the time zone renders everything again.
-  useStore(timeZone.store);
+  useStore(timeZonePreference.store);
   // React state, because a store renders a frame later: the palette must open or close before the next key arrives.
   const [isPaletteOpen, setPaletteOpen] = useState(false);
   useEffect(() => registerShortcuts(setPaletteOpen), []);
@@ -74,7 +74,7 @@ export function App() {
       </div>
       <GlobalDialogs />
       <ShortcutHelp />
-      <OpenedRunbook />
+      <OpenedRunbookDialog />
       {isPaletteOpen && <CommandPalette onClose={() => setPaletteOpen(false)} />}
       <PromptDialogs />
     </CSPProvider>
@@ -82,8 +82,8 @@ export function App() {
 }
 
 /** The whole window when it shows a bundle and has no engine. */
-export function BundleApp() {
-  useStore(timeZone.store);
+export function BundleViewerApp() {
+  useStore(timeZonePreference.store);
   return (
     <CSPProvider disableStyleElements>
       <main className="relative h-full overflow-y-auto">

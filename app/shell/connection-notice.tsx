@@ -1,14 +1,14 @@
 import { Unplug } from 'lucide-react';
 import { fleetStore } from '../live/fleet.ts';
 import { toLocalTime, useNow } from '../state/clock.ts';
-import { connection, type EngineConnection, reconnectNow } from '../state/connection.ts';
+import { engineConnectionStore, type EngineConnection, reconnectNow } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { formatAge, formatTimestamp } from '../words/format.ts';
 
 /** Warns that the engine does not answer and the shown data is old. */
 export function ConnectionNotice() {
-  const link = useStore(connection);
+  const link = useStore(engineConnectionStore);
   const knownAt = useStore(fleetStore, (value) => value?.atUnixMs ?? null);
   const now = toLocalTime(useNow());
   if (link.state !== 'lost' && link.state !== 'silent') return null;

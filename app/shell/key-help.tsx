@@ -1,7 +1,7 @@
-import { pageName } from '../route/route.ts';
+import { clusterPageName } from '../route/route.ts';
 import { useStore } from '../state/store.ts';
 import { Dialog } from '../ui/dialog.tsx';
-import { shortcutHelpOpen, tabsByKey } from './keys.ts';
+import { shortcutHelpOpen, clusterTabsByShortcut } from './keys.ts';
 
 const keys: readonly (readonly [string, string])[] = [
   ['Ctrl K', 'search screens and actions (on a Mac: ⌘ K)'],
@@ -14,7 +14,7 @@ const keys: readonly (readonly [string, string])[] = [
   ['Arrow keys', 'in the Faults matrix: move between links; Space selects or deselects a link'],
   ['Arrow keys, Page, Home, End', 'in the Paxos log: move by entry, by page, or to the start or end'],
   ['?', 'show this list'],
-  ...Array.from(tabsByKey, ([key, tabs]) => [key, tabs.map(pageName).join('; again: ')] as const),
+  ...Array.from(clusterTabsByShortcut, ([key, tabs]) => [key, tabs.map(clusterPageName).join('; again: ')] as const),
 ];
 
 export function ShortcutHelp() {

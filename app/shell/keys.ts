@@ -3,15 +3,15 @@
  * cluster.
  */
 import { fleetStore } from '../live/fleet.ts';
-import { clusterTabs, pageName, parseRoute, type Route } from '../route/route.ts';
-import { goTo } from '../route/router.ts';
+import { clusterTabs, clusterPageName, parseRoute, type Route } from '../route/route.ts';
+import { goToRoute } from '../route/router.ts';
 import { createStore } from '../state/store.ts';
 import { canNavigate } from './back-forward.ts';
 
 export const shortcutHelpOpen = createStore(false);
 
 /** The pages of a cluster by the first letter of their name. Pressing a letter again goes to its next page. */
-export const tabsByKey = Map.groupBy(clusterTabs, (tab) => pageName(tab).charAt(0).toLowerCase());
+export const clusterTabsByShortcut = Map.groupBy(clusterTabs, (tab) => clusterPageName(tab).charAt(0).toLowerCase());
 
 /** Screens for the key after "g". */
 const places: Readonly<Record<string, Route>> = {
@@ -69,7 +69,7 @@ function onPlainKey(key: string, atMs: number): boolean {
 
 function routeOf(key: string): Route | null {
   const route = parseRoute(location.hash);
-  const tabs = tabsByKey.get(key);
+  const tabs = clusterTabsByShortcut.get(key);
   if (tabs !== undefined && route.screen === 'cluster') {
     // If a data key is selected, the shortcut returns to the top of the same page instead of going to the next page.
     const step = tabs.includes(route.tab) && route.key !== undefined ? 0 : 1;
@@ -81,7 +81,7 @@ function routeOf(key: string): Route | null {
 }
 
 function went(route: Route | null): boolean {
-  if (route !== null) goTo(route);
+  if (route !== null) goToRoute(route);
   return route !== null;
 }
 
@@ -94,5 +94,5 @@ function focusFilter(): boolean {
 /** Goes back, or to the fleet if the history has no earlier screen. */
 function goBack(): void {
   if (canNavigate('back')) history.back();
-  else goTo({ screen: 'fleet' });
+  else goToRoute({ screen: 'fleet' });
 }

@@ -7,10 +7,10 @@ import {
   type BackgroundFailure,
   backgroundFailures,
 } from '../dialogs/background-failures.ts';
-import { ProgressBar, StepStateIcon, watchedOperations } from '../dialogs/operation-progress.tsx';
+import { OperationProgressBar, StepStateIcon, watchedOperations } from '../dialogs/operation-progress.tsx';
 import { openDialog } from '../dialogs/requests.ts';
 import { fleetStore } from '../live/fleet.ts';
-import { isRunning, useOperations } from '../live/operations.ts';
+import { isOperationRunning, useOperations } from '../live/operations.ts';
 import { useNow } from '../state/clock.ts';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
@@ -20,7 +20,7 @@ export function OperationTray() {
   const snapshot = useStore(fleetStore);
   const watched = useStore(watchedOperations);
   const late = useStore(backgroundFailures);
-  const running = useOperations().filter(isRunning);
+  const running = useOperations().filter(isOperationRunning);
   return (
     <section
       aria-label="Operations"
@@ -55,7 +55,7 @@ function Progress({ operation, cluster }: { operation: Operation; cluster: Clust
         <span className="text-dim"> · {step ?? state}</span>
       </p>
       <div className="w-40">
-        <ProgressBar operation={operation} />
+        <OperationProgressBar operation={operation} />
       </div>
       <span className="whitespace-nowrap text-dim">
         <Running operation={operation} />

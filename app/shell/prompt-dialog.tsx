@@ -6,24 +6,24 @@
 import { KeyRound } from 'lucide-react';
 import { useState } from 'react';
 import { createPortal } from 'react-dom';
-import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { Prompt } from '../../electron/contract/login.ts';
+import { pluralizeWithCommas } from '../../cluster-node/shared/contract/common/wording.ts';
+import type { OperatorPrompt } from '../../electron/contract/login.ts';
 import { ChangeDialog } from '../dialogs/change-dialog.tsx';
-import { isRunning, useOperations } from '../live/operations.ts';
+import { isOperationRunning, useOperations } from '../live/operations.ts';
 import { pendingPrompts } from '../live/prompts.ts';
-import { calls } from '../state/calls.ts';
-import { engine } from '../state/connection.ts';
+import { engineCalls } from '../state/calls.ts';
+import { engineClient } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
-import { CheckField } from '../ui/check-field.tsx';
+import { CheckboxField } from '../ui/check-field.tsx';
 import { TextField } from '../ui/field.tsx';
 
-const keyOf = ({ kind, about }: Prompt): string => `${kind} ${about}`;
+const keyOf = ({ kind, about }: OperatorPrompt): string => `${kind} ${about}`;
 
 export function PromptDialogs() {
   const open = useStore(pendingPrompts);
   const [putOff, setPutOff] = useState<ReadonlySet<string>>(new Set());
-  const begun = useOperations().filter(isRunning).length;
+  const begun = useOperations().filter(isOperationRunning).length;
   const [begunBefore, setBegunBefore] = useState(begun);
   // A newly started operation may ask again.
   if (begun !== begunBefore) {
@@ -32,9 +32,9 @@ export function PromptDialogs() {
   }
   const shown = open.find((prompt) => !putOff.has(keyOf(prompt))) ?? null;
   const waiting = open.filter((prompt) => putOff.has(keyOf(prompt)));
-  const decline = (prompt: Prompt) => {
+  const decline = (prompt: OperatorPrompt) => {
     setPutOff(new Set([...putOff, keyOf(prompt)]));
-    void engine()
+    void engineClient()
       .prompts.answer({ promptId: prompt.promptId, answers: null, keep: false })
       .catch(() => undefined);
   };
@@ -67,7 +67,8 @@ function Waiting({ hosts, onAnswer }: { hosts: readonly string[]; onAnswer: () =
       className="fixed right-4 bottom-12 z-60 flex items-center gap-3 rounded-lg border border-warn/50 bg-panel px-3 py-2 shadow-xl shadow-black/30"
     >
       <KeyRound aria-hidden className="size-4 text-warn" />
-      {plural(hosts.length, 'host')} {hosts.length === 1 ? 'is' : 'are'} waiting for an answer: {hosts.join(', ')}
+      {pluralizeWithCommas(hosts.length, 'host')} {hosts.length === 1 ? 'is' : 'are'} waiting for an answer:{' '}
+      {hosts.join(', ')}
       <Button size="sm" onClick={onAnswer}>
         Answer…
       </Button>
@@ -77,7 +78,7 @@ function Waiting({ hosts, onAnswer }: { hosts: readonly string[]; onAnswer: () =
 }
 
 /** `alike`: other open questions of the same kind. The same answer can be used for them. */
-function PromptDialog(props: { prompt: Prompt; alike: readonly Prompt[]; onDecline: () => void }) {
+function PromptDialog(props: { prompt: OperatorPrompt; alike: readonly OperatorPrompt[]; onDecline: () => void }) {
   const { prompt } = props;
   const [answers, setAnswers] = useState<readonly string[]>(prompt.fields.map(() => ''));
   const [keep, setKeep] = useState(false);
@@ -96,7 +97,8 @@ function PromptDialog(props: { prompt: Prompt; alike: readonly Prompt[]; onDecli
       runsOnEnter
       order={answers.includes('') ? null : [prompt, ...(forAll ? alike : [])]}
       run={async (asking) => {
-        for (const { promptId } of asking) await calls.prompts.answer.call({ promptId, answers: [...answers], keep });
+        for (const { promptId } of asking)
+          await engineCalls.prompts.answer.call({ promptId, answers: [...answers], keep });
       }}
       // The engine withdraws the question, which closes the dialog.
       onDone={() => undefined}
@@ -115,7 +117,7 @@ function PromptDialog(props: { prompt: Prompt; alike: readonly Prompt[]; onDecli
           />
         ))}
         {alike.length > 0 && (
-          <CheckField
+          <CheckboxField
             label={`Use the same answer for ${alike.map(({ host }) => host).join(', ')}`}
             hint="These hosts are also waiting for an answer. A wrong password counts as a failed login on each host."
             checked={forAll}
@@ -123,7 +125,7 @@ function PromptDialog(props: { prompt: Prompt; alike: readonly Prompt[]; onDecli
           />
         )}
         {prompt.kind !== 'questions' && (
-          <CheckField
+          <CheckboxField
             label="Save the secret in this computer's keyring"
             hint={
               prompt.canKeep
@@ -140,7 +142,7 @@ function PromptDialog(props: { prompt: Prompt; alike: readonly Prompt[]; onDecli
   );
 }
 
-function titleOf({ kind, host }: Prompt): string {
+function titleOf({ kind, host }: OperatorPrompt): string {
   switch (kind) {
     case 'passphrase':
       return `Passphrase of the key for ${host}`;

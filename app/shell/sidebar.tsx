@@ -7,19 +7,19 @@ import { useOperations } from '../live/operations.ts';
 import { formatRoute, type Route } from '../route/route.ts';
 import { engineNow } from '../state/clock.ts';
 import { useEngineConnected } from '../state/connection.ts';
-import { theme } from '../state/preferences.ts';
+import { themePreference } from '../state/preferences.ts';
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
 import { HealthIcon } from '../ui/condition.tsx';
-import { IconAction } from '../ui/icon-action.tsx';
-import { formatZone } from '../words/format.ts';
+import { IconActionButton } from '../ui/icon-action.tsx';
+import { formatTimeZone } from '../words/format.ts';
 import { canNavigate, subscribeToNavigation } from './back-forward.ts';
 import { shortcutHelpOpen } from './keys.ts';
 import { countFailuresAfter } from './results.ts';
 
 export function Sidebar({ route, onSearch }: { route: Route; onSearch: () => void }) {
   const snapshot = useStore(fleetStore);
-  const zone = formatZone(snapshot?.atUnixMs ?? engineNow());
+  const zone = formatTimeZone(snapshot?.atUnixMs ?? engineNow());
   const reached = useEngineConnected();
   const unread = useStore(incidentsStore).filter(({ isRead }) => !isRead);
   const shown = snapshot?.clusters.find(({ clusterId, nodes }) =>
@@ -105,9 +105,9 @@ export function Sidebar({ route, onSearch }: { route: Route; onSearch: () => voi
           Times: {zone === 'UTC' ? zone : `UTC${zone}`}
         </p>
         <ThemeSwitch />
-        <IconAction label="Keyboard shortcuts (?)" onClick={() => shortcutHelpOpen.set(true)}>
+        <IconActionButton label="Keyboard shortcuts (?)" onClick={() => shortcutHelpOpen.set(true)}>
           <Keyboard aria-hidden className="size-4" />
-        </IconAction>
+        </IconActionButton>
       </div>
     </nav>
   );
@@ -153,13 +153,14 @@ function Count({ count, of }: { count: number; of: string }) {
 const icons = { system: Monitor, light: Sun, dark: Moon };
 
 function ThemeSwitch() {
-  const chosen = useStore(theme.store);
+  const chosen = useStore(themePreference.store);
   const Icon = icons[chosen];
-  const next = theme.choices[(theme.choices.indexOf(chosen) + 1) % theme.choices.length] ?? 'system';
+  const next =
+    themePreference.choices[(themePreference.choices.indexOf(chosen) + 1) % themePreference.choices.length] ?? 'system';
   return (
-    <IconAction label={`Theme: ${chosen}. Change to ${next}.`} onClick={() => theme.choose(next)}>
+    <IconActionButton label={`Theme: ${chosen}. Change to ${next}.`} onClick={() => themePreference.choose(next)}>
       <Icon aria-hidden className="size-4" />
-    </IconAction>
+    </IconActionButton>
   );
 }
 
@@ -169,12 +170,12 @@ function BackButtons() {
   const canGoForward = useSyncExternalStore(subscribeToNavigation, () => canNavigate('forward'));
   return (
     <span className="flex">
-      <IconAction label="Back (Alt ←)" disabled={!canGoBack} onClick={() => history.back()}>
+      <IconActionButton label="Back (Alt ←)" disabled={!canGoBack} onClick={() => history.back()}>
         <ArrowLeft aria-hidden className="size-4" />
-      </IconAction>
-      <IconAction label="Forward (Alt →)" disabled={!canGoForward} onClick={() => history.forward()}>
+      </IconActionButton>
+      <IconActionButton label="Forward (Alt →)" disabled={!canGoForward} onClick={() => history.forward()}>
         <ArrowRight aria-hidden className="size-4" />
-      </IconAction>
+      </IconActionButton>
     </span>
   );
 }

@@ -1,7 +1,7 @@
 import { QueryObserver } from '@tanstack/react-query';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { calls, queryClient } from './calls.ts';
-import { connect } from './connection.ts';
+import { engineCalls, queryClient } from './calls.ts';
+import { keepEngineConnected } from './connection.ts';
 
 class SilentSocket extends EventTarget {
   static last: SilentSocket;
@@ -23,7 +23,7 @@ beforeEach(async () => {
   vi.stubGlobal('window', new EventTarget());
   vi.stubGlobal('location', new URL('http://127.0.0.1/'));
   vi.stubGlobal('WebSocket', SilentSocket);
-  connect();
+  keepEngineConnected();
   await happens('open');
 });
 afterEach(() => {
@@ -32,7 +32,7 @@ afterEach(() => {
 });
 
 it('says that the connection was lost during a call', async () => {
-  const failed = calls.drills.delete.call({ name: 'mine' }).catch((error: unknown) => error);
+  const failed = engineCalls.drills.delete.call({ name: 'mine' }).catch((error: unknown) => error);
   await vi.advanceTimersByTimeAsync(100);
   await happens('close');
   expect(String(await failed)).toMatch(/lost the connection to its engine during this request/);

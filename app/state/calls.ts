@@ -2,17 +2,17 @@
 import { createORPCClient, ORPCError } from '@orpc/client';
 import { createTanstackQueryUtils } from '@orpc/tanstack-query';
 import { notifyManager, QueryClient, type QueryFunctionContext } from '@tanstack/react-query';
-import { connection, type EngineClient, engineLink } from './connection.ts';
+import { engineConnectionStore, type EngineClient, engineLink } from './connection.ts';
 
-export const calls = createTanstackQueryUtils(createORPCClient<EngineClient>({ call }));
+export const engineCalls = createTanstackQueryUtils(createORPCClient<EngineClient>({ call }));
 
 /** If the connection ends during a call, the transport's own error says nothing that an operator understands. */
 async function call(...asked: Parameters<ReturnType<typeof engineLink>['call']>): Promise<unknown> {
-  const { client } = connection.get();
+  const { client } = engineConnectionStore.get();
   try {
     return await engineLink().call(...asked);
   } catch (error) {
-    if (error instanceof ORPCError || connection.get().client === client) throw error;
+    if (error instanceof ORPCError || engineConnectionStore.get().client === client) throw error;
     throw new Error(
       'The console lost the connection to its engine during this request. If you requested a change, it may still have been applied.',
       {
@@ -39,8 +39,8 @@ export const queryClient = new QueryClient({
 
 // Failed queries are retried when the engine is back. Mutations are not.
 let lastClient: EngineClient | null = null;
-connection.subscribe(() => {
-  const { client } = connection.get();
+engineConnectionStore.subscribe(() => {
+  const { client } = engineConnectionStore.get();
   if (client !== null && client !== lastClient)
     void queryClient.refetchQueries({ type: 'active', predicate: ({ state }) => state.status === 'error' });
   lastClient = client;

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { connect, connection, recordEngineHeartbeat } from './connection.ts';
+import { keepEngineConnected, engineConnectionStore, recordEngineHeartbeat } from './connection.ts';
 
 class StandInSocket extends EventTarget {
   static last: StandInSocket;
@@ -23,20 +23,20 @@ afterEach(() => {
 });
 
 it('calls a connected engine silent while it sends nothing', () => {
-  connect();
+  keepEngineConnected();
   StandInSocket.last.dispatchEvent(new Event('open'));
   for (let second = 0; second < 5; second += 1) {
     vi.advanceTimersByTime(1000);
     recordEngineHeartbeat();
   }
-  expect(connection.get().state).toBe('online');
+  expect(engineConnectionStore.get().state).toBe('online');
   const spokeAtUnixMs = Date.now();
   vi.advanceTimersByTime(3000);
-  expect(connection.get()).toMatchObject({ state: 'silent', sinceUnixMs: spokeAtUnixMs });
-  expect(connection.get().client).not.toBeNull();
+  expect(engineConnectionStore.get()).toMatchObject({ state: 'silent', sinceUnixMs: spokeAtUnixMs });
+  expect(engineConnectionStore.get().client).not.toBeNull();
   recordEngineHeartbeat();
-  expect(connection.get().state).toBe('online');
+  expect(engineConnectionStore.get().state).toBe('online');
   StandInSocket.last.dispatchEvent(new Event('close'));
   vi.advanceTimersByTime(100);
-  expect(connection.get().state).toBe('lost');
+  expect(engineConnectionStore.get().state).toBe('lost');
 });

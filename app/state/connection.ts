@@ -31,7 +31,7 @@ const SLOWEST_RETRY_MS = 8_000;
 /** If the next snapshot of the fleet is this late, the state of the fleet counts as unknown. */
 const SILENT_AFTER_MS = 1_500;
 
-export const connection = createStore<EngineConnection>({
+export const engineConnectionStore = createStore<EngineConnection>({
   state: 'connecting',
   client: null,
   sinceUnixMs: Date.now(),
@@ -40,11 +40,11 @@ export const connection = createStore<EngineConnection>({
 
 /** Whether the engine is connected and its snapshots arrive in time. */
 export function useEngineConnected(): boolean {
-  return useStore(connection, (link) => link.state === 'online');
+  return useStore(engineConnectionStore, (link) => link.state === 'online');
 }
 
 /** Connects, and reconnects when the connection is lost. Called once. */
-export function connect(): void {
+export function keepEngineConnected(): void {
   window.addEventListener('message', (event) => {
     const port = event.ports[0];
     if (event.source === window && event.data === 'synod:port' && port !== undefined) usePort(port);
@@ -56,8 +56,8 @@ export function connect(): void {
 export function recordEngineHeartbeat(nextInMs = 1000): void {
   const sinceUnixMs = Date.now();
   const become = (state: 'online' | 'silent') => {
-    const link = connection.get();
-    if (link.client !== null && link.state !== state) connection.set({ ...link, state, sinceUnixMs });
+    const link = engineConnectionStore.get();
+    if (link.client !== null && link.state !== state) engineConnectionStore.set({ ...link, state, sinceUnixMs });
   };
   become('online');
   clearTimeout(silence);
@@ -76,8 +76,8 @@ export function reconnectNow(): void {
 }
 
 /** The client for calls to the engine. Throws if there is no connection. */
-export function engine(): EngineClient {
-  const { client } = connection.get();
+export function engineClient(): EngineClient {
+  const { client } = engineConnectionStore.get();
   if (client === null) throw new Error(NO_CONNECTION);
   return client;
 }
@@ -129,12 +129,12 @@ function online(link: Link): void {
   const client = createORPCClient<EngineClient>(link);
   currentLink = link;
   recordEngineHeartbeat();
-  connection.set({ state: 'online', client, sinceUnixMs: Date.now(), retryAtUnixMs: null });
+  engineConnectionStore.set({ state: 'online', client, sinceUnixMs: Date.now(), retryAtUnixMs: null });
 }
 
 function lost(retryAtUnixMs: number | null): void {
-  const before = connection.get();
+  const before = engineConnectionStore.get();
   currentLink = null;
   const sinceUnixMs = before.state === 'lost' ? before.sinceUnixMs : Date.now();
-  connection.set({ state: 'lost', client: null, sinceUnixMs, retryAtUnixMs });
+  engineConnectionStore.set({ state: 'lost', client: null, sinceUnixMs, retryAtUnixMs });
 }

@@ -22,10 +22,10 @@ function preference<const T extends string>(name: string, choices: readonly [T, 
   return { choices, store, choose };
 }
 
-export const theme = preference('theme', ['system', 'light', 'dark']);
+export const themePreference = preference('theme', ['system', 'light', 'dark']);
 
 /** The time zone of all times on the screen. Exported files always use UTC. */
-export const timeZone = preference('timeZone', ['local', 'utc']);
+export const timeZonePreference = preference('timeZone', ['local', 'utc']);
 
 /** A store that outlives the window. A missing or damaged value gives `otherwise`. */
 export function persistedStore<T>(name: string, schema: z.ZodType<T>, otherwise: T): ReactiveStore<T> {

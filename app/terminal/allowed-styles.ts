@@ -10,7 +10,7 @@
  * Runs `open` and turns the style elements that it creates into style sheets of the document. Returns a function that
  * removes them.
  */
-export function withStyleSheets(open: () => void): () => void {
+export function captureStylesAsSheets(open: () => void): () => void {
   const sheets: CSSStyleSheet[] = [];
   const createElement = document.createElement.bind(document);
   document.createElement = (tag: string) => {
@@ -38,7 +38,7 @@ export function withStyleSheets(open: () => void): () => void {
  * xterm.js sets the exact colours of characters as style attributes of spans. This sets them through the CSSOM. Called
  * once.
  */
-export function allowStylesOfSpans(): void {
+export function allowXtermSpanStyles(): void {
   HTMLSpanElement.prototype.setAttribute = function setAttribute(name: string, value: string) {
     if (name === 'style') this.style.cssText = value;
     else Element.prototype.setAttribute.call(this, name, value);

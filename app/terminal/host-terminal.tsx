@@ -3,17 +3,17 @@ import { FitAddon } from '@xterm/addon-fit';
 import { type ITheme, Terminal } from '@xterm/xterm';
 import { RotateCw } from 'lucide-react';
 import { useEffect, useRef, useState } from 'react';
-import { theme } from '../state/preferences.ts';
+import { themePreference } from '../state/preferences.ts';
 import { Button } from '../ui/button.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
-import { allowStylesOfSpans, withStyleSheets } from './allowed-styles.ts';
+import { allowXtermSpanStyles, captureStylesAsSheets } from './allowed-styles.ts';
 import { runShell, type ShellState } from './shell-session.ts';
 import '@xterm/xterm/css/xterm.css';
 
 const FONT = '"JetBrains Mono Variable", monospace';
 const FONT_SIZE_PX = 13;
 
-allowStylesOfSpans();
+allowXtermSpanStyles();
 
 export default function HostTerminal({ hostId, onClose }: { hostId: string; onClose: () => void }) {
   const [round, setRound] = useState(0);
@@ -80,7 +80,7 @@ function openTerminalIn(element: HTMLElement): { terminal: Terminal; dispose: ()
   const fit = new FitAddon();
   terminal.loadAddon(fit);
   terminal.attachCustomKeyEventHandler((event) => !isOurs(event, terminal));
-  const removeSheets = withStyleSheets(() => terminal.open(element));
+  const removeSheets = captureStylesAsSheets(() => terminal.open(element));
   // A hidden terminal has no size, so it keeps the previous one.
   const observer = new ResizeObserver(() => element.clientHeight > 0 && fit.fit());
   observer.observe(element);
@@ -90,7 +90,7 @@ function openTerminalIn(element: HTMLElement): { terminal: Terminal; dispose: ()
   };
   const system = matchMedia('(prefers-color-scheme: dark)');
   system.addEventListener('change', recolour);
-  const forget = theme.store.subscribe(() => requestAnimationFrame(recolour));
+  const forget = themePreference.store.subscribe(() => requestAnimationFrame(recolour));
   return {
     terminal,
     dispose: () => {

@@ -1,6 +1,6 @@
 import type { Terminal } from '@xterm/xterm';
 import { expect, it, onTestFinished } from 'vitest';
-import { connection, type EngineClient } from '../state/connection.ts';
+import { engineConnectionStore, type EngineClient } from '../state/connection.ts';
 import { runShell } from './shell-session.ts';
 
 it('sends a long paste in pieces without cutting a character', async () => {
@@ -18,7 +18,7 @@ it('sends a long paste in pieces without cutting a character', async () => {
         if (sent.join('').length >= pasted.length) resolve();
       },
     };
-    connection.set({ ...connection.get(), client: { terminals } as unknown as EngineClient });
+    engineConnectionStore.set({ ...engineConnectionStore.get(), client: { terminals } as unknown as EngineClient });
     const terminal = {
       cols: 80,
       rows: 24,

@@ -2,7 +2,7 @@
 import type { Terminal } from '@xterm/xterm';
 import type { Failure } from '../../electron/contract/model.ts';
 import { failureOf } from '../state/failure.ts';
-import { type EngineClient, engine } from '../state/connection.ts';
+import { type EngineClient, engineClient } from '../state/connection.ts';
 
 export type ShellState =
   | { readonly kind: 'opening' }
@@ -20,7 +20,7 @@ export function runShell(
   const stop = new AbortController();
   const tell = (state: ShellState) => stop.signal.aborted || onState(state);
   const run = async () => {
-    const client = engine();
+    const client = engineClient();
     const size = { columns: terminal.cols, rows: terminal.rows };
     let session: ShellSession | null = null;
     try {

@@ -4,7 +4,7 @@ import { lazy, Suspense, useState } from 'react';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
-import { IconAction } from '../ui/icon-action.tsx';
+import { IconActionButton } from '../ui/icon-action.tsx';
 import { closeTerminal, openTerminals, showTerminal } from './open-terminals.ts';
 
 const HostTerminal = lazy(() => import('./host-terminal.tsx'));
@@ -25,18 +25,18 @@ export function TerminalDock() {
             <Button variant="ghost" size="sm" aria-pressed={key === shown} onClick={() => showTerminal(key)}>
               <SquareTerminal aria-hidden className="size-3.5" /> {host}
             </Button>
-            <IconAction label={`Close the terminal on ${host}`} onClick={() => closeTerminal(key)}>
+            <IconActionButton label={`Close the terminal on ${host}`} onClick={() => closeTerminal(key)}>
               <X aria-hidden className="size-3.5" />
-            </IconAction>
+            </IconActionButton>
           </span>
         ))}
         <span className="mr-1 ml-auto text-xs text-faint">Shift+F6 leaves the terminal</span>
-        <IconAction
+        <IconActionButton
           label={isTall ? 'Make the terminals smaller' : 'Make the terminals larger'}
           onClick={() => setTall(!isTall)}
         >
           {isTall ? <Minimize2 aria-hidden className="size-3.5" /> : <Maximize2 aria-hidden className="size-3.5" />}
-        </IconAction>
+        </IconActionButton>
       </header>
       {tabs.map(({ key, hostId }) => (
         <div key={key} hidden={key !== shown} className="min-h-0 flex-1">

@@ -1,7 +1,7 @@
 import { Fragment, type ReactNode } from 'react';
 
 /** Allows line breaks only after "/" and "@", so that the names in a path stay whole. */
-export function withBreakPoints(text: string): ReactNode {
+export function withLineBreakHints(text: string): ReactNode {
   const parts = text.split(/(?<=[/@])/);
   return parts.map((part, index) => (
     // oxlint-disable-next-line react/no-array-index-key -- parts of a fixed text have no other key

@@ -2,7 +2,7 @@ import { type ReactNode, useId } from 'react';
 import { cn } from './class-names.ts';
 
 /** A labelled checkbox with an explanation. */
-export function CheckField(props: {
+export function CheckboxField(props: {
   label: ReactNode;
   hint?: ReactNode;
   checked: boolean;

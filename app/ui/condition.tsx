@@ -94,7 +94,7 @@ export function HostReachability(props: {
   return <Mark appearance={{ ...hostStyles[state], word }} className={props.className} />;
 }
 
-export function FindingMark(props: { level: HostHealthSummary['level']; className?: string }) {
+export function HostHealthMark(props: { level: HostHealthSummary['level']; className?: string }) {
   return <Mark appearance={findingStyles[props.level]} className={props.className} />;
 }
 
@@ -103,7 +103,7 @@ export function HealthIcon(props: { level: ClusterView['health']['level']; class
   return <IconOf appearance={healthStyles[props.level]} className={props.className} />;
 }
 
-export function FindingIcon(props: { level: HostHealthSummary['level']; className?: string }) {
+export function HostHealthIcon(props: { level: HostHealthSummary['level']; className?: string }) {
   return <IconOf appearance={findingStyles[props.level]} className={props.className} />;
 }
 

@@ -1,7 +1,7 @@
 import { Check, Copy } from 'lucide-react';
 import { useState } from 'react';
 import { Button } from './button.tsx';
-import { IconAction } from './icon-action.tsx';
+import { IconActionButton } from './icon-action.tsx';
 
 /** Copies a text to the clipboard and shows whether that worked. */
 export function CopyButton(props: { label: string; text: string; disabled?: boolean; showsLabel?: boolean }) {
@@ -31,8 +31,8 @@ export function CopyButton(props: { label: string; text: string; disabled?: bool
       </Button>
     );
   return (
-    <IconAction label={said} {...action}>
+    <IconActionButton label={said} {...action}>
       {icon}
-    </IconAction>
+    </IconActionButton>
   );
 }

@@ -5,7 +5,7 @@ import { failureOf } from '../state/failure.ts';
 import { Button } from './button.tsx';
 import { cn } from './class-names.ts';
 import { remedyHints } from './hints.tsx';
-import { Prose } from './prose.tsx';
+import { TextWithInlineCode } from './prose.tsx';
 import { RunbookLinks } from './runbook-link.tsx';
 import { ScrollRegion } from './scroll-region.tsx';
 
@@ -19,7 +19,7 @@ export function FailureNote({ failure: given, className }: { failure: Failure | 
     <div role="alert" className={cn('rounded-lg border border-bad/50 bg-badwash px-3 py-2.5', className)}>
       <p className="flex gap-2 font-medium">
         <OctagonAlert aria-hidden className="mt-0.5 size-4 shrink-0 text-bad" />
-        <Prose className="min-w-0 whitespace-pre-line [overflow-wrap:anywhere]" text={failure.message} />
+        <TextWithInlineCode className="min-w-0 whitespace-pre-line [overflow-wrap:anywhere]" text={failure.message} />
       </p>
       <dl className="mt-1.5 ml-6 grid grid-cols-[auto_1fr] gap-x-3 gap-y-0.5 text-xs text-dim">
         <Line term="host" value={failure.host} />
@@ -59,7 +59,7 @@ function Line(props: { term: string; value: string | null; mono?: boolean; stron
           props.strong === true && 'whitespace-pre-line text-text',
         )}
       >
-        {props.mono ? props.value : <Prose text={props.value} />}
+        {props.mono ? props.value : <TextWithInlineCode text={props.value} />}
       </dd>
     </>
   );

@@ -14,13 +14,13 @@ export interface ObservationTime {
 /** Nothing is current while the engine does not answer. */
 const useIsCurrent = ({ isCurrent }: ObservationTime) => useEngineConnected() && isCurrent;
 
-export function Age({ at }: { at: number | null }) {
+export function AgeLabel({ at }: { at: number | null }) {
   const age = useDerivedFromNow((now) => (at === null ? null : formatAge(now - at)));
   return age === null ? null : <span className="ml-1.5 text-xs whitespace-nowrap text-faint">{age} ago</span>;
 }
 
-export function AgeIfOld({ seen }: { seen: ObservationTime }) {
-  return useIsCurrent(seen) ? null : <Age at={seen.atUnixMs} />;
+export function AgeLabelIfStale({ seen }: { seen: ObservationTime }) {
+  return useIsCurrent(seen) ? null : <AgeLabel at={seen.atUnixMs} />;
 }
 
 /** An age within a sentence: "52 s ago". */
@@ -32,7 +32,7 @@ export function UnknownValue({ at = null, className }: { at?: number | null; cla
   return (
     <span className={cn('hatched inline-block rounded-sm px-1.5 text-unknown', className)}>
       unknown
-      <Age at={at} />
+      <AgeLabel at={at} />
     </span>
   );
 }

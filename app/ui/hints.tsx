@@ -1,9 +1,9 @@
 /** Hints for the engine's remedies: a link to the remedy's page, or its command if the console has no form for it. */
 import type { ReactNode } from 'react';
 import type { Remedy } from '../../electron/contract/remedies.ts';
-import { type NavDestination, navDestinationOf, linkToDestination } from '../route/destinations.ts';
-import { type HostTab, formatRoute, parseRoute, tabNames } from '../route/route.ts';
-import { Prose } from './prose.tsx';
+import { type NavDestination, navDestinationOf, linkToNavDestination } from '../route/destinations.ts';
+import { type HostTab, formatRoute, parseRoute, clusterTabNames } from '../route/route.ts';
+import { TextWithInlineCode } from './prose.tsx';
 
 interface Hint {
   /** A whole sentence or, if `place` is set, the name of the job that is done there. */
@@ -22,7 +22,7 @@ export function remedyHints(remedies: readonly Remedy[] = []): ReactNode[] {
       const text = [...new Set(same.map((hint) => hint.text))].join(' or ');
       return (
         <span key={key} className="mt-1 block [overflow-wrap:anywhere]">
-          <Prose text={place ? `To ${text}, go to ` : text} />
+          <TextWithInlineCode text={place ? `To ${text}, go to ` : text} />
           {href ? (
             <a className="relative z-10 text-accent underline" href={href}>
               {place}
@@ -43,8 +43,8 @@ function hintFor({ kind, cluster, host }: Remedy): Hint | undefined {
   const clusterId = cluster ?? ('clusterId' in shown ? shown.clusterId : undefined);
   const toJob = (job: NavDestination): Hint => ({
     text: job.label.replace(/^./, (first) => first.toLowerCase()),
-    place: job.tab ? tabNames[job.tab].join(' › ') : 'Fleet',
-    href: job.tab && !clusterId ? undefined : linkToDestination(job, clusterId ?? ''),
+    place: job.tab ? clusterTabNames[job.tab].join(' › ') : 'Fleet',
+    href: job.tab && !clusterId ? undefined : linkToNavDestination(job, clusterId ?? ''),
   });
   const onHost = (text: string, tab: HostTab): Hint => ({
     text,

@@ -3,7 +3,7 @@ import type { ReactNode } from 'react';
 import { Button } from './button.tsx';
 
 /** A small button with an icon. Its label is shown on hover and focus, and read by screen readers. */
-export function IconAction(props: {
+export function IconActionButton(props: {
   label: string;
   onClick: () => void;
   disabled?: boolean;

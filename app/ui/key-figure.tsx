@@ -4,7 +4,7 @@ import { cn } from './class-names.ts';
 import { TimeAgo, UnknownValue } from './figures.tsx';
 
 /** `isCurrent` false: the figures are the last known ones, from `knownAtUnixMs` if given. */
-export function KeyFigureRow(props: {
+export function HeadlineMetricRow(props: {
   label?: string;
   isCurrent: boolean;
   hasNotesBelow?: boolean;
@@ -36,7 +36,7 @@ export function KeyFigureRow(props: {
 }
 
 /** `children` null: unknown. */
-export function KeyFigure(props: {
+export function HeadlineMetric(props: {
   term: string;
   note?: string;
   /** The figure indicates a problem. */

@@ -1,7 +1,7 @@
 import { CircleX, OctagonAlert, TriangleAlert } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { cn } from './class-names.ts';
-import { Prose } from './prose.tsx';
+import { TextWithInlineCode } from './prose.tsx';
 
 const styles = {
   refusal: { icon: CircleX, mark: 'text-bad', box: 'border-bad/50 bg-badwash' },
@@ -26,7 +26,7 @@ export function MessageList(props: {
         {items.map((item) => (
           <li key={item} className="flex gap-2">
             <Icon aria-label={tone} className={cn('mt-0.5 size-4 shrink-0', mark)} />
-            <Prose className="min-w-0 [overflow-wrap:anywhere]" text={item} />
+            <TextWithInlineCode className="min-w-0 [overflow-wrap:anywhere]" text={item} />
           </li>
         ))}
       </ul>

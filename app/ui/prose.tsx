@@ -1,5 +1,5 @@
 /** A text of the engine, which writes commands between backticks. */
-export function Prose({ text, className }: { text: string; className?: string }) {
+export function TextWithInlineCode({ text, className }: { text: string; className?: string }) {
   return (
     <span className={className}>
       {Array.from(text.matchAll(/`([^`\n]+)`|[^`]+|`/g), ({ 0: plain, 1: command, index }) =>

@@ -57,7 +57,7 @@ export function RunbookLinks({
 /** The runbook that a menu or the palette has opened. */
 export const openedRunbook = createStore<Runbook | null>(null);
 
-export function OpenedRunbook() {
+export function OpenedRunbookDialog() {
   const runbook = useStore(openedRunbook);
   return <Suspense>{runbook && <RunbookDialog first={runbook} onClose={() => openedRunbook.set(null)} />}</Suspense>;
 }

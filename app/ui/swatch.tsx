@@ -2,7 +2,7 @@ import { cn } from './class-names.ts';
 import { nodeColour } from './node-colour.ts';
 
 /** A small square in the node's colour. Always show the node's name beside it. */
-export function Swatch({ memberSlot, className }: { memberSlot: number; className?: string }) {
+export function NodeColourSwatch({ memberSlot, className }: { memberSlot: number; className?: string }) {
   return (
     <span
       aria-hidden

@@ -1,5 +1,5 @@
 import { type ComponentProps, Fragment, type ReactNode } from 'react';
-import type { Columns } from '../../electron/contract/tables.ts';
+import type { TableColumns } from '../../electron/contract/tables.ts';
 import { cn } from './class-names.ts';
 import { UnknownValue } from './figures.tsx';
 import { TableHead } from './table-head.tsx';
@@ -7,7 +7,7 @@ import { TableHead } from './table-head.tsx';
 interface TableProps<Row> extends ComponentProps<'table'> {
   readonly rows: readonly Row[];
   /** The first column names its row. A cell that is null is unknown. */
-  readonly columns: Columns<Row, ReactNode>;
+  readonly columns: TableColumns<Row, ReactNode>;
   /** Classes of a column's cells, by its title. */
   readonly classes?: Readonly<Record<string, string>>;
   /** The titles of the columns that are aligned right. */

@@ -39,7 +39,7 @@ export function useForm<Values extends object, Order = never>(
   return {
     ...fields,
     order: problems.size === 0 ? (parsed ?? null) : null,
-    /** The properties of a `CheckField`. */
+    /** The properties of a `CheckboxField`. */
     check: (name: keyof Values) => ({ checked: values[name] === true, onChange: setter(name) }),
     /** The properties of a `SegmentedControl`, or of another control that reports its value instead of an event. */
     choice: <Name extends keyof Values>(name: Name) => ({

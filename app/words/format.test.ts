@@ -1,23 +1,23 @@
 import { describe, expect, it } from 'vitest';
-import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
-import { timeZone } from '../state/preferences.ts';
+import { pluralizeWithCommas } from '../../cluster-node/shared/contract/common/wording.ts';
+import { timeZonePreference } from '../state/preferences.ts';
 import {
   formatAge,
   formatClock,
-  formatCompact,
+  formatCompactCount,
   formatCount,
   formatCountdown,
   formatDateTime,
   formatMs,
-  formatOffset,
+  formatSignedDuration,
 } from './format.ts';
 
 describe('formatting', () => {
   it.each([
     [formatCount(8_204_117), '8,204,117'],
-    [formatCompact(640), '640'],
-    [formatCompact(91_177), '91 k'],
-    [formatCompact(2_400_000), '2.4 M'],
+    [formatCompactCount(640), '640'],
+    [formatCompactCount(91_177), '91 k'],
+    [formatCompactCount(2_400_000), '2.4 M'],
     [formatMs(0), '0'],
     [formatMs(0.416), '0.42'],
     [formatMs(3.94), '3.9'],
@@ -26,10 +26,10 @@ describe('formatting', () => {
     [formatAge(-50), '0 s'],
     [formatAge(12_400), '12 s'],
     [formatAge(7_200_000), '2 h'],
-    [formatOffset(-4), '−4 ms'],
-    [formatOffset(3_140), '+3.1 s'],
-    [plural(1, 'node'), '1 node'],
-    [plural(3, 'node'), '3 nodes'],
+    [formatSignedDuration(-4), '−4 ms'],
+    [formatSignedDuration(3_140), '+3.1 s'],
+    [pluralizeWithCommas(1, 'node'), '1 node'],
+    [pluralizeWithCommas(3, 'node'), '3 nodes'],
   ])('%s', (found, wanted) => {
     expect(found).toBe(wanted);
   });
@@ -49,9 +49,9 @@ describe('formatting', () => {
       String(part).padStart(2, '0'),
     );
     expect(formatClock(at)).toBe(here.join(':'));
-    timeZone.choose('utc');
+    timeZonePreference.choose('utc');
     expect(formatClock(at, true)).toBe('23:05:06.078');
     expect(formatDateTime(at)).toBe('2026-01-02 23:05 UTC');
-    timeZone.choose('local');
+    timeZonePreference.choose('local');
   });
 });

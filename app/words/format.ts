@@ -1,7 +1,7 @@
 /** Formats numbers and times for the screen. */
 import { formatDuration, roundDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import { formatZonedTime } from '../../electron/shared/times.ts';
-import { timeZone } from '../state/preferences.ts';
+import { timeZonePreference } from '../state/preferences.ts';
 
 const counts = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
 
@@ -11,7 +11,7 @@ export function formatCount(count: number): string {
 }
 
 /** 91177 → "91 k", 640 → "640", 2_400_000 → "2.4 M". */
-export function formatCompact(count: number): string {
+export function formatCompactCount(count: number): string {
   if (Math.abs(count) < 10_000) return formatCount(count);
   if (Math.abs(count) < 1_000_000) return `${counts.format(count / 1000)} k`;
   if (Math.abs(count) < 1e9) return `${(count / 1e6).toFixed(Math.abs(count) < 1e8 ? 1 : 0)} M`;
@@ -40,7 +40,7 @@ export function formatCountdown(ms: number): string {
 
 /** Offset of the selected time zone from UTC at the given time. */
 function aheadOfUtcMs(unixMs: number): number {
-  return timeZone.store.get() === 'utc' ? 0 : -new Date(unixMs).getTimezoneOffset() * 60_000;
+  return timeZonePreference.store.get() === 'utc' ? 0 : -new Date(unixMs).getTimezoneOffset() * 60_000;
 }
 
 /** The time in the selected time zone, as "2026-11-26T14:21:53.412Z". The Z is wrong there; callers cut it off. */
@@ -60,11 +60,11 @@ export function formatDateTime(unixMs: number): string {
 
 /** With seconds, "2026-11-26 14:21:53 +01:00". */
 export function formatTimestamp(unixMs: number): string {
-  return formatZonedTime(unixMs, timeZone.store.get() === 'utc' ? 'UTC' : undefined);
+  return formatZonedTime(unixMs, timeZonePreference.store.get() === 'utc' ? 'UTC' : undefined);
 }
 
 /** The selected zone at the given time: "UTC" or "+01:00". */
-export function formatZone(unixMs: number): string {
+export function formatTimeZone(unixMs: number): string {
   return formatTimestamp(unixMs).slice(20);
 }
 
@@ -82,6 +82,6 @@ export function formatDay(unixMs: number): string {
 }
 
 /** A signed offset: "+1.2 ms", "−4 ms", "+3.1 s". */
-export function formatOffset(ms: number): string {
+export function formatSignedDuration(ms: number): string {
   return `${ms < 0 ? '−' : '+'}${formatDuration(Math.abs(ms))}`;
 }

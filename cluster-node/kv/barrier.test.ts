@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Barrier, decodeBarrier, encodeBarrier, generationKeyOf } from '../shared/contract/cluster/barrier.ts';
-import { kindOfValue } from '../shared/contract/cluster/stored-slots.ts';
+import { slotValueKindOf } from '../shared/contract/cluster/stored-slots.ts';
 import { TxnRequest } from '../shared/contract/etcd/rpc.ts';
 import { barrierInSnapshot } from '../shared/formats/snapshot-format.ts';
 import { encodeCommand } from './command.ts';
@@ -16,7 +16,7 @@ test('a barrier is a command of format 1, which no member can have proposed', ()
   const barrier = { generationKey: generationKeyOf('c-k3v9x0qa/2/1766745000000'), ballot: 2 ** 40 + 1026 };
   expect(Buffer.from(encodeBarrier(barrier))).toEqual(Buffer.from(emptyTransaction(0, barrier)));
   expect(decodeBarrier(encodeBarrier(barrier))).toEqual(barrier);
-  expect(kindOfValue(encodeBarrier(barrier))).toBe('noOp');
+  expect(slotValueKindOf(encodeBarrier(barrier))).toBe('noOp');
   for (const origin of [1, 256]) expect(decodeBarrier(emptyTransaction(origin, barrier))).toBeNull();
   expect(decodeBarrier(encodeBarrier({ ...barrier, ballot: 2 ** 48 }))?.ballot).toBe(2 ** 48 - 1);
 });

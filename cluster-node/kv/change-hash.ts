@@ -1,5 +1,5 @@
 /** The running hash over a store's changes. Nodes of all releases compare it, so its input must never change. */
-import { checksum } from '../storage/log/checksum.ts';
+import { logCrc32 } from '../storage/log/checksum.ts';
 import type { VersionRef, VersionStore } from './versions.ts';
 
 const frame = new Uint8Array(32);
@@ -19,7 +19,7 @@ export function hashAfterChange(
   numbers.setBigInt64(16, versions.lease(pair), true);
   numbers.setUint32(24, keyBytes * 2 + (change === pair ? 1 : 0), true);
   numbers.setUint32(28, valueBytes, true);
-  const seed = checksum(frame, { start: 0, end: frame.length, seed: hash });
+  const seed = logCrc32(frame, { start: 0, end: frame.length, seed: hash });
   const start = versions.keyOffset(pair);
-  return checksum(versions.slabs.of(pair).bytes, { start, end: start + keyBytes + valueBytes, seed });
+  return logCrc32(versions.slabs.of(pair).bytes, { start, end: start + keyBytes + valueBytes, seed });
 }

@@ -1,9 +1,9 @@
 /** Every node checks an entry before it executes it, so a different verdict would make replicas diverge. */
 import { expect, test } from 'vitest';
-import { DEFAULT_REQUEST_BYTES } from '../shared/contract/cluster/cluster-settings.ts';
+import { DEFAULT_MAX_REQUEST_BYTES } from '../shared/contract/cluster/cluster-settings.ts';
 import * as pb from '../shared/contract/etcd/rpc.ts';
 import type { AdminChange } from './admin/admin-change.ts';
-import { checkOperation, isLargeOperation } from './check.ts';
+import { checkKvOperation, exceedsLegacyOperationLimits } from './check.ts';
 import type { KvOperation } from './command.ts';
 import { authErrors, etcdErrors } from './errors.ts';
 import { KeyValueMachine } from './machine.ts';
@@ -48,19 +48,28 @@ test.for<[string, (count: number) => KvOperation]>([
   ['operations on failure', (count) => txn({ failure: reads(count) })],
   ['levels, even if it is marked as large', (count) => batch([...levels(count), ...reads(200)])],
 ])('a transaction may have 128 %s', ([, make]) => {
-  expect([128, 129].map(make).map(checkOperation)).toEqual([null, etcdErrors.tooManyOps]);
+  expect([128, 129].map(make).map(checkKvOperation)).toEqual([null, etcdErrors.tooManyOps]);
 });
 
 test('a lease may last nine billion seconds', () => {
-  const check = (TTL: bigint) => checkOperation({ kind: 'leaseGrant', request: { ID: 1n, TTL } });
+  const check = (TTL: bigint) => checkKvOperation({ kind: 'leaseGrant', request: { ID: 1n, TTL } });
   expect([9_000_000_000n, 9_000_000_001n].map(check)).toEqual([null, etcdErrors.leaseTtlTooLarge]);
 });
 
 test('an operation is large as soon as it exceeds a limit of earlier releases', () => {
   const put: KvOperation = { kind: 'put', request: pb.PutRequest.create() };
-  expect([0, 1].map((more) => isLargeOperation(put, DEFAULT_REQUEST_BYTES + more))).toEqual([false, true]);
-  expect([128, 129].map((count) => isLargeOperation(txn({ success: reads(count) }), 0))).toEqual([false, true]);
-  expect([49, 50].map((count) => isLargeOperation(txn({ success: levels(count) }), 0))).toEqual([false, true]);
+  expect([0, 1].map((more) => exceedsLegacyOperationLimits(put, DEFAULT_MAX_REQUEST_BYTES + more))).toEqual([
+    false,
+    true,
+  ]);
+  expect([128, 129].map((count) => exceedsLegacyOperationLimits(txn({ success: reads(count) }), 0))).toEqual([
+    false,
+    true,
+  ]);
+  expect([49, 50].map((count) => exceedsLegacyOperationLimits(txn({ success: levels(count) }), 0))).toEqual([
+    false,
+    true,
+  ]);
 });
 
 test('the machine remembers that it has executed a large operation', () => {

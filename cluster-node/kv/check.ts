@@ -2,7 +2,7 @@
  * Validates a request without looking at the keys (etcd, server/etcdserver/api/v3rpc/key.go). The API checks before it
  * proposes, and the machine again before it applies. The machine's verdict depends on the entry alone, never on a setting.
  */
-import { DEFAULT_REQUEST_BYTES, DEFAULT_TXN_OPS } from '../shared/contract/cluster/cluster-settings.ts';
+import { DEFAULT_MAX_REQUEST_BYTES, DEFAULT_MAX_TXN_OPS } from '../shared/contract/cluster/cluster-settings.ts';
 import {
   RangeRequest_SortOrder as Order,
   type PutRequest,
@@ -13,7 +13,7 @@ import {
 } from '../shared/contract/etcd/rpc.ts';
 import type { KvOperation } from './command.ts';
 import { type EtcdError, etcdErrors } from './errors.ts';
-import { hasOverlaps } from './overlaps.ts';
+import { txnMayChangeKeyTwice } from './overlaps.ts';
 import { isConditionalPut } from './transaction.ts';
 
 /** The maximum nesting depth of a transaction, independent of the limit on the number of operations. */
@@ -24,7 +24,7 @@ const EARLIER_TXN_LEVELS = 49;
 /** As in etcd (server/lease/lessor.go). */
 const MAX_LEASE_SECONDS = 9_000_000_000n;
 
-export function checkRange(request: RangeRequest): EtcdError | null {
+export function checkRangeRequest(request: RangeRequest): EtcdError | null {
   if (request.key.length === 0) return etcdErrors.emptyKey;
   const { sortOrder, sortTarget } = request;
   const known =
@@ -32,14 +32,14 @@ export function checkRange(request: RangeRequest): EtcdError | null {
   return known ? null : etcdErrors.invalidSortOption;
 }
 
-export function checkOperation(operation: KvOperation): EtcdError | null {
+export function checkKvOperation(operation: KvOperation): EtcdError | null {
   switch (operation.kind) {
     case 'put':
       return checkPut(operation.request);
     case 'deleteRange':
       return operation.request.key.length === 0 ? etcdErrors.emptyKey : null;
     case 'txn':
-      return checkTxn(operation.request, operation.isLarge ? Number.POSITIVE_INFINITY : DEFAULT_TXN_OPS);
+      return checkTxn(operation.request, operation.isLarge ? Number.POSITIVE_INFINITY : DEFAULT_MAX_TXN_OPS);
     case 'leaseGrant':
       return operation.request.TTL > MAX_LEASE_SECONDS ? etcdErrors.leaseTtlTooLarge : null;
     case 'compact':
@@ -57,14 +57,16 @@ export function checkTxn(request: TxnRequest, maxOps: number): EtcdError | null 
   const error = checkLists(request, maxOps);
   if (error || isConditionalPut(request)) return error;
   if (maxOps > MAX_TXN_LEVELS && levelsOf(request) > MAX_TXN_LEVELS) return etcdErrors.tooManyOps;
-  return hasOverlaps(request) ? etcdErrors.duplicateKey : null;
+  return txnMayChangeKeyTwice(request) ? etcdErrors.duplicateKey : null;
 }
 
 /** Whether nodes of earlier releases cannot execute an operation that has passed its check. */
-export function isLargeOperation(operation: KvOperation, requestBytes: number): boolean {
-  if (requestBytes > DEFAULT_REQUEST_BYTES) return true;
+export function exceedsLegacyOperationLimits(operation: KvOperation, requestBytes: number): boolean {
+  if (requestBytes > DEFAULT_MAX_REQUEST_BYTES) return true;
   if (operation.kind !== 'txn' || isConditionalPut(operation.request)) return false;
-  return checkLists(operation.request, DEFAULT_TXN_OPS) !== null || levelsOf(operation.request) > EARLIER_TXN_LEVELS;
+  return (
+    checkLists(operation.request, DEFAULT_MAX_TXN_OPS) !== null || levelsOf(operation.request) > EARLIER_TXN_LEVELS
+  );
 }
 
 function levelsOf({ success, failure }: TxnRequest): number {
@@ -99,7 +101,7 @@ function checkOps(ops: readonly RequestOp[], opsLeft: number): EtcdError | null 
 function checkOp({ request }: RequestOp, opsLeft: number): EtcdError | null {
   switch (request?.$case) {
     case 'requestRange':
-      return checkRange(request.value);
+      return checkRangeRequest(request.value);
     case 'requestPut':
       return checkPut(request.value);
     case 'requestDeleteRange':

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { PutRequest } from '../shared/contract/etcd/rpc.ts';
-import { type Command, decodeCommand, encodeCommand } from './command.ts';
+import { type KvCommand, decodeCommand, encodeCommand } from './command.ts';
 
-function command(numbers: { boot?: number; sequence?: number; acknowledgedBelow?: number }): Command {
+function command(numbers: { boot?: number; sequence?: number; acknowledgedBelow?: number }): KvCommand {
   const { boot = 1, sequence = 1, acknowledgedBelow = 0 } = numbers;
   const operation = { kind: 'put', request: PutRequest.create() } as const;
   return { request: { origin: 3, boot, sequence }, acknowledgedBelow, operation };

@@ -13,7 +13,7 @@
  *
  * Numbers are big-endian and unsigned. The envelope lets every node apply a request once, however often it was proposed.
  */
-import { encodeMessage } from '../shared/basics/encode-message.ts';
+import { encodeProtobufMessage } from '../shared/basics/encode-message.ts';
 import {
   CompactionRequest,
   DeleteRangeRequest,
@@ -23,16 +23,16 @@ import {
   TxnRequest,
 } from '../shared/contract/etcd/rpc.ts';
 import type { RequestId } from '../shared/contract/cluster/peer.ts';
-import type { AuthorText } from '../shared/contract/clients/stamp.ts';
+import type { EncodedAuthor } from '../shared/contract/clients/stamp.ts';
 import { type AdminChange, adminChangeSchema } from './admin/admin-change.ts';
 import {
   decodeLeaseExpiries,
-  decodeRenewals,
+  decodeLeaseRenewals,
   encodeLeaseExpiries,
-  encodeRenewals,
-  decodeGrantor,
+  encodeLeaseRenewals,
+  decodeLeaseGrantor,
   type LeaseExpiry,
-  withGrantor,
+  appendLeaseGrantor,
 } from './lease-request.ts';
 import { decodePut, encodePut } from './put-request.ts';
 import type { StoredStamp } from './stamps.ts';
@@ -52,7 +52,7 @@ type Change =
   | { readonly kind: 'txn'; readonly request: TxnRequest }
   | { readonly kind: 'compact'; readonly request: CompactionRequest }
   /** `grantor` is logged only if the command has no stamp, which would name the same author. */
-  | { readonly kind: 'leaseGrant'; readonly request: LeaseGrantRequest; readonly grantor?: AuthorText }
+  | { readonly kind: 'leaseGrant'; readonly request: LeaseGrantRequest; readonly grantor?: EncodedAuthor }
   | { readonly kind: 'leaseRevoke'; readonly request: LeaseRevokeRequest }
   /** IDs of the leases whose time to live restarts now. */
   | { readonly kind: 'leaseRenew'; readonly request: readonly bigint[] }
@@ -76,7 +76,7 @@ export interface CommandEnvelope {
   readonly stamp?: StoredStamp | undefined;
 }
 
-export interface Command extends CommandEnvelope {
+export interface KvCommand extends CommandEnvelope {
   readonly operation: KvOperation;
 }
 
@@ -116,19 +116,23 @@ export function encodeCommand(envelope: CommandEnvelope, operation: KvOperation)
   const head = writeEnvelope(Buffer.allocUnsafe(headBytes), envelope, operation);
   switch (operation.kind) {
     case 'put':
-      return encodeMessage(PutRequest, operation.request, head);
+      return encodeProtobufMessage(PutRequest, operation.request, head);
     case 'deleteRange':
-      return encodeMessage(DeleteRangeRequest, operation.request, head);
+      return encodeProtobufMessage(DeleteRangeRequest, operation.request, head);
     case 'txn':
-      return encodeMessage(TxnRequest, operation.request, head);
+      return encodeProtobufMessage(TxnRequest, operation.request, head);
     case 'compact':
-      return encodeMessage(CompactionRequest, operation.request, head);
+      return encodeProtobufMessage(CompactionRequest, operation.request, head);
     case 'leaseGrant':
-      return encodeMessage(LeaseGrantRequest, operation.request, stamp ? head : withGrantor(head, operation.grantor));
+      return encodeProtobufMessage(
+        LeaseGrantRequest,
+        operation.request,
+        stamp ? head : appendLeaseGrantor(head, operation.grantor),
+      );
     case 'leaseRevoke':
-      return encodeMessage(LeaseRevokeRequest, operation.request, head);
+      return encodeProtobufMessage(LeaseRevokeRequest, operation.request, head);
     case 'leaseRenew':
-      return Buffer.concat([head, encodeRenewals(operation.request)]);
+      return Buffer.concat([head, encodeLeaseRenewals(operation.request)]);
     case 'leaseEnd':
       return Buffer.concat([head, encodeLeaseExpiries(operation.request)]);
     case 'admin':
@@ -173,7 +177,7 @@ function writeStamp(bytes: Uint8Array, { atUnixMs, author }: StoredStamp): void 
 }
 
 /** Consecutive commands usually have the same author, so the last author's string is reused. */
-let lastAuthor: AuthorText = '';
+let lastAuthor: EncodedAuthor = '';
 
 function readStamp(bytes: Uint8Array): StoredStamp {
   const length = numberAt(bytes, ENVELOPE_BYTES + TIME_BYTES, AUTHOR_AT);
@@ -204,7 +208,7 @@ function numberAt(bytes: Uint8Array, start: number, end: number): number {
 }
 
 /** The time of a command, without decoding the rest. null: it has no stamp. */
-export function stampTimeOf(bytes: Uint8Array): number | null {
+export function commandTimeOf(bytes: Uint8Array): number | null {
   return bytes[0] === STAMPED_VERSION ? numberAt(bytes, ENVELOPE_BYTES, ENVELOPE_BYTES + TIME_BYTES) : null;
 }
 
@@ -214,7 +218,7 @@ export function isLeaseRenewal(bytes: Uint8Array): boolean {
 }
 
 /** Inverse of `encodeCommand`; the result shares the memory of `bytes`. Throws CommandFormatError. */
-export function decodeCommand(bytes: Uint8Array): Command {
+export function decodeCommand(bytes: Uint8Array): KvCommand {
   if (bytes.length < ENVELOPE_BYTES || (bytes[0] !== FORMAT_VERSION && bytes[0] !== STAMPED_VERSION))
     throw new CommandFormatError(
       `${bytes.length} bytes with format ${bytes[0]} are no command of format ${FORMAT_VERSION} or ${STAMPED_VERSION}`,
@@ -248,11 +252,11 @@ function decodeRequest(kind: KvOperation['kind'] | undefined, bytes: Uint8Array,
       case 'compact':
         return { kind, request: CompactionRequest.decode(body) };
       case 'leaseGrant':
-        return { kind, request: LeaseGrantRequest.decode(body), ...decodeGrantor(body) };
+        return { kind, request: LeaseGrantRequest.decode(body), ...decodeLeaseGrantor(body) };
       case 'leaseRevoke':
         return { kind, request: LeaseRevokeRequest.decode(body) };
       case 'leaseRenew':
-        return { kind, request: decodeRenewals(body) };
+        return { kind, request: decodeLeaseRenewals(body) };
       case 'leaseEnd':
         return { kind, request: decodeLeaseExpiries(body) };
       case 'admin':

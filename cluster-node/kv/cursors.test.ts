@@ -2,15 +2,15 @@ import { expect, test } from 'vitest';
 import { Random } from '../shared/basics/random.ts';
 import { type WatchCursor, WatchCursors } from './cursors.ts';
 import { times } from './machine-under-test.ts';
-import type { TextRange } from './range-index.ts';
+import type { KeyTextRange } from './range-index.ts';
 
-const names = (members: Iterable<TextRange>) => Array.from(members, ({ from }) => from).sort();
-const member = (at: number): TextRange => ({ from: `k${at}`, end: null });
+const names = (members: Iterable<KeyTextRange>) => Array.from(members, ({ from }) => from).sort();
+const member = (at: number): KeyTextRange => ({ from: `k${at}`, end: null });
 
 test.for([1, 2])('members at one revision share one cursor, which stops at the next (seed %i)', (seed) => {
-  const [random, cursors] = [new Random(seed), new WatchCursors<TextRange>()];
+  const [random, cursors] = [new Random(seed), new WatchCursors<KeyTextRange>()];
   const members = times(10, member);
-  const positions = new Map<TextRange, number>();
+  const positions = new Map<KeyTextRange, number>();
   const at = (revision: number) => members.filter((each) => positions.get(each) === revision);
   for (let step = 0; step < 500; step++) {
     const [joining, revision] = [random.pick(members), random.integer(1, 12)];
@@ -18,7 +18,7 @@ test.for([1, 2])('members at one revision share one cursor, which stops at the n
     cursors.add(joining, revision);
     positions.set(joining, revision);
 
-    const cursor = cursors.pick() as WatchCursor<TextRange>;
+    const cursor = cursors.pick() as WatchCursor<KeyTextRange>;
     const limit = Math.min(...[...positions.values()].filter((next) => next > cursor.next));
     expect([cursor.members.size > 0, cursors.limitOf(cursor)]).toEqual([true, limit]);
     const indexed = [...cursor.ranges.groups()].flatMap((group) => [...group.members]);
@@ -36,23 +36,23 @@ test.for([1, 2])('members at one revision share one cursor, which stops at the n
 });
 
 test('the oldest cursor gets every second turn, and the others take turns', () => {
-  const cursors = new WatchCursors<TextRange>();
+  const cursors = new WatchCursors<KeyTextRange>();
   for (const revision of [30, 10, 20]) cursors.add(member(revision), revision);
   expect(times(8, () => cursors.pick()?.next)).toEqual([10, 30, 10, 20, 10, 30, 10, 20]);
 });
 
 test.for([10, 20])('a merge moves the fewer members, here to those at revision %i', (crowded) => {
-  const cursors = new WatchCursors<TextRange>();
+  const cursors = new WatchCursors<KeyTextRange>();
   [10, 20, crowded].forEach((revision, at) => cursors.add(member(at), revision));
-  const behind = cursors.pick() as WatchCursor<TextRange>;
+  const behind = cursors.pick() as WatchCursor<KeyTextRange>;
   cursors.advance(behind, 20);
   expect(cursors.pick() === behind).toBe(crowded === 10);
 });
 
 test('advancing a cursor that all members have left does not disturb a new cursor at its revision', () => {
-  const [cursors, leaving] = [new WatchCursors<TextRange>(), member(0)];
+  const [cursors, leaving] = [new WatchCursors<KeyTextRange>(), member(0)];
   cursors.add(leaving, 10);
-  const abandoned = cursors.pick() as WatchCursor<TextRange>;
+  const abandoned = cursors.pick() as WatchCursor<KeyTextRange>;
   cursors.delete(leaving);
   for (const revision of [10, 20]) cursors.add(member(revision), revision);
   cursors.advance(abandoned, 20);

@@ -2,16 +2,16 @@
  * The positions in the history from which watchers catch up. All watchers at one revision share a cursor, and a cursor
  * that reaches the next one merges with it, so the history is read once for all of them.
  */
-import { RangeIndex, type TextRange } from './range-index.ts';
+import { KeyRangeIndex, type KeyTextRange } from './range-index.ts';
 
-export interface WatchCursor<Member extends TextRange> {
+export interface WatchCursor<Member extends KeyTextRange> {
   /** The first revision that has not been read for the cursor's members. */
   next: number;
   readonly members: Set<Member>;
-  readonly ranges: RangeIndex<Member>;
+  readonly ranges: KeyRangeIndex<Member>;
 }
 
-export class WatchCursors<Member extends TextRange> {
+export class WatchCursors<Member extends KeyTextRange> {
   /** Sorted by revision. Invariant: no cursor is empty, and no two have the same revision. */
   readonly #ascending: WatchCursor<Member>[] = [];
   /** The cursor that has waited longest comes first. */
@@ -23,7 +23,7 @@ export class WatchCursors<Member extends TextRange> {
     const at = this.#placeOf(next);
     let cursor = this.#ascending[at];
     if (cursor?.next !== next) {
-      cursor = { next, members: new Set(), ranges: new RangeIndex() };
+      cursor = { next, members: new Set(), ranges: new KeyRangeIndex() };
       this.#ascending.splice(at, 0, cursor);
       this.#queue.add(cursor);
     }

@@ -29,7 +29,7 @@ export const grpcCode = {
 } as const;
 
 /** The error as Go prints a gRPC status. etcd's clients compare the reason of a cancelled watch with this text. */
-export function statusText({ code, message }: EtcdError): string {
+export function formatGrpcStatus({ code, message }: EtcdError): string {
   const [name = ''] = Object.entries(grpcCode).find(([, one]) => one === code) ?? [];
   return `rpc error: code = ${name.charAt(0).toUpperCase()}${name.slice(1)} desc = ${message}`;
 }

@@ -13,7 +13,7 @@ import type {
   TxnRequest,
   TxnResponse,
 } from '../shared/contract/etcd/rpc.ts';
-import type { AuthorText } from '../shared/contract/clients/stamp.ts';
+import type { EncodedAuthor } from '../shared/contract/clients/stamp.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { AdminState } from './admin/admin-state.ts';
 import type { KvOperation } from './command.ts';
@@ -23,22 +23,29 @@ import { type AdmitResponse, revisionHeader } from './range.ts';
 import type { StoredStamp } from './stamps.ts';
 import type { WorkSteps } from './steps.ts';
 import type { MvccStore } from './store.ts';
-import { deleteRange, deletionBytes, executePut, putError, executeTxn, tryConditionalPut } from './transaction.ts';
+import {
+  deleteRange,
+  deleteResponseBytes,
+  executePut,
+  putError,
+  executeTxn,
+  tryConditionalPut,
+} from './transaction.ts';
 
 /** The result of one operation. Headers carry the revision only; the API fills in the rest. */
-export type OperationResult =
+export type KvOperationResult =
   | { readonly kind: 'put'; readonly response: PutResponse }
   | { readonly kind: 'deleteRange'; readonly response: DeleteRangeResponse }
   | { readonly kind: 'txn'; readonly response: TxnResponse }
   | { readonly kind: 'compact'; readonly response: CompactionResponse }
   | { readonly kind: 'leaseGrant'; readonly response: LeaseGrantResponse }
   | { readonly kind: 'leaseRevoke'; readonly response: LeaseRevokeResponse }
-  | { readonly kind: 'leaseRenew'; readonly response: LeaseRenewals }
+  | { readonly kind: 'leaseRenew'; readonly response: LeaseRenewalsResult }
   | { readonly kind: 'leaseEnd' | 'clock'; readonly response: { readonly header: ResponseHeader } }
   | { readonly kind: 'admin'; readonly response: { readonly header: ResponseHeader; readonly hasChanged: boolean } }
   | { readonly kind: 'error'; readonly error: EtcdError };
 
-export interface LeaseRenewals {
+export interface LeaseRenewalsResult {
   readonly header: ResponseHeader;
   /** Time to live of each lease that was to be renewed; null: there is no such lease. */
   readonly seconds: readonly (number | null)[];
@@ -61,7 +68,10 @@ const MAX_READ_IN_LOG_BYTES = 64 * 1024 * 1024;
 const admitInLog: AdmitResponse = (bytes) => (bytes > MAX_READ_IN_LOG_BYTES ? etcdErrors.requestTooLarge : null);
 
 /** Makes the change, or the steps that make it. The caller commits the store's last revision. */
-export function executeOperation(operation: KvOperation, entry: Entry): OperationResult | WorkSteps<OperationResult> {
+export function executeKvOperation(
+  operation: KvOperation,
+  entry: Entry,
+): KvOperationResult | WorkSteps<KvOperationResult> {
   const { store, admin, slot, stamp } = entry;
   switch (operation.kind) {
     case 'put': {
@@ -100,12 +110,12 @@ export function executeOperation(operation: KvOperation, entry: Entry): Operatio
   }
 }
 
-function* deleteKeys(store: MvccStore, request: DeleteRangeRequest): WorkSteps<OperationResult> {
-  const error = admitInLog(yield* deletionBytes(store, request));
+function* deleteKeys(store: MvccStore, request: DeleteRangeRequest): WorkSteps<KvOperationResult> {
+  const error = admitInLog(yield* deleteResponseBytes(store, request));
   return error ? { kind: 'error', error } : { kind: 'deleteRange', response: yield* deleteRange(store, request) };
 }
 
-function* runTransaction(store: MvccStore, request: TxnRequest): WorkSteps<OperationResult> {
+function* runTransaction(store: MvccStore, request: TxnRequest): WorkSteps<KvOperationResult> {
   const response = yield* executeTxn(store, request, admitInLog);
   return 'error' in response ? { kind: 'error', error: response.error } : { kind: 'txn', response };
 }
@@ -113,8 +123,8 @@ function* runTransaction(store: MvccStore, request: TxnRequest): WorkSteps<Opera
 function grantLease(
   { store, slot }: Entry,
   { ID: id, TTL: ttl }: LeaseGrantRequest,
-  grantor?: AuthorText,
-): OperationResult {
+  grantor?: EncodedAuthor,
+): KvOperationResult {
   const { leases } = store;
   if (id === 0n) return { kind: 'error', error: etcdErrors.leaseNotFound };
   if (leases.get(id) !== undefined) return { kind: 'error', error: etcdErrors.leaseExists };
@@ -123,14 +133,14 @@ function grantLease(
   return { kind: 'leaseGrant', response: { header, ID: id, TTL: ttl, error: '' } };
 }
 
-function* revokeLease(store: MvccStore, { ID: id }: LeaseRevokeRequest): WorkSteps<OperationResult> {
+function* revokeLease(store: MvccStore, { ID: id }: LeaseRevokeRequest): WorkSteps<KvOperationResult> {
   if (store.leases.get(id) === undefined) return { kind: 'error', error: etcdErrors.leaseNotFound };
   yield* store.endLease(id);
   return { kind: 'leaseRevoke', response: { header: revisionHeader(store.visibleRevision) } };
 }
 
 /** Ends each lease in a transaction of its own. */
-function* endLeases({ store, stamp }: Entry, ends: readonly LeaseExpiry[]): WorkSteps<OperationResult> {
+function* endLeases({ store, stamp }: Entry, ends: readonly LeaseExpiry[]): WorkSteps<KvOperationResult> {
   for (const { id, renewedAt } of ends) {
     if (store.leases.get(id)?.renewedAt !== renewedAt) continue;
     yield* store.endLease(id);
@@ -139,7 +149,7 @@ function* endLeases({ store, stamp }: Entry, ends: readonly LeaseExpiry[]): Work
   return { kind: 'leaseEnd', response: { header: revisionHeader(store.revision) } };
 }
 
-function compact(store: MvccStore, { revision }: CompactionRequest): OperationResult {
+function compact(store: MvccStore, { revision }: CompactionRequest): KvOperationResult {
   if (revision <= store.compactedUpTo) return { kind: 'error', error: etcdErrors.compacted };
   if (revision > store.revision) return { kind: 'error', error: etcdErrors.futureRevision };
   store.compact(Number(revision));

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { changesByKey, changesByRevision, endOfEventBatch } from './key-change.ts';
 import { bytes, span, times } from './machine-under-test.ts';
-import { RangeIndex } from './range-index.ts';
+import { KeyRangeIndex } from './range-index.ts';
 import { MvccStore } from './store.ts';
 
 /** With a key of one byte, four such changes fill a piece of 64 KiB exactly. */
@@ -45,7 +45,7 @@ test.for([
       times(6, () => 'abcdefghijkl'),
       QUARTER,
     );
-    const ranges = new RangeIndex();
+    const ranges = new KeyRangeIndex();
     for (const key of watched) ranges.add({ from: key, end: key });
     const { upTo, byGroup } = changesByRevision(store, ranges, { from: 2, upTo: 7, isOneStep: true });
     expect(upTo).toBe(1 + revisions);

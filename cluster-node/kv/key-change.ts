@@ -1,6 +1,6 @@
 /** The changes that watchers get, and the two ways to find them: by revision, or by key. */
 import type { KeyText } from './ordered-map.ts';
-import type { RangeGroup, RangeIndex, TextRange } from './range-index.ts';
+import type { KeyRangeGroup, KeyRangeIndex, KeyTextRange } from './range-index.ts';
 import type { KeyRange, MvccStore } from './store.ts';
 import { NO_VERSION, type VersionRef, type VersionStore } from './versions.ts';
 
@@ -23,7 +23,7 @@ interface Revisions {
 }
 
 interface FoundChanges<Member> {
-  readonly byGroup: Map<RangeGroup<Member>, KeyChange[]>;
+  readonly byGroup: Map<KeyRangeGroup<Member>, KeyChange[]>;
   /** The changes are complete up to this revision. */
   readonly upTo: number;
 }
@@ -38,16 +38,16 @@ const CHUNKS_PER_STEP = 8;
  * Reads these revisions once for all ranges. Only watched changes take memory. With `isOneStep`, it stops at about one
  * chunk per range, so that it reads few changes that cannot be delivered yet.
  */
-export function changesByRevision<Member extends TextRange>(
+export function changesByRevision<Member extends KeyTextRange>(
   { versions, byRevision }: KeyHistory,
-  ranges: RangeIndex<Member>,
+  ranges: KeyRangeIndex<Member>,
   { from, upTo, isOneStep }: Revisions & { readonly isOneStep: boolean },
 ): FoundChanges<Member> {
-  const byGroup = new Map<RangeGroup<Member>, KeyChange[]>();
+  const byGroup = new Map<KeyRangeGroup<Member>, KeyChange[]>();
   const found = { byGroup, upTo };
   let bytes = 0;
   let change: KeyChange;
-  const collect = (group: RangeGroup<Member>) => {
+  const collect = (group: KeyRangeGroup<Member>) => {
     const changes = byGroup.get(group);
     if (changes === undefined) byGroup.set(group, [change]);
     else changes.push(change);

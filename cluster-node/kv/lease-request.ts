@@ -3,7 +3,7 @@
  * Numbers are big-endian. Also the grantor of a lease, for which etcd's message has no field.
  */
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
-import type { AuthorText } from '../shared/contract/clients/stamp.ts';
+import type { EncodedAuthor } from '../shared/contract/clients/stamp.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 
 /**
@@ -19,23 +19,23 @@ const END_BYTES = 16;
 /** Protobuf field 15, length-delimited. It comes before etcd's fields, and earlier releases skip it. */
 const GRANTOR_TAG = (15 << 3) | 2;
 
-export function withGrantor(head: Uint8Array, grantor: AuthorText | undefined): Uint8Array {
+export function appendLeaseGrantor(head: Uint8Array, grantor: EncodedAuthor | undefined): Uint8Array {
   if (grantor === undefined) return head;
   return Buffer.concat([head, new BinaryWriter().uint32(GRANTOR_TAG).string(grantor).finish()]);
 }
 
-export function decodeGrantor(request: Uint8Array): { grantor?: AuthorText } {
+export function decodeLeaseGrantor(request: Uint8Array): { grantor?: EncodedAuthor } {
   return request[0] === GRANTOR_TAG ? { grantor: new BinaryReader(request.subarray(1)).string() } : {};
 }
 
-export function encodeRenewals(ids: readonly bigint[]): Uint8Array {
+export function encodeLeaseRenewals(ids: readonly bigint[]): Uint8Array {
   const bytes = Buffer.allocUnsafe(ids.length * ID_BYTES);
   ids.forEach((id, at) => bytes.writeBigInt64BE(id, at * ID_BYTES));
   return bytes;
 }
 
 /** Throws RangeError for malformed bytes; likewise `decodeLeaseExpiries`. */
-export function decodeRenewals(bytes: Uint8Array): bigint[] {
+export function decodeLeaseRenewals(bytes: Uint8Array): bigint[] {
   const view = viewOf(bytes, ID_BYTES);
   return Array.from({ length: bytes.length / ID_BYTES }, (_, at) => view.getBigInt64(at * ID_BYTES));
 }

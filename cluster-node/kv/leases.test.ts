@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import * as pb from '../shared/contract/etcd/rpc.ts';
 import { encodeCommand, type KvOperation } from './command.ts';
-import { decodeLeaseExpiries, decodeRenewals } from './lease-request.ts';
-import { Leases } from './leases.ts';
+import { decodeLeaseExpiries, decodeLeaseRenewals } from './lease-request.ts';
+import { LeaseTable } from './leases.ts';
 import { KeyValueMachine } from './machine.ts';
 
 /** A machine that is its own log, with leases 5 and 6. */
@@ -70,7 +70,7 @@ test('a key hangs on the lease that it was put under last', () => {
 });
 
 test('a lease and each of its keys count towards the quota once, until they are removed', () => {
-  const leases = new Leases();
+  const leases = new LeaseTable();
   for (const id of [5n, 6n]) leases.grant({ id, ttl: 9, renewedAt: 1 });
   for (const key of ['one', 'three', 'one']) leases.attach(5n, key);
   expect(leases.heldBytes).toBe(2 * 500 + 63 + 65);
@@ -81,7 +81,7 @@ test('a lease and each of its keys count towards the quota once, until they are 
 });
 
 test('a truncated list of renewals or expiries is refused', () => {
-  expect(() => decodeRenewals(Buffer.alloc(12))).toThrow(RangeError);
+  expect(() => decodeLeaseRenewals(Buffer.alloc(12))).toThrow(RangeError);
   expect(() => decodeLeaseExpiries(Buffer.alloc(24))).toThrow(RangeError);
 });
 

@@ -3,7 +3,7 @@
  * no time in here. The nodes' clocks decide when a lease has expired (server/clients/lease-clock.ts), and that counts
  * only if the log has not renewed the lease since the slot that the clock counted from.
  */
-import type { AuthorText } from '../shared/contract/clients/stamp.ts';
+import type { EncodedAuthor } from '../shared/contract/clients/stamp.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { KeyText } from './ordered-map.ts';
 import { mixHash } from './running-checksum.ts';
@@ -27,13 +27,13 @@ export interface Lease {
 /** The leases that one client has granted. */
 export interface LeaseGrantor {
   /** null: this node does not know who granted the leases. */
-  readonly author: AuthorText | null;
+  readonly author: EncodedAuthor | null;
   count: number;
-  /** These leases' share of `Leases.heldBytes`. */
+  /** These leases' share of `LeaseTable.heldBytes`. */
   bytes: number;
 }
 
-export interface HeldLease extends Lease {
+export interface LeaseTableEntry extends Lease {
   /**
    * The grantor and the slot of the grant (0: unknown) are not part of snapshots or checksums, and no log entry depends
    * on them.
@@ -55,11 +55,11 @@ export interface HeldLease extends Lease {
 const LEASE_BYTES = 500;
 const KEY_OVERHEAD_BYTES = 60;
 
-export class Leases {
+export class LeaseTable {
   /** A checksum of the existing leases. Read-only outside this class. */
   checksum = 0;
-  readonly #leases = new Map<bigint, HeldLease>();
-  readonly #grantors = new Map<AuthorText | null, LeaseGrantor>();
+  readonly #leases = new Map<bigint, LeaseTableEntry>();
+  readonly #grantors = new Map<EncodedAuthor | null, LeaseGrantor>();
   #keyBytes = 0;
 
   get size(): number {
@@ -71,16 +71,16 @@ export class Leases {
   }
 
   /** The clients that have leases. The totals are updated with every change, so reading them visits no lease. */
-  get grantors(): ReadonlyMap<AuthorText | null, Readonly<LeaseGrantor>> {
+  get grantors(): ReadonlyMap<EncodedAuthor | null, Readonly<LeaseGrantor>> {
     return this.#grantors;
   }
 
-  get(id: bigint): Readonly<HeldLease> | undefined {
+  get(id: bigint): Readonly<LeaseTableEntry> | undefined {
     return this.#leases.get(id);
   }
 
   /** All leases, in the order in which they were granted. */
-  all(): MapIterator<HeldLease> {
+  all(): MapIterator<LeaseTableEntry> {
     return this.#leases.values();
   }
 
@@ -90,7 +90,7 @@ export class Leases {
   }
 
   /** No lease with this id may exist. */
-  grant({ id, ttl, renewedAt }: Lease, author: AuthorText | null = null): void {
+  grant({ id, ttl, renewedAt }: Lease, author: EncodedAuthor | null = null): void {
     const grantor = this.#charge(author, LEASE_BYTES);
     const grantedAt = author === null ? 0 : renewedAt;
     this.#leases.set(id, {
@@ -111,7 +111,7 @@ export class Leases {
    * Sets the grantor of a lease that came from a snapshot. Clients may reuse an id, so the record counts only if the
    * lease that it describes existed when the current lease was last renewed.
    */
-  attribute(id: bigint, record: { author: AuthorText; grantedAt: Slot; existedAt: Slot }): void {
+  attribute(id: bigint, record: { author: EncodedAuthor; grantedAt: Slot; existedAt: Slot }): void {
     const lease = this.#leases.get(id);
     if (lease?.grantor.author !== null) return;
     if (lease.renewedAt < record.grantedAt || lease.renewedAt > record.existedAt) return;
@@ -164,20 +164,20 @@ export class Leases {
     this.#keyBytes -= KEY_OVERHEAD_BYTES + key.length;
   }
 
-  #charge(author: AuthorText | null, bytes: number): LeaseGrantor {
+  #charge(author: EncodedAuthor | null, bytes: number): LeaseGrantor {
     const grantor = this.#grantors.get(author) ?? { author, count: 0, bytes: 0 };
     if (grantor.count++ === 0) this.#grantors.set(author, grantor);
     grantor.bytes += bytes;
     return grantor;
   }
 
-  #discharge(lease: HeldLease): void {
+  #discharge(lease: LeaseTableEntry): void {
     lease.grantor.bytes -= bytesOf(lease);
     if (--lease.grantor.count === 0) this.#grantors.delete(lease.grantor.author);
   }
 }
 
-function bytesOf({ keys, keyBytes }: HeldLease): number {
+function bytesOf({ keys, keyBytes }: LeaseTableEntry): number {
   return LEASE_BYTES + keys.size * KEY_OVERHEAD_BYTES + keyBytes;
 }
 

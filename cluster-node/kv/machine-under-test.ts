@@ -1,7 +1,7 @@
 /** Builds requests for the machine's tests, and executes them without a log. */
 import * as pb from '../shared/contract/etcd/rpc.ts';
 import { encodeCommand, type KvOperation } from './command.ts';
-import type { OperationResult } from './execute.ts';
+import type { KvOperationResult } from './execute.ts';
 import type { KeyValueMachine } from './machine.ts';
 
 export const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
@@ -40,6 +40,6 @@ export function entryOf(machine: KeyValueMachine, operation: KvOperation): [numb
   return [slot, encodeCommand({ request: { origin: 1, boot: 1, sequence: slot }, acknowledgedBelow: slot }, operation)];
 }
 
-export function run(machine: KeyValueMachine, operation: KvOperation): OperationResult | undefined {
+export function run(machine: KeyValueMachine, operation: KvOperation): KvOperationResult | undefined {
   return machine.apply(...entryOf(machine, operation))?.result;
 }

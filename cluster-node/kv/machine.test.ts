@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import * as pb from '../shared/contract/etcd/rpc.ts';
 import { CommandFormatError, decodeCommand, encodeCommand, type KvOperation } from './command.ts';
 import { etcdErrors } from './errors.ts';
-import type { OperationResult } from './execute.ts';
+import type { KvOperationResult } from './execute.ts';
 import { KeyValueMachine } from './machine.ts';
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text, 'latin1'));
@@ -37,7 +37,7 @@ function compareOf(key: string, more: Partial<pb.Compare>): pb.Compare {
 class Subject {
   readonly machine = new KeyValueMachine();
 
-  run(operation: KvOperation): OperationResult {
+  run(operation: KvOperation): KvOperationResult {
     const slot = this.machine.appliedUpTo + 1;
     const request = { origin: 1, boot: 5, sequence: slot };
     const applied = this.machine.apply(slot, encodeCommand({ request, acknowledgedBelow: slot }, operation));

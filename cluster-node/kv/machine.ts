@@ -8,37 +8,37 @@ import type { Barrier } from '../shared/contract/cluster/barrier.ts';
 import { isConfigurationValue } from '../shared/contract/cluster/configuration.ts';
 import type { RangeRequest, TxnRequest } from '../shared/contract/etcd/rpc.ts';
 import type { RequestId } from '../shared/contract/cluster/peer.ts';
-import type { DatabaseState } from '../shared/formats/etcd-buckets.ts';
+import type { EtcdDatabaseMetadata } from '../shared/formats/etcd-buckets.ts';
 import { AdminState } from './admin/admin-state.ts';
 import { etcdAuthOf } from './admin/etcd-auth.ts';
-import { checkOperation, checkRange } from './check.ts';
+import { checkKvOperation, checkRangeRequest } from './check.ts';
 import { decodeCommand } from './command.ts';
 import type { EtcdError } from './errors.ts';
-import { executeOperation, type OperationResult } from './execute.ts';
+import { executeKvOperation, type KvOperationResult } from './execute.ts';
 import type { StoreMemoryUsage } from './memory-usage.ts';
 import type { KeyHistory } from './key-change.ts';
 import { hashKeys } from './key-hash.ts';
-import type { Leases } from './leases.ts';
+import type { LeaseTable } from './leases.ts';
 import { type RangeResult, executeRange, revisionError } from './range.ts';
-import { PageCounts } from './page-counts.ts';
+import { RangeCountCache } from './page-counts.ts';
 import { ReadTransaction } from './reading.ts';
 import { mixHash, runningChecksum } from './running-checksum.ts';
 import { ClientSessions } from './sessions.ts';
-import { restoreMachineParts } from './snapshot-restore.ts';
+import { restoreMachineComponents } from './snapshot-restore.ts';
 import { defaultSnapshotRule, type SnapshotRule, SnapshotSchedule } from './snapshot-schedule.ts';
 import { MachineSnapshot } from './snapshot-view.ts';
 import type { RevisionAtResult, RevisionStamps, StoredStamp } from './stamps.ts';
 import { runToCompletion, type WorkSteps } from './steps.ts';
-import { MvccStore, type StoreView } from './store.ts';
+import { MvccStore, type MvccStoreView } from './store.ts';
 import { checkTxnCost } from './txn-work.ts';
 
-export interface MachineContent extends Pick<DatabaseState, 'leases' | 'auth'> {
-  readonly view: StoreView;
+export interface DatabaseExportSource extends Pick<EtcdDatabaseMetadata, 'leases' | 'auth'> {
+  readonly view: MvccStoreView;
 }
 
 export interface AppliedEntry {
   readonly request: RequestId;
-  readonly result: OperationResult;
+  readonly result: KvOperationResult;
 }
 
 /** The outcome of one step of executing an entry. null: the entry is done and has no result. */
@@ -46,7 +46,7 @@ export type ApplyProgress = AppliedEntry | null | 'unfinished';
 
 /** A partly executed log entry. */
 interface Running {
-  readonly steps: WorkSteps<OperationResult>;
+  readonly steps: WorkSteps<KvOperationResult>;
   readonly request: RequestId;
   readonly valueBytes: number;
   /** The store's hash and key count before this entry began. */
@@ -57,7 +57,7 @@ interface Running {
 
 export class KeyValueMachine {
   readonly #store = new MvccStore();
-  #pages: PageCounts | null = null;
+  #pages: RangeCountCache | null = null;
   /** Users, roles and alarms. Read-only outside this class. */
   readonly admin = new AdminState(this.#store.leases);
   readonly #sessions = new ClientSessions();
@@ -86,7 +86,7 @@ export class KeyValueMachine {
   ): Promise<KeyValueMachine> {
     const machine = new KeyValueMachine(rule);
     const parts = { store: machine.#store, sessions: machine.#sessions, schedule: machine.#schedule };
-    machine.#appliedUpTo = await restoreMachineParts({ ...parts, admin: machine.admin }, chunks);
+    machine.#appliedUpTo = await restoreMachineComponents({ ...parts, admin: machine.admin }, chunks);
     return machine;
   }
 
@@ -116,7 +116,7 @@ export class KeyValueMachine {
   > {
     return this.#store;
   }
-  get leases(): Pick<Leases, 'all' | 'get' | 'keysOf' | 'size' | 'heldBytes' | 'grantors' | 'attribute'> {
+  get leases(): Pick<LeaseTable, 'all' | 'get' | 'keysOf' | 'size' | 'heldBytes' | 'grantors' | 'attribute'> {
     return this.#store.leases;
   }
   get stamps(): Pick<RevisionStamps, 'of' | 'isUsed' | 'lastUnixMs' | 'lastRevision'> {
@@ -170,9 +170,9 @@ export class KeyValueMachine {
     this.#stamp = stamp;
     if (stamp !== undefined) this.#store.stamps.witness(this.#store.revision, stamp.atUnixMs);
     if (operation.isLarge) this.hasExecutedLarge = true;
-    const error = this.admin.refusal(operation, user) ?? checkOperation(operation);
+    const error = this.admin.refusal(operation, user) ?? checkKvOperation(operation);
     const entry = { store: this.#store, admin: this.admin, slot, stamp };
-    const change = error ? ({ kind: 'error', error } as const) : executeOperation(operation, entry);
+    const change = error ? ({ kind: 'error', error } as const) : executeKvOperation(operation, entry);
     if ('kind' in change) return this.#end({ request, result: change }, value.length);
     const { hash, liveKeys: keyCount } = this.#store;
     this.#running = { steps: change, request, valueBytes: value.length, hash, keyCount, waiting: [] };
@@ -205,13 +205,13 @@ export class KeyValueMachine {
 
   /** Reads the machine as it is now, or its past. The pairs in the answer belong to the machine: do not change them. */
   range(request: RangeRequest): RangeResult {
-    const error = checkRange(request);
+    const error = checkRangeRequest(request);
     return error ? { kind: 'error', error } : runToCompletion(executeRange(this.#store, request));
   }
 
   /** Opens a consistent read of any size, which holds memory until it is closed. */
   openReading(onKept: (refs: number) => void): ReadTransaction {
-    return new ReadTransaction(this.#store, (this.#pages ??= new PageCounts(this.#store)), onKept);
+    return new ReadTransaction(this.#store, (this.#pages ??= new RangeCountCache(this.#store)), onKept);
   }
 
   /** Why the transaction would take too long on the present keys, or null. */
@@ -277,7 +277,7 @@ export class KeyValueMachine {
   }
 
   /** The clients' data, which can be read while the machine keeps applying. Holds memory until the view is closed. */
-  openContent(): MachineContent {
+  openContent(): DatabaseExportSource {
     this.#requireSettled();
     return {
       view: this.#store.openView(),

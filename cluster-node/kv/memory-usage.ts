@@ -1,5 +1,5 @@
 /** How much memory a store takes. */
-import type { Leases } from './leases.ts';
+import type { LeaseTable } from './leases.ts';
 import type { OrderedMap } from './ordered-map.ts';
 import type { RevisionIndex } from './revision-index.ts';
 import type { RevisionStamps } from './stamps.ts';
@@ -26,14 +26,14 @@ export interface StoreMemoryUsage {
 /** Heap that a key needs besides its own bytes (measured, Node 24). */
 const KEY_OVERHEAD_BYTES = 45;
 
-interface StoreParts {
+interface StoreDeps {
   readonly versions: VersionStore;
-  readonly leases: Leases;
+  readonly leases: LeaseTable;
   readonly byRevision: RevisionIndex;
   readonly stamps: RevisionStamps;
 }
 
-export function memoryUsageOf({ size: keys, keyBytes }: OrderedMap<number>, store: StoreParts): StoreMemoryUsage {
+export function memoryUsageOf({ size: keys, keyBytes }: OrderedMap<number>, store: StoreDeps): StoreMemoryUsage {
   const { count: versions, slabBytes: versionBytes, unusedBytes } = store.versions.slabs;
   const heapBytes = keys * KEY_OVERHEAD_BYTES + keyBytes + store.leases.heldBytes;
   const indexBytes = store.byRevision.size * Float64Array.BYTES_PER_ELEMENT;

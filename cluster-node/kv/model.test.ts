@@ -10,7 +10,7 @@ import { etcdErrors } from './errors.ts';
 import { KeyValueMachine } from './machine.ts';
 import { entryOf, span } from './machine-under-test.ts';
 import { keyText } from './ordered-map.ts';
-import { hasOverlaps } from './overlaps.ts';
+import { txnMayChangeKeyTwice } from './overlaps.ts';
 import { runToCompletion } from './steps.ts';
 
 const STEPS = 500;
@@ -81,7 +81,7 @@ async function* history(seed: number): AsyncGenerator<KeyValueMachine> {
     const operation = requests.operation();
     const [slot, value] = entryOf(machine, operation);
     const result =
-      operation.kind === 'txn' && hasOverlaps(operation.request)
+      operation.kind === 'txn' && txnMayChangeKeyTwice(operation.request)
         ? { kind: 'error', error: etcdErrors.duplicateKey }
         : model.apply(operation, slot);
     assertSame(machine.apply(slot, value), { request: { origin: 1, boot: 1, sequence: slot }, result });

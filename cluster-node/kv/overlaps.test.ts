@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Random } from '../shared/basics/random.ts';
 import * as pb from '../shared/contract/etcd/rpc.ts';
-import { hasOverlaps } from './overlaps.ts';
+import { txnMayChangeKeyTwice } from './overlaps.ts';
 
 interface Touched {
   readonly puts: string[];
@@ -52,7 +52,7 @@ test('gives the verdict of the earlier releases, whose nodes execute the same lo
   for (let seed = 1; seed <= 4000; seed++) {
     const request = randomTxn(new Random(seed), 3);
     const expected = touched(request.success) === null || touched(request.failure) === null;
-    expect(hasOverlaps(request), `seed ${seed}`).toBe(expected);
+    expect(txnMayChangeKeyTwice(request), `seed ${seed}`).toBe(expected);
     refused += Number(expected);
   }
   expect(refused).toBeGreaterThan(500);

@@ -21,7 +21,7 @@ interface Branch {
 }
 type Branches = readonly [Branch, Branch];
 
-export function hasOverlaps(request: TxnRequest): boolean {
+export function txnMayChangeKeyTwice(request: TxnRequest): boolean {
   const keys: KeyText[] = [];
   const branches = branchesOf(request, keys);
   return keys.length > 0 && branches[1].changes > 1 && !new Marks(keys.sort()).addEither(branches);

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { RangeRequest } from '../shared/contract/etcd/rpc.ts';
-import { PageCounts } from './page-counts.ts';
+import { RangeCountCache } from './page-counts.ts';
 import { selectRange } from './range.ts';
 import { runToCompletion } from './steps.ts';
 import { MvccStore } from './store.ts';
@@ -16,7 +16,7 @@ function storeWith(keys: number): MvccStore {
 
 test('pages of several lists, in any order and between changes, are what they are when counted anew', () => {
   const store = storeWith(1500);
-  const pages = new PageCounts(store);
+  const pages = new RangeCountCache(store);
   for (let step = 0; step < 600; step++) {
     if (step % 50 === 0) {
       runToCompletion(store.deleteRange({ key: keyOf(step * 2), rangeEnd: keyOf(step * 2 + 9) }));
@@ -40,7 +40,7 @@ test('pages of several lists, in any order and between changes, are what they ar
 
 test('a list in pages visits each key a few times, not once for each page', () => {
   const store = storeWith(20_000);
-  const pages = new PageCounts(store);
+  const pages = new RangeCountCache(store);
   for (let at = 0; at < 20_000; at += 100)
     runToCompletion(store.deleteRange({ key: keyOf(at), rangeEnd: keyOf(at + 1) }));
   store.commit();

@@ -5,14 +5,14 @@
  */
 import type { RangeRequest } from '../shared/contract/etcd/rpc.ts';
 import { keyText } from './ordered-map.ts';
-import { type SelectOptions, type RangeSelection, selectRange } from './range.ts';
+import { type RangeSelectOptions, type RangeSelection, selectRange } from './range.ts';
 import type { WorkSteps } from './steps.ts';
 import type { MvccStore } from './store.ts';
 
 const MAX_LISTS = 64;
 const MAX_KEY_BYTES = 1024;
 
-export class PageCounts {
+export class RangeCountCache {
   readonly #store: MvccStore;
   /** The latest page of each unfinished list, keyed by the list's revision and range end. */
   readonly #pages = new Map<string, { readonly key: Uint8Array; readonly count: number }>();
@@ -22,7 +22,7 @@ export class PageCounts {
   }
 
   /** Like `select`, for a revision that is committed. */
-  *select(request: RangeRequest, selecting: SelectOptions): WorkSteps<RangeSelection> {
+  *select(request: RangeRequest, selecting: RangeSelectOptions): WorkSteps<RangeSelection> {
     const { key, rangeEnd, limit, revision } = request;
     if (limit <= 0n || key.length + rangeEnd.length > MAX_KEY_BYTES)
       return yield* selectRange(this.#store, request, selecting);

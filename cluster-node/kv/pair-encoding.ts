@@ -1,7 +1,7 @@
 /** Writes the pairs of ranges and events straight from the store's memory. The generated codec would need an object for each. */
 import { Event_EventType as EventType } from '../shared/contract/etcd/kv.ts';
 import { type KeyChange, previousVersion } from './key-change.ts';
-import { NO_VERSION, type VersionHead, type VersionRef, type VersionStore } from './versions.ts';
+import { NO_VERSION, type KeyVersionHeader, type VersionRef, type VersionStore } from './versions.ts';
 
 /** Protobuf's tags: the field's number and its wire type. */
 const KVS = (2 << 3) | 2;
@@ -17,7 +17,7 @@ const EVENT_TYPE = 1 << 3;
 const EVENT_KV = (2 << 3) | 2;
 const EVENT_PREV_KV = (3 << 3) | 2;
 
-export class PairEncoder {
+export class KeyValueEncoder {
   readonly #versions: VersionStore;
   readonly #keysOnly: boolean;
 
@@ -33,18 +33,18 @@ export class PairEncoder {
 
   /** Fills `memory`, whose length is the sum of `bytesOf`. */
   encode(refs: readonly VersionRef[], memory: Buffer): Buffer {
-    const out = new FieldWriter(memory);
+    const out = new ProtobufFieldWriter(memory);
     for (const ref of refs) this.write(out, KVS, ref);
     return out.finish();
   }
 
-  write(out: FieldWriter, tag: number, ref: VersionRef): void {
+  write(out: ProtobufFieldWriter, tag: number, ref: VersionRef): void {
     const head = this.#versions.head(ref);
     out.number(tag, this.#contentBytes(head));
     this.#writeContent(out, head);
   }
 
-  writeContent(out: FieldWriter, ref: VersionRef): void {
+  writeContent(out: ProtobufFieldWriter, ref: VersionRef): void {
     this.#writeContent(out, this.#versions.head(ref));
   }
 
@@ -52,7 +52,7 @@ export class PairEncoder {
     return this.#contentBytes(this.#versions.head(ref));
   }
 
-  #writeContent(out: FieldWriter, head: VersionHead): void {
+  #writeContent(out: ProtobufFieldWriter, head: KeyVersionHeader): void {
     const { memory, keyOffset, keyBytes, valueBytes, lease } = head;
     out.bytes(KEY, new Uint8Array(memory, keyOffset, keyBytes));
     out.number(CREATE_REVISION, head.createRevision);
@@ -62,7 +62,7 @@ export class PairEncoder {
     if (lease !== 0n) out.int64(LEASE, lease);
   }
 
-  #contentBytes({ keyBytes, valueBytes, createRevision, revision, version, lease }: VersionHead): number {
+  #contentBytes({ keyBytes, valueBytes, createRevision, revision, version, lease }: KeyVersionHeader): number {
     return (
       fieldBytes(keyBytes) +
       numberBytes(createRevision) +
@@ -74,14 +74,14 @@ export class PairEncoder {
   }
 }
 
-export class EventEncoder {
+export class WatchEventEncoder {
   readonly #versions: VersionStore;
-  readonly #pairs: PairEncoder;
+  readonly #pairs: KeyValueEncoder;
   readonly #withPrevious: boolean;
 
   constructor(versions: VersionStore, withPrevious: boolean) {
     this.#versions = versions;
-    this.#pairs = new PairEncoder(versions, false);
+    this.#pairs = new KeyValueEncoder(versions, false);
     this.#withPrevious = withPrevious;
   }
 
@@ -93,7 +93,7 @@ export class EventEncoder {
 
   /** The fields `fragment` and `events` of a WatchResponse. */
   encode(changes: readonly KeyChange[], isFragment: boolean): Buffer {
-    const out = new FieldWriter(Buffer.allocUnsafe(this.bytesOf(changes) + (isFragment ? numberBytes(1) : 0)));
+    const out = new ProtobufFieldWriter(Buffer.allocUnsafe(this.bytesOf(changes) + (isFragment ? numberBytes(1) : 0)));
     if (isFragment) out.number(FRAGMENT, 1);
     for (const change of changes) {
       out.number(EVENTS, this.#contentBytes(change));
@@ -128,7 +128,7 @@ function deletedPairBytes({ key, revision }: KeyChange): number {
 
 /** The tag and the length that stand before a nested message. */
 export function protobufFieldHeader(field: number, bytes: number): Buffer {
-  const out = new FieldWriter(Buffer.allocUnsafe(numberBytes(bytes)));
+  const out = new ProtobufFieldWriter(Buffer.allocUnsafe(numberBytes(bytes)));
   out.number((field << 3) | 2, bytes);
   return out.finish();
 }
@@ -144,7 +144,7 @@ function numberBytes(value: number): number {
   return bytes;
 }
 
-export class FieldWriter {
+export class ProtobufFieldWriter {
   readonly #out: Buffer;
   #at: number;
 

@@ -4,7 +4,7 @@
  * that codec.
  */
 import { PutRequest } from '../shared/contract/etcd/rpc.ts';
-import { allocateValue } from '../shared/basics/value-memory.ts';
+import { allocateLogValue } from '../shared/basics/value-memory.ts';
 
 /** Protobuf tags: field 1 and 2, both length-delimited. */
 const KEY_TAG = 0x0a;
@@ -20,7 +20,7 @@ const nothing = new Uint8Array(0);
 export function encodePut(request: PutRequest, prefixBytes: number): Uint8Array | null {
   const { key, value, lease, prevKv, ignoreValue, ignoreLease } = request;
   if (lease !== 0n || prevKv || ignoreValue || ignoreLease) return null;
-  const bytes = allocateValue(prefixBytes + fieldBytes(key) + fieldBytes(value));
+  const bytes = allocateLogValue(prefixBytes + fieldBytes(key) + fieldBytes(value));
   writeField(bytes, VALUE_TAG, value, writeField(bytes, KEY_TAG, key, prefixBytes));
   return bytes;
 }

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
 import { Random } from '../shared/basics/random.ts';
-import { RangeIndex, type TextRange } from './range-index.ts';
+import { KeyRangeIndex, type KeyTextRange } from './range-index.ts';
 
-const contains = ({ from, end }: TextRange, key: string) =>
+const contains = ({ from, end }: KeyTextRange, key: string) =>
   end === from ? key === from : key >= from && (end === null || key < end);
 
 test.each([1, 2, 3])('finds exactly the ranges that contain a key (seed %i)', (seed) => {
   const random = new Random(seed);
   const key = () =>
     Array.from({ length: random.integer(1, 3) }, () => random.pick(['\0', 'a', 'b', 'c', '\xff'])).join('');
-  const index = new RangeIndex<TextRange>();
-  const all = new Set<TextRange>();
+  const index = new KeyRangeIndex<KeyTextRange>();
+  const all = new Set<KeyTextRange>();
   for (let step = 0; step < 1500; step++) {
     const [from = '', end = ''] = [key(), key()].sort();
     const range =
@@ -21,7 +21,7 @@ test.each([1, 2, 3])('finds exactly the ranges that contain a key (seed %i)', (s
       index.add(range);
     }
     const asked = key();
-    const found: TextRange[] = [];
+    const found: KeyTextRange[] = [];
     index.forEachWith(asked, ({ members }) => found.push(...members));
     const expected = [...all].filter((one) => contains(one, asked));
     expect([found.length, expected.every((one) => found.includes(one))]).toEqual([expected.length, true]);
@@ -29,7 +29,7 @@ test.each([1, 2, 3])('finds exactly the ranges that contain a key (seed %i)', (s
 });
 
 test('a lookup does not visit the ranges of other prefixes, and a deleted range leaves no group', () => {
-  const index = new RangeIndex<TextRange>();
+  const index = new KeyRangeIndex<KeyTextRange>();
   const ranges = [
     { from: 'ab', end: 'ac' },
     { from: 'ac1', end: 'ac5' },

@@ -4,21 +4,21 @@
  */
 import type { KeyText } from './ordered-map.ts';
 
-export interface TextRange {
+export interface KeyTextRange {
   readonly from: KeyText;
   /** null: up to the last key. For a single key it is `from` itself. */
   readonly end: KeyText | null;
 }
 
 /** The members that have the same range. */
-export interface RangeGroup<Member> extends TextRange {
+export interface KeyRangeGroup<Member> extends KeyTextRange {
   readonly members: Set<Member>;
 }
 
-export class RangeIndex<Member extends TextRange> {
-  readonly #ofKey = new Map<KeyText, RangeGroup<Member>>();
+export class KeyRangeIndex<Member extends KeyTextRange> {
+  readonly #ofKey = new Map<KeyText, KeyRangeGroup<Member>>();
   /** Keyed by the length of the prefix, the prefix, and `idOf` the range. */
-  readonly #ofPrefix = new Map<number, Map<KeyText, Map<string, RangeGroup<Member>>>>();
+  readonly #ofPrefix = new Map<number, Map<KeyText, Map<string, KeyRangeGroup<Member>>>>();
 
   add(member: Member): void {
     const { from, end } = member;
@@ -37,7 +37,7 @@ export class RangeIndex<Member extends TextRange> {
     if (prefixes?.delete(prefix) && prefixes.size === 0) this.#ofPrefix.delete(prefix.length);
   }
 
-  forEachWith(key: KeyText, visit: (group: RangeGroup<Member>) => void): void {
+  forEachWith(key: KeyText, visit: (group: KeyRangeGroup<Member>) => void): void {
     const exact = this.#ofKey.get(key);
     if (exact !== undefined) visit(exact);
     for (const [length, prefixes] of this.#ofPrefix) {
@@ -48,12 +48,12 @@ export class RangeIndex<Member extends TextRange> {
     }
   }
 
-  *groups(): Generator<RangeGroup<Member>> {
+  *groups(): Generator<KeyRangeGroup<Member>> {
     yield* this.#ofKey.values();
     for (const prefixes of this.#ofPrefix.values()) for (const groups of prefixes.values()) yield* groups.values();
   }
 
-  #groupsOf(range: TextRange): Map<string, RangeGroup<Member>> {
+  #groupsOf(range: KeyTextRange): Map<string, KeyRangeGroup<Member>> {
     if (range.end === range.from) return this.#ofKey;
     const prefix = prefixOf(range);
     return madeIfMissing(
@@ -65,11 +65,11 @@ export class RangeIndex<Member extends TextRange> {
 }
 
 /** A key's characters are bytes, so none is U+0100. */
-function idOf({ from, end }: TextRange): string {
+function idOf({ from, end }: KeyTextRange): string {
   return end === from ? from : `${from}\u0100${end ?? ''}`;
 }
 
-function prefixOf({ from, end }: TextRange): KeyText {
+function prefixOf({ from, end }: KeyTextRange): KeyText {
   if (end === null) return '';
   let shared = 0;
   while (shared < from.length && from[shared] === end[shared]) shared++;

@@ -77,7 +77,7 @@ export function versionsBytes(versions: VersionStore, refs: readonly VersionRef[
   return bytes;
 }
 
-export function pairsBytes(pairs: readonly KeyValue[]): number {
+export function keyValuesBytes(pairs: readonly KeyValue[]): number {
   return pairs.reduce((sum, { key, value }) => sum + PAIR_BYTES + key.length + value.length, 0);
 }
 
@@ -90,7 +90,7 @@ export interface RangeSelection {
   readonly count: number;
 }
 
-export interface SelectOptions {
+export interface RangeSelectOptions {
   /** The revision to read at, unless the request names one. */
   readonly now: number;
   /** Called in each step with the number of versions that it has added. */
@@ -106,7 +106,7 @@ const SELECTED = KEYS_PER_WORK_STEP / 4;
 export function* selectRange(
   store: MvccStore,
   request: RangeRequest,
-  selecting: SelectOptions,
+  selecting: RangeSelectOptions,
 ): WorkSteps<RangeSelection> {
   const { now, onKept, count: known } = selecting;
   const revision = request.revision > 0n ? Number(request.revision) : now;

@@ -3,14 +3,14 @@
  * instead of holding them, so an answer of any size can be written in chunks until the reading is closed.
  */
 import type { RangeRequest, TxnRequest } from '../shared/contract/etcd/rpc.ts';
-import { checkRange } from './check.ts';
+import { checkRangeRequest } from './check.ts';
 import type { EtcdError } from './errors.ts';
-import type { PageCounts } from './page-counts.ts';
+import type { RangeCountCache } from './page-counts.ts';
 import { revisionError, type RangeSelection } from './range.ts';
 import { KeyScanner } from './scan.ts';
 import type { WorkSteps } from './steps.ts';
-import type { MvccStore, StoreView } from './store.ts';
-import { evaluateCompares, isReadOnlyTxn, opsOfPath, type TxnPath, rangesError } from './transaction.ts';
+import type { MvccStore, MvccStoreView } from './store.ts';
+import { evaluateCompares, isReadOnlyTxn, opsOfTxnPath, type TxnPath, rangeRevisionsError } from './transaction.ts';
 import { checkTxnCost } from './txn-work.ts';
 import type { VersionStore } from './versions.ts';
 
@@ -21,20 +21,20 @@ export interface RangeRead extends RangeSelection, Pick<RangeRequest, 'keysOnly'
 export interface TxnRead {
   readonly kind: 'txn';
   readonly succeeded: boolean;
-  readonly reads: readonly ReadResult[];
+  readonly reads: readonly KvReadResult[];
 }
 
-export type ReadResult = RangeRead | TxnRead;
-export type ReadSteps = WorkSteps<ReadResult | { readonly kind: 'error'; readonly error: EtcdError }>;
+export type KvReadResult = RangeRead | TxnRead;
+export type KvReadSteps = WorkSteps<KvReadResult | { readonly kind: 'error'; readonly error: EtcdError }>;
 
 export class ReadTransaction {
   readonly #store: MvccStore;
-  readonly #pages: PageCounts;
-  readonly #view: StoreView;
+  readonly #pages: RangeCountCache;
+  readonly #view: MvccStoreView;
   readonly #onKept: (refs: number) => void;
 
   /** `onKept` receives the number of versions added to the result. It may throw to end the read. */
-  constructor(store: MvccStore, pages: PageCounts, onKept: (refs: number) => void) {
+  constructor(store: MvccStore, pages: RangeCountCache, onKept: (refs: number) => void) {
     this.#store = store;
     this.#pages = pages;
     this.#view = store.openView();
@@ -55,19 +55,19 @@ export class ReadTransaction {
   }
 
   /** The first step must run before the store changes. */
-  *range(request: RangeRequest): ReadSteps {
-    const error = checkRange(request) ?? revisionError(this.#store, request.revision);
+  *range(request: RangeRequest): KvReadSteps {
+    const error = checkRangeRequest(request) ?? revisionError(this.#store, request.revision);
     return error ? { kind: 'error', error } : yield* this.#range(request);
   }
 
   /** The request must have been checked. Throws if the transaction may change keys. */
-  *transaction(request: TxnRequest): ReadSteps {
+  *transaction(request: TxnRequest): KvReadSteps {
     if (!isReadOnlyTxn(request)) throw new Error('the transaction changes keys and must be proposed');
     const tooMuch = yield* checkTxnCost(this.#store, request);
     if (tooMuch) return { kind: 'error', error: tooMuch };
     const { revision, compactedUpTo } = this.#view;
     const path = yield* evaluateCompares(new KeyScanner(this.#store), request, revision);
-    const error = rangesError({ visibleRevision: revision, compactedUpTo }, opsOfPath(path));
+    const error = rangeRevisionsError({ visibleRevision: revision, compactedUpTo }, opsOfTxnPath(path));
     return error ? { kind: 'error', error } : yield* this.#path(path);
   }
 
@@ -81,7 +81,7 @@ export class ReadTransaction {
   }
 
   *#path({ succeeded, ops, nested }: TxnPath): WorkSteps<TxnRead> {
-    const reads: ReadResult[] = [];
+    const reads: KvReadResult[] = [];
     const paths = nested.values();
     for (const { request } of ops) {
       const isRange = request?.$case === 'requestRange';

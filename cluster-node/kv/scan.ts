@@ -5,7 +5,7 @@ import type { KeyRange, MvccStore } from './store.ts';
 import type { VersionRef } from './versions.ts';
 
 /** Comparing this many bytes of values takes as long as visiting a key. */
-export const BYTES_PER_VISIT = 512;
+export const VALUE_BYTES_PER_KEY_VISIT = 512;
 /** Finding a range takes as long as this many visits. */
 const VISITS_TO_FIND = 8;
 

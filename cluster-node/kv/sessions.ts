@@ -30,7 +30,7 @@ interface Origin {
 }
 
 /** A copy of a session's state. */
-export interface SessionState {
+export interface ClientSessionState {
   readonly origin: number;
   readonly boot: number;
   readonly floor: number;
@@ -63,7 +63,7 @@ export class ClientSessions {
   }
 
   /** Copies all sessions: origins ascending, then the least recently used first. */
-  states(): SessionState[] {
+  states(): ClientSessionState[] {
     const origins = [...this.#byOrigin].sort(([left], [right]) => left - right);
     return origins.flatMap(([origin, { sessions }]) =>
       Array.from(sessions.values(), ({ boot, floor, applied }) => ({
@@ -76,7 +76,7 @@ export class ClientSessions {
   }
 
   /** Call this for each session, in the order of `states`. */
-  restore({ origin, boot, floor, applied }: SessionState): void {
+  restore({ origin, boot, floor, applied }: ClientSessionState): void {
     const session = this.#use({ origin, boot });
     session.floor = floor;
     for (const sequence of applied) session.applied.set(sequence, true);

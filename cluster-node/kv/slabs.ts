@@ -66,7 +66,7 @@ export class SlabAllocator {
     return this.#slabs[numberOf(ref)] as Slab;
   }
 
-  /** `bytes` must be `alignedSize`. */
+  /** `bytes` must be `slabAlignedSize`. */
   allocate(bytes: number): number {
     this.count += 1;
     this.#usedBytes += bytes;
@@ -195,7 +195,7 @@ export class SlabAllocator {
   }
 }
 
-export function alignedSize(bytes: number): number {
+export function slabAlignedSize(bytes: number): number {
   return Math.ceil(bytes / ALIGNMENT) * ALIGNMENT;
 }
 

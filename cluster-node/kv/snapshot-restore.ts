@@ -5,33 +5,33 @@ import { crc32 } from 'node:zlib';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { type ByteView, byteViewOf, safeIntegerAt } from '../storage/log/record.ts';
 import { readSafeInteger as u64 } from '../storage/safe-integer.ts';
-import { adminContentSchema } from './admin/admin-change.ts';
+import { adminStateDataSchema } from './admin/admin-change.ts';
 import type { AdminState } from './admin/admin-state.ts';
 import { type KeyText, keyText } from './ordered-map.ts';
 import { MAX_BOOTS_PER_ORIGIN, type ClientSessions } from './sessions.ts';
 import {
   ADMIN_SNAPSHOT_FORMAT,
   DELETION_RECORD_BYTES,
-  END_RECORD_BYTES,
+  SNAPSHOT_END_RECORD_BYTES,
   SNAPSHOT_HEADER_BYTES,
   LEASE_RECORD_BYTES,
-  MAX_RECORD_BYTES,
+  MAX_SNAPSHOT_RECORD_BYTES,
   MAX_SEQUENCES_PER_RECORD,
-  PAIR_RECORD_BYTES,
-  RECORD_HEADER_BYTES,
-  recordKind,
+  KEY_VALUE_RECORD_BYTES,
+  SNAPSHOT_RECORD_HEADER_BYTES,
+  snapshotRecordKinds,
   SESSION_RECORD_BYTES,
-  SNAPSHOT_FORMAT,
+  BASE_SNAPSHOT_FORMAT,
   SnapshotFormatError,
   STAMPED_SNAPSHOT_FORMAT,
 } from '../shared/formats/snapshot-format.ts';
 import type { SnapshotSchedule } from './snapshot-schedule.ts';
-import { StampReader } from './snapshot-stamps.ts';
+import { SnapshotStampReader } from './snapshot-stamps.ts';
 import type { MvccStore } from './store.ts';
-import { type NewVersion, NO_VERSION, type VersionRef } from './versions.ts';
+import { type NewKeyVersion, NO_VERSION, type VersionRef } from './versions.ts';
 
 /** Empty parts of a machine, to be filled. */
-export interface MachineParts {
+export interface MachineComponents {
   readonly store: MvccStore;
   readonly sessions: ClientSessions;
   readonly schedule: SnapshotSchedule;
@@ -39,8 +39,8 @@ export interface MachineParts {
 }
 
 /** Fills the parts and returns the slot. Throws SnapshotFormatError, and whatever reading the chunks throws. */
-export async function restoreMachineParts(
-  parts: MachineParts,
+export async function restoreMachineComponents(
+  parts: MachineComponents,
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): Promise<Slot> {
   const builder = new Builder(parts);
@@ -68,8 +68,8 @@ const nothing = new Uint8Array(0);
 
 class Builder {
   /** How many bytes the next `take` must be given to get further. */
-  neededBytes = RECORD_HEADER_BYTES;
-  readonly #parts: MachineParts;
+  neededBytes = SNAPSHOT_RECORD_HEADER_BYTES;
+  readonly #parts: MachineComponents;
   /** Offset in the stream at which the bytes given to `take` begin. */
   #offset = 0;
   #crc = 0;
@@ -84,14 +84,14 @@ class Builder {
   /** null: this snapshot format has no administrative state. */
   #adminChunks: Buffer[] | null = null;
   /** null: the format has no stamps. */
-  #stamps: StampReader | null = null;
+  #stamps: SnapshotStampReader | null = null;
   #key: Uint8Array | null = null;
   #keyText: KeyText = '';
   /** The key's version that was read last; null before its first. */
-  #newer: NewVersion | null = null;
+  #newer: NewKeyVersion | null = null;
   #newerRef: VersionRef = NO_VERSION;
 
-  constructor(parts: MachineParts) {
+  constructor(parts: MachineComponents) {
     this.#parts = parts;
   }
 
@@ -101,30 +101,30 @@ class Builder {
     let summed = 0;
     const frame = byteViewOf(bytes);
     const { buffer, byteOffset } = bytes;
-    this.neededBytes = RECORD_HEADER_BYTES;
-    while (bytes.length - at >= RECORD_HEADER_BYTES) {
+    this.neededBytes = SNAPSHOT_RECORD_HEADER_BYTES;
+    while (bytes.length - at >= SNAPSHOT_RECORD_HEADER_BYTES) {
       const kind = bytes[at] as number;
       const length = frame.view.getUint32(at + 1, true);
-      if (length > MAX_RECORD_BYTES) this.#refuse(`a record claims ${length} bytes`, at);
-      const start = at + RECORD_HEADER_BYTES;
+      if (length > MAX_SNAPSHOT_RECORD_BYTES) this.#refuse(`a record claims ${length} bytes`, at);
+      const start = at + SNAPSHOT_RECORD_HEADER_BYTES;
       if (bytes.length - start < length) {
         this.neededBytes += length;
         break;
       }
       if (this.#isEnded) this.#refuse('a record follows the end marker', at);
-      if (kind === recordKind.end) {
+      if (kind === snapshotRecordKinds.end) {
         this.#crc = crc32(bytes.subarray(summed, at), this.#crc);
         summed = at;
       }
-      if ((kind === recordKind.header) !== (this.#revision === 0))
+      if ((kind === snapshotRecordKinds.header) !== (this.#revision === 0))
         this.#refuse('the header is not the first record', at);
       // Nearly all records are pairs, so those are read in place.
       const flaw =
-        kind === recordKind.pair && length >= PAIR_RECORD_BYTES
+        kind === snapshotRecordKinds.pair && length >= KEY_VALUE_RECORD_BYTES
           ? this.#pair(
               frame,
               start,
-              new Uint8Array(buffer, byteOffset + start + PAIR_RECORD_BYTES, length - PAIR_RECORD_BYTES),
+              new Uint8Array(buffer, byteOffset + start + KEY_VALUE_RECORD_BYTES, length - KEY_VALUE_RECORD_BYTES),
             )
           : this.#flawOf(kind, bytes.subarray(start, start + length));
       if (flaw !== null) this.#refuse(flaw, at);
@@ -144,29 +144,29 @@ class Builder {
   /** Consumes the record, or returns what is wrong with it. */
   #flawOf(kind: number, payload: Buffer): string | null {
     switch (kind) {
-      case recordKind.header:
+      case snapshotRecordKinds.header:
         return this.#header(payload);
-      case recordKind.session:
+      case snapshotRecordKinds.session:
         return this.#startSession(payload);
-      case recordKind.sequences:
+      case snapshotRecordKinds.sequences:
         return this.#sequences(payload);
-      case recordKind.lease:
+      case snapshotRecordKinds.lease:
         return this.#lease(payload);
-      case recordKind.admin:
+      case snapshotRecordKinds.admin:
         if (this.#adminChunks === null || this.#key !== null) return 'users and roles are out of place';
         this.#adminChunks.push(Buffer.from(payload));
         return null;
-      case recordKind.key:
+      case snapshotRecordKinds.key:
         return this.#startKey(payload);
-      case recordKind.pair:
+      case snapshotRecordKinds.pair:
         return 'a pair is too short';
-      case recordKind.deletion:
+      case snapshotRecordKinds.deletion:
         return this.#deletion(payload);
-      case recordKind.author:
-      case recordKind.stamps:
-      case recordKind.clock:
+      case snapshotRecordKinds.author:
+      case snapshotRecordKinds.stamps:
+      case snapshotRecordKinds.clock:
         return this.#stamps === null ? 'stamps are out of place' : this.#stamps.take(kind, payload);
-      case recordKind.end:
+      case snapshotRecordKinds.end:
         return this.#end(payload);
       default:
         return `${kind} is not a known record type`;
@@ -177,8 +177,8 @@ class Builder {
     if (payload.length < 4) return 'the header is too short';
     const format = payload.readUInt32LE(0);
     if (format === ADMIN_SNAPSHOT_FORMAT || format === STAMPED_SNAPSHOT_FORMAT) this.#adminChunks = [];
-    else if (format !== SNAPSHOT_FORMAT)
-      return `it has format ${format}, and this version of Synod reads formats ${SNAPSHOT_FORMAT} to ${STAMPED_SNAPSHOT_FORMAT}`;
+    else if (format !== BASE_SNAPSHOT_FORMAT)
+      return `it has format ${format}, and this version of Synod reads formats ${BASE_SNAPSHOT_FORMAT} to ${STAMPED_SNAPSHOT_FORMAT}`;
     if (payload.length !== SNAPSHOT_HEADER_BYTES) return 'the header has a wrong length';
     const slot = u64(payload, 4);
     const revision = u64(payload, 12);
@@ -194,7 +194,7 @@ class Builder {
     this.#revision = revision;
     this.#compactedUpTo = compacted - 1;
     const { store, schedule } = this.#parts;
-    if (format === STAMPED_SNAPSHOT_FORMAT) this.#stamps = new StampReader(store.stamps, revision);
+    if (format === STAMPED_SNAPSHOT_FORMAT) this.#stamps = new SnapshotStampReader(store.stamps, revision);
     store.restoreState({ revision, compactedUpTo: compacted - 1, hash: payload.readUInt32LE(28), storedBytes });
     schedule.restore({ lastDueSlot, bytesThen, bytesSince });
     return null;
@@ -270,7 +270,7 @@ class Builder {
     return this.#version({ revision: u64(payload, 0), createRevision: 0, version: 0, lease: 0n, key, value: nothing });
   }
 
-  #version(fields: NewVersion): string | null {
+  #version(fields: NewKeyVersion): string | null {
     const { store } = this.#parts;
     const newer = this.#newer;
     if (this.#key === null) return 'a version has no key';
@@ -291,7 +291,7 @@ class Builder {
   }
 
   #end(payload: Buffer): string | null {
-    if (payload.length !== END_RECORD_BYTES) return 'the end has a wrong length';
+    if (payload.length !== SNAPSHOT_END_RECORD_BYTES) return 'the end has a wrong length';
     if (this.#key !== null && this.#newer === null) return 'a key has no versions';
     if (payload.readUInt32LE(16) !== this.#crc) return 'the checksum of the stream does not match';
     if (u64(payload, 0) !== this.#keys || u64(payload, 8) !== this.#versions) return 'keys or versions are missing';
@@ -303,7 +303,7 @@ class Builder {
 
   #admin(text: Buffer): string | null {
     try {
-      this.#parts.admin.restore(adminContentSchema.parse(JSON.parse(text.toString())));
+      this.#parts.admin.restore(adminStateDataSchema.parse(JSON.parse(text.toString())));
       return null;
     } catch {
       return 'its users and roles cannot be read';
@@ -316,7 +316,7 @@ class Builder {
 }
 
 /** Whether `pair` can be the result of a change to `before`. */
-function follows(pair: NewVersion, before: NewVersion): boolean {
+function follows(pair: NewKeyVersion, before: NewKeyVersion): boolean {
   return before.version === 0
     ? pair.version === 1 && pair.createRevision === pair.revision
     : pair.version === before.version + 1 && pair.createRevision === before.createRevision;

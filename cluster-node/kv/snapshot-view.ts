@@ -5,31 +5,31 @@
 import { crc32 } from 'node:zlib';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { type ByteView, byteViewOf, putSafeInteger } from '../storage/log/record.ts';
-import type { AdminContent } from './admin/admin-change.ts';
+import type { AdminStateData } from './admin/admin-change.ts';
 import type { Lease } from './leases.ts';
 import type { KeyText } from './ordered-map.ts';
-import type { SessionState } from './sessions.ts';
+import type { ClientSessionState } from './sessions.ts';
 import {
   ADMIN_SNAPSHOT_FORMAT,
   DELETION_RECORD_BYTES,
-  END_RECORD_BYTES,
+  SNAPSHOT_END_RECORD_BYTES,
   SNAPSHOT_HEADER_BYTES,
   LEASE_RECORD_BYTES,
   MAX_SEQUENCES_PER_RECORD,
-  PAIR_RECORD_BYTES,
-  RECORD_HEADER_BYTES,
-  recordKind,
+  KEY_VALUE_RECORD_BYTES,
+  SNAPSHOT_RECORD_HEADER_BYTES,
+  snapshotRecordKinds,
   SESSION_RECORD_BYTES,
-  SNAPSHOT_FORMAT,
+  BASE_SNAPSHOT_FORMAT,
   STAMPED_SNAPSHOT_FORMAT,
 } from '../shared/formats/snapshot-format.ts';
 import type { SnapshotScheduleState } from './snapshot-schedule.ts';
-import { writeStamps } from './snapshot-stamps.ts';
-import type { StampView } from './stamps.ts';
-import type { StoreView } from './store.ts';
+import { writeSnapshotStamps } from './snapshot-stamps.ts';
+import type { RevisionStampsView } from './stamps.ts';
+import type { MvccStoreView } from './store.ts';
 import { NO_VERSION, type VersionRef, type VersionStore } from './versions.ts';
 
-export const MAX_CHUNK_BYTES = 64 * 1024;
+export const MAX_SNAPSHOT_CHUNK_BYTES = 64 * 1024;
 /** Limit on the versions examined per chunk: if many keys are newer than the view, there is little to write. */
 const MAX_VERSIONS_PER_CHUNK = 1024;
 const NOTHING = Buffer.alloc(0);
@@ -37,21 +37,21 @@ const NOTHING = Buffer.alloc(0);
 /** A machine at one slot. */
 export class MachineSnapshot {
   readonly slot: Slot;
-  readonly #view: StoreView;
-  readonly #sessions: readonly SessionState[];
+  readonly #view: MvccStoreView;
+  readonly #sessions: readonly ClientSessionState[];
   readonly #leases: readonly Lease[];
   readonly #schedule: SnapshotScheduleState;
-  readonly #admin: AdminContent | null;
-  readonly #stamps: StampView | null;
+  readonly #admin: AdminStateData | null;
+  readonly #stamps: RevisionStampsView | null;
 
   constructor(parts: {
     slot: Slot;
-    view: StoreView;
-    sessions: SessionState[];
+    view: MvccStoreView;
+    sessions: ClientSessionState[];
     leases: Lease[];
     schedule: SnapshotScheduleState;
-    admin: AdminContent | null;
-    stamps: StampView | null;
+    admin: AdminStateData | null;
+    stamps: RevisionStampsView | null;
   }) {
     this.slot = parts.slot;
     this.#view = parts.view;
@@ -69,7 +69,7 @@ export class MachineSnapshot {
    * at the end, even if iteration stops early. It can be read only once.
    */
   *chunks(): Generator<Uint8Array, void, void> {
-    const out = new ChunkWriter();
+    const out = new SnapshotChunkWriter();
     try {
       this.#writeHeader(out);
       for (const session of this.#sessions) {
@@ -77,16 +77,18 @@ export class MachineSnapshot {
         yield* out.full();
       }
       for (const { id, ttl, renewedAt } of this.#leases) {
-        out.record(recordKind.lease, LEASE_RECORD_BYTES).i64(id).u64(ttl).u64(renewedAt);
+        out.record(snapshotRecordKinds.lease, LEASE_RECORD_BYTES).i64(id).u64(ttl).u64(renewedAt);
         if (out.hasFull) yield* out.full();
       }
       if (this.#admin !== null) writeAdminState(out, this.#admin);
       const written = yield* this.#keys(out);
       if (this.#stamps !== null)
-        for (const _ of writeStamps(this.#stamps, (kind, payload) => out.record(kind, payload.length).bytes(payload)))
+        for (const _ of writeSnapshotStamps(this.#stamps, (kind, payload) =>
+          out.record(kind, payload.length).bytes(payload),
+        ))
           yield* out.rest();
       const crc = out.crc();
-      out.record(recordKind.end, END_RECORD_BYTES).u64(written.keys).u64(written.versions).u32(crc);
+      out.record(snapshotRecordKinds.end, SNAPSHOT_END_RECORD_BYTES).u64(written.keys).u64(written.versions).u32(crc);
       yield* out.rest();
     } finally {
       this.close();
@@ -103,12 +105,12 @@ export class MachineSnapshot {
     this.#view.close();
   }
 
-  #writeHeader(out: ChunkWriter): void {
+  #writeHeader(out: SnapshotChunkWriter): void {
     const { revision, compactedUpTo, hash, storedBytes } = this.#view;
     const { lastDueSlot, bytesThen, bytesSince } = this.#schedule;
-    const unstamped = this.#admin === null ? SNAPSHOT_FORMAT : ADMIN_SNAPSHOT_FORMAT;
+    const unstamped = this.#admin === null ? BASE_SNAPSHOT_FORMAT : ADMIN_SNAPSHOT_FORMAT;
     const format = this.#stamps === null ? unstamped : STAMPED_SNAPSHOT_FORMAT;
-    out.record(recordKind.header, SNAPSHOT_HEADER_BYTES).u32(format).u64(this.slot).u64(revision);
+    out.record(snapshotRecordKinds.header, SNAPSHOT_HEADER_BYTES).u32(format).u64(this.slot).u64(revision);
     out
       .u64(compactedUpTo + 1)
       .u32(hash)
@@ -118,7 +120,7 @@ export class MachineSnapshot {
       .u64(bytesSince);
   }
 
-  *#keys(out: ChunkWriter): Generator<Uint8Array, { keys: number; versions: number }, void> {
+  *#keys(out: SnapshotChunkWriter): Generator<Uint8Array, { keys: number; versions: number }, void> {
     const { versions, revision, compactedUpTo } = this.#view;
     const written = { keys: 0, versions: 0 };
     let visited = 0;
@@ -145,38 +147,38 @@ export class MachineSnapshot {
   }
 }
 
-function writeSession(out: ChunkWriter, { origin, boot, floor, applied }: SessionState): void {
-  out.record(recordKind.session, SESSION_RECORD_BYTES).u16(origin).u64(boot).u64(floor);
+function writeSession(out: SnapshotChunkWriter, { origin, boot, floor, applied }: ClientSessionState): void {
+  out.record(snapshotRecordKinds.session, SESSION_RECORD_BYTES).u16(origin).u64(boot).u64(floor);
   for (let at = 0; at < applied.length; at += MAX_SEQUENCES_PER_RECORD) {
     const part = applied.subarray(at, at + MAX_SEQUENCES_PER_RECORD);
-    out.record(recordKind.sequences, part.length * 8);
+    out.record(snapshotRecordKinds.sequences, part.length * 8);
     for (const sequence of part) out.u64(sequence);
   }
 }
 
-export function writeAdminState(out: ChunkWriter, content: AdminContent): void {
+export function writeAdminState(out: SnapshotChunkWriter, content: AdminStateData): void {
   const text = Buffer.from(JSON.stringify(content));
-  for (let at = 0; at < text.length; at += MAX_CHUNK_BYTES) {
-    const chunk = text.subarray(at, at + MAX_CHUNK_BYTES);
-    out.record(recordKind.admin, chunk.length).bytes(chunk);
+  for (let at = 0; at < text.length; at += MAX_SNAPSHOT_CHUNK_BYTES) {
+    const chunk = text.subarray(at, at + MAX_SNAPSHOT_CHUNK_BYTES);
+    out.record(snapshotRecordKinds.admin, chunk.length).bytes(chunk);
   }
 }
 
-function writeKey(out: ChunkWriter, key: KeyText): void {
+function writeKey(out: SnapshotChunkWriter, key: KeyText): void {
   const bytes = Buffer.from(key, 'latin1');
-  out.record(recordKind.key, bytes.length).bytes(bytes);
+  out.record(snapshotRecordKinds.key, bytes.length).bytes(bytes);
 }
 
-function writeVersion(out: ChunkWriter, versions: VersionStore, ref: VersionRef): void {
+function writeVersion(out: SnapshotChunkWriter, versions: VersionStore, ref: VersionRef): void {
   if (versions.isDeletion(ref)) {
-    out.record(recordKind.deletion, DELETION_RECORD_BYTES).u64(versions.revision(ref));
+    out.record(snapshotRecordKinds.deletion, DELETION_RECORD_BYTES).u64(versions.revision(ref));
     return;
   }
   out.pair(versions, ref);
 }
 
-export class ChunkWriter {
-  #chunk: ByteView = byteViewOf(Buffer.allocUnsafeSlow(MAX_CHUNK_BYTES));
+export class SnapshotChunkWriter {
+  #chunk: ByteView = byteViewOf(Buffer.allocUnsafeSlow(MAX_SNAPSHOT_CHUNK_BYTES));
   #length = 0;
   #full: Uint8Array[] = [];
   #spare: Buffer[] = [];
@@ -209,7 +211,7 @@ export class ChunkWriter {
   }
 
   record(kind: number, payloadBytes: number): this {
-    const at = this.#reserve(RECORD_HEADER_BYTES);
+    const at = this.#reserve(SNAPSHOT_RECORD_HEADER_BYTES);
     this.#chunk.view.setUint8(at, kind);
     this.#chunk.view.setUint32(at + 1, payloadBytes, true);
     return this;
@@ -218,8 +220,8 @@ export class ChunkWriter {
   /** Nearly all records are pairs, so a pair is written in a single operation. */
   pair(versions: VersionStore, ref: VersionRef): void {
     const value = versions.value(ref);
-    this.record(recordKind.pair, PAIR_RECORD_BYTES + value.length);
-    const at = this.#reserve(PAIR_RECORD_BYTES);
+    this.record(snapshotRecordKinds.pair, KEY_VALUE_RECORD_BYTES + value.length);
+    const at = this.#reserve(KEY_VALUE_RECORD_BYTES);
     const chunk = this.#chunk;
     putSafeInteger(chunk, at, versions.revision(ref));
     putSafeInteger(chunk, at + 8, versions.createRevision(ref));
@@ -254,8 +256,8 @@ export class ChunkWriter {
 
   bytes(source: Uint8Array): void {
     for (let done = 0; done < source.length; ) {
-      if (this.#length === MAX_CHUNK_BYTES) this.#cut();
-      const part = Math.min(source.length - done, MAX_CHUNK_BYTES - this.#length);
+      if (this.#length === MAX_SNAPSHOT_CHUNK_BYTES) this.#cut();
+      const part = Math.min(source.length - done, MAX_SNAPSHOT_CHUNK_BYTES - this.#length);
       this.#chunk.bytes.set(part === source.length ? source : source.subarray(done, done + part), this.#length);
       this.#length += part;
       done += part;
@@ -264,7 +266,7 @@ export class ChunkWriter {
 
   /** Returns where to write that many bytes. It may begin another chunk. */
   #reserve(bytes: number): number {
-    if (this.#length + bytes > MAX_CHUNK_BYTES) this.#cut();
+    if (this.#length + bytes > MAX_SNAPSHOT_CHUNK_BYTES) this.#cut();
     this.#length += bytes;
     return this.#length - bytes;
   }
@@ -277,7 +279,7 @@ export class ChunkWriter {
     const chunk = this.#chunk.bytes.subarray(0, this.#length);
     this.#crc = crc32(chunk, this.#crc);
     this.#full.push(chunk);
-    this.#chunk = byteViewOf(this.#spare.pop() ?? Buffer.allocUnsafeSlow(MAX_CHUNK_BYTES));
+    this.#chunk = byteViewOf(this.#spare.pop() ?? Buffer.allocUnsafeSlow(MAX_SNAPSHOT_CHUNK_BYTES));
     this.#length = 0;
   }
 }

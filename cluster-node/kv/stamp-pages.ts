@@ -1,5 +1,5 @@
 /** Stamps by ascending revision, in pages outside the JavaScript heap. A stamp takes ten bytes. */
-import type { AuthorText } from '../shared/contract/clients/stamp.ts';
+import type { EncodedAuthor } from '../shared/contract/clients/stamp.ts';
 
 export const STAMPS_PER_PAGE = 4096;
 const STAMP_BYTES = 10;
@@ -13,7 +13,7 @@ const MAX_SHARED_AUTHORS = 16_384;
 export interface StampPage {
   readonly firstRevision: number;
   readonly firstUnixMs: number;
-  readonly authors: AuthorText[];
+  readonly authors: EncodedAuthor[];
   length: number;
   bytes: number;
   /** Offsets from the revision of the page's first stamp. */
@@ -26,7 +26,7 @@ export interface StampPage {
 export const stampRevisionOf = (page: StampPage, at: number) => page.firstRevision + (page.revisions[at] as number);
 export const stampTimeAt = (page: StampPage, at: number) => page.firstUnixMs + (page.times[at] as number);
 export const stampAuthorAt = (page: StampPage, at: number) =>
-  page.authors[page.authorNumbers[at] as number] as AuthorText;
+  page.authors[page.authorNumbers[at] as number] as EncodedAuthor;
 
 /** The last index below `length` that passes the test, or -1. All earlier indexes must pass too. */
 export function lastIndexWhere(length: number, holds: (at: number) => boolean): number {
@@ -54,21 +54,21 @@ export function stampIndexIn(page: StampPage, revision: number): number {
 }
 
 /** Pages share the texts of their authors. */
-const sharedAuthors = new Map<AuthorText, AuthorText>();
+const sharedAuthors = new Map<EncodedAuthor, EncodedAuthor>();
 
 /** Writes new pages. */
-export class StampPages {
+export class StampPageWriter {
   list: StampPage[];
   /** null: the next stamp begins a page. */
   #open: StampPage | null = null;
-  readonly #numbers = new Map<AuthorText, number>();
+  readonly #numbers = new Map<EncodedAuthor, number>();
 
   constructor(before: StampPage[] = []) {
     this.list = before;
   }
 
   /** Revisions ascend, and times do not fall. */
-  append(revision: number, atUnixMs: number, author: AuthorText): void {
+  append(revision: number, atUnixMs: number, author: EncodedAuthor): void {
     const page = this.#pageFor(revision, atUnixMs);
     page.revisions[page.length] = revision - page.firstRevision;
     page.times[page.length] = atUnixMs - page.firstUnixMs;
@@ -107,7 +107,7 @@ export class StampPages {
     return this.#open;
   }
 
-  #addAuthor(page: StampPage, author: AuthorText): number {
+  #addAuthor(page: StampPage, author: EncodedAuthor): number {
     const shared = sharedAuthors.get(author);
     if (shared === undefined) {
       if (sharedAuthors.size === MAX_SHARED_AUTHORS) sharedAuthors.clear();

@@ -6,7 +6,7 @@
  * to have had that revision by then.
  */
 import type { InspectionAnswer } from '../shared/contract/clients/inspection.ts';
-import type { AuthorText } from '../shared/contract/clients/stamp.ts';
+import type { EncodedAuthor } from '../shared/contract/clients/stamp.ts';
 import {
   stampAuthorAt,
   lastIndexWhere,
@@ -14,26 +14,26 @@ import {
   stampIndexIn,
   stampRevisionOf,
   type StampPage,
-  StampPages,
+  StampPageWriter,
   stampTimeAt,
 } from './stamp-pages.ts';
 import type { WorkSteps } from './steps.ts';
 
 export interface StoredStamp {
   readonly atUnixMs: number;
-  readonly author: AuthorText;
+  readonly author: EncodedAuthor;
 }
 
 export type RevisionAtResult = InspectionAnswer<'RevisionAt'>;
 
-const NO_AUTHOR: AuthorText = '';
+const NO_AUTHOR: EncodedAuthor = '';
 
 export class RevisionStamps {
   /** No later stamp has an earlier time. 0: nothing was ever stamped. Read-only outside this class. */
   lastUnixMs = 0;
   /** The last revision that has a time. Read-only outside this class. */
   lastRevision = 0;
-  #pages = new StampPages();
+  #pages = new StampPageWriter();
 
   /** True from the first stamp on. Until then, log and snapshots hold nothing that release 0.3.0 cannot read. */
   get isUsed(): boolean {
@@ -65,7 +65,7 @@ export class RevisionStamps {
   }
 
   /** A time earlier than the last stamp's time is raised to that time. */
-  add(revision: number, atUnixMs: number, author: AuthorText): void {
+  add(revision: number, atUnixMs: number, author: EncodedAuthor): void {
     this.lastUnixMs = Math.max(this.lastUnixMs, atUnixMs, 1);
     this.lastRevision = revision;
     this.#pages.append(revision, this.lastUnixMs, author);
@@ -81,7 +81,7 @@ export class RevisionStamps {
     const pages = this.#pages.list;
     const kept = lastIndexWhere(pages.length - 1, (at) => (pages[at + 1] as StampPage).firstUnixMs <= unixMs) + 1;
     this.lastUnixMs = Math.max(unixMs, 1);
-    this.#pages = new StampPages(pages.slice(0, kept));
+    this.#pages = new StampPageWriter(pages.slice(0, kept));
     for (const page of pages.slice(kept))
       for (let at = 0; at < page.length; at++)
         this.#pages.append(
@@ -92,13 +92,13 @@ export class RevisionStamps {
   }
 
   /** The stamps as they are now, while more are added. Those before `compactedUpTo` count only if they are marked. */
-  openView(compactedUpTo: number): StampView {
+  openView(compactedUpTo: number): RevisionStampsView {
     const pages = this.#pages.list.map((page) => ({ ...page }));
-    return new StampView(pages, { compactedUpTo, lastUnixMs: this.lastUnixMs });
+    return new RevisionStampsView(pages, { compactedUpTo, lastUnixMs: this.lastUnixMs });
   }
 
   /** Begins to free the stamps before `compactedUpTo`. Mark those that are still needed in `view`, then run `steps`. */
-  beginTrim(compactedUpTo: number): { readonly view: StampView; readonly steps: WorkSteps<void> } {
+  beginTrim(compactedUpTo: number): { readonly view: RevisionStampsView; readonly steps: WorkSteps<void> } {
     const view = this.openView(compactedUpTo);
     return { view, steps: this.#trim(view, this.#pages) };
   }
@@ -108,9 +108,9 @@ export class RevisionStamps {
     this.lastUnixMs = unixMs;
   }
 
-  *#trim(view: StampView, pages: StampPages): WorkSteps<void> {
+  *#trim(view: RevisionStampsView, pages: StampPageWriter): WorkSteps<void> {
     const count = Math.max(0, stampPageIndex(view.pages, view.compactedUpTo));
-    const kept = new StampPages();
+    const kept = new StampPageWriter();
     for (let number = 0; number < count; number++) {
       view.forEachIn(number, (revision, atUnixMs, author) => kept.append(revision, atUnixMs, author));
       yield;
@@ -136,13 +136,13 @@ export class RevisionStamps {
 
 type Entry = StoredStamp & { readonly revision: number };
 
-export class StampView {
+export class RevisionStampsView {
   readonly pages: readonly StampPage[];
   readonly compactedUpTo: number;
   readonly lastUnixMs: number;
   readonly #marks: (Uint8Array | undefined)[];
 
-  constructor(pages: readonly StampPage[], state: Pick<StampView, 'compactedUpTo' | 'lastUnixMs'>) {
+  constructor(pages: readonly StampPage[], state: Pick<RevisionStampsView, 'compactedUpTo' | 'lastUnixMs'>) {
     this.pages = pages;
     this.compactedUpTo = state.compactedUpTo;
     this.lastUnixMs = state.lastUnixMs;
@@ -159,7 +159,7 @@ export class StampView {
   }
 
   /** Calls `visit` with each stamp of one page that is uncompacted or marked. */
-  forEachIn(number: number, visit: (revision: number, atUnixMs: number, author: AuthorText) => void): void {
+  forEachIn(number: number, visit: (revision: number, atUnixMs: number, author: EncodedAuthor) => void): void {
     const page = this.pages[number] as StampPage;
     const marks = this.#marks[number];
     for (let at = 0; at < page.length; at++) {

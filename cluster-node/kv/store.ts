@@ -10,13 +10,13 @@
  */
 import { hashAfterChange } from './change-hash.ts';
 import { type StoreMemoryUsage, memoryUsageOf } from './memory-usage.ts';
-import { Leases } from './leases.ts';
+import { LeaseTable } from './leases.ts';
 import { type KeyText, keyText, type MapEntry, OrderedMap } from './ordered-map.ts';
 import { RevisionIndex } from './revision-index.ts';
 import { RevisionStamps, type StoredStamp } from './stamps.ts';
 import { type WorkSteps, sortedInSteps } from './steps.ts';
 import { CompactionSweeper } from './sweeper.ts';
-import { type NewVersion, NO_VERSION, type VersionRef, VersionStore } from './versions.ts';
+import { type NewKeyVersion, NO_VERSION, type VersionRef, VersionStore } from './versions.ts';
 
 /** [key, rangeEnd) in etcd's notation: an empty end means the one key, "\0" means from the key on. */
 export interface KeyRange {
@@ -34,7 +34,7 @@ export function keyRangeEnd({ rangeEnd }: KeyRange): KeyText | null {
 }
 
 /** What a store holds apart from the versions themselves. */
-export interface StoreState {
+export interface MvccStoreState {
   readonly revision: number;
   /** -1 when nothing was compacted. */
   readonly compactedUpTo: number;
@@ -43,7 +43,7 @@ export interface StoreState {
 }
 
 /** The store as it was when the view was opened, while the store keeps changing. */
-export interface StoreView extends StoreState {
+export interface MvccStoreView extends MvccStoreState {
   readonly versions: VersionStore;
   /** All keys, ascending, each with its newest version, which may be newer than the view; see OrderedMap.walk. */
   walk(): () => MapEntry<VersionRef> | null;
@@ -62,12 +62,12 @@ export class MvccStore {
   readonly versions = new VersionStore();
   /** The index includes the changes of the open transaction. Read-only outside the store. */
   readonly byRevision = new RevisionIndex(this.versions);
-  readonly leases = new Leases();
+  readonly leases = new LeaseTable();
   readonly stamps = new RevisionStamps();
   /** The newest version of each key. */
   readonly #keys = new OrderedMap<VersionRef>(this.versions);
   readonly #sweeper = new CompactionSweeper(this.#keys, this);
-  readonly #views = new Set<StoreView>();
+  readonly #views = new Set<MvccStoreView>();
   #revision = 1;
   #compactedUpTo = -1;
   #changes = 0;
@@ -286,9 +286,9 @@ export class MvccStore {
    * Call this only between transactions or while a transaction is paused. In a pause, `hash` and `storedBytes` include
    * the transaction's changes so far.
    */
-  openView(): StoreView {
+  openView(): MvccStoreView {
     const reader = this.versions.slabs.openReader();
-    const view: StoreView = {
+    const view: MvccStoreView = {
       revision: this.#revision,
       compactedUpTo: this.#compactedUpTo,
       hash: this.#hash,
@@ -305,7 +305,7 @@ export class MvccStore {
   }
 
   /** Fills an empty store; `restoreVersion` adds the versions, key by key, newest first. */
-  restoreState(state: StoreState): void {
+  restoreState(state: MvccStoreState): void {
     this.#revision = state.revision;
     this.#compactedUpTo = state.compactedUpTo;
     this.byRevision.dropBefore(state.compactedUpTo);
@@ -314,7 +314,7 @@ export class MvccStore {
   }
 
   /** `newer` is the version after it, `NO_VERSION` for the newest of its key. Copies what it keeps. */
-  restoreVersion(version: NewVersion, newer: VersionRef): VersionRef {
+  restoreVersion(version: NewKeyVersion, newer: VersionRef): VersionRef {
     const { versions } = this;
     const isPair = version.version > 0;
     const { revision } = version;

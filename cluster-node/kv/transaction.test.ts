@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { Compare, RangeRequest, type RequestOp, type TxnRequest } from '../shared/contract/etcd/rpc.ts';
 import { KeyValueMachine } from './machine.ts';
 import { batch, bytes, op, run, span, times, txnOf } from './machine-under-test.ts';
-import { hasPut, isConditionalPut, isReadOnlyTxn, isSerializable, responseBytes } from './transaction.ts';
+import { txnHasPut, isConditionalPut, isReadOnlyTxn, isSerializableTxn, kvResponseBytes } from './transaction.ts';
 
 const range = (serializable: boolean): RequestOp => ({
   request: { $case: 'requestRange', value: { ...RangeRequest.decode(new Uint8Array(0)), serializable } },
@@ -16,7 +16,7 @@ it.each([
   ['a linearizable range in the other branch', txn([range(true)], [range(false)]), false],
 ])('a transaction with %s may be answered from old state: %s', (_name, request, expected) => {
   expect(isReadOnlyTxn(request)).toBe(true);
-  expect(isSerializable(request)).toBe(expected);
+  expect(isSerializableTxn(request)).toBe(expected);
 });
 
 it.for([
@@ -27,7 +27,7 @@ it.for([
 ])('$name is found in either branch and at any depth', ({ operation, readsOnly, puts }) => {
   const ops = [range(true), operation];
   for (const request of [txn(ops), txn([], ops), txn([op.txn({ failure: [op.txn({ success: ops })] })])])
-    expect([isReadOnlyTxn(request), hasPut(request), isSerializable(request)]).toEqual([readsOnly, puts, false]);
+    expect([isReadOnlyTxn(request), txnHasPut(request), isSerializableTxn(request)]).toEqual([readsOnly, puts, false]);
 });
 
 it('the size of a response counts keys and values, and 64 bytes for each pair and each response', () => {
@@ -35,7 +35,7 @@ it('the size of a response counts keys and values, and 64 bytes for each pair an
   run(machine, batch([...'abc'].map((key) => op.put(key, { value: bytes('0123456789') }))));
   const nested = op.txn({ success: [op.put('a', { prevKv: true }), op.delete({ ...span('b', 'd'), prevKv: true })] });
   const result = run(machine, batch([op.range(span('a', 'd')), nested, op.put('z')]));
-  expect(result?.kind === 'txn' && responseBytes(result.response)).toBe(6 * 64 + 6 * (64 + 11));
+  expect(result?.kind === 'txn' && kvResponseBytes(result.response)).toBe(6 * 64 + 6 * (64 + 11));
 });
 
 it.for<[object, boolean]>([

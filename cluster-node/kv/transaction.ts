@@ -25,13 +25,13 @@ import {
   rangeResponseBytes,
   versionsBytes,
   compareBigints,
-  pairsBytes,
+  keyValuesBytes,
   type ReadableRevisions,
   executeRange,
   revisionError,
   revisionHeader,
 } from './range.ts';
-import { BYTES_PER_VISIT, KeyScanner } from './scan.ts';
+import { VALUE_BYTES_PER_KEY_VISIT, KeyScanner } from './scan.ts';
 import type { WorkSteps } from './steps.ts';
 import type { MvccStore } from './store.ts';
 import { NO_VERSION, type VersionRef, type VersionStore } from './versions.ts';
@@ -55,12 +55,12 @@ function onlyReads({ request: op }: RequestOp): boolean {
 }
 
 /** Whether either branch of the transaction contains a put. */
-export function hasPut({ success, failure }: TxnRequest): boolean {
+export function txnHasPut({ success, failure }: TxnRequest): boolean {
   return success.some(mayPut) || failure.some(mayPut);
 }
 
 function mayPut({ request: op }: RequestOp): boolean {
-  return op?.$case === 'requestPut' || (op?.$case === 'requestTxn' && hasPut(op.value));
+  return op?.$case === 'requestPut' || (op?.$case === 'requestTxn' && txnHasPut(op.value));
 }
 
 /**
@@ -93,7 +93,7 @@ export function tryConditionalPut(store: MvccStore, request: TxnRequest): TxnRes
  * Whether every range of the transaction allows a stale, local read. A transaction that only compares has no range, so
  * it is treated as linearizable (etcd answers it from the node's own state).
  */
-export function isSerializable(request: TxnRequest): boolean {
+export function isSerializableTxn(request: TxnRequest): boolean {
   const operations = [...request.success, ...request.failure];
   return (
     operations.length > 0 &&
@@ -105,22 +105,22 @@ export function isSerializable(request: TxnRequest): boolean {
 const RESPONSE_BYTES = 64;
 
 /** Upper bound on the encoded size of a response. */
-export function responseBytes(response: AnyResponse): number {
+export function kvResponseBytes(response: KvResponse): number {
   if ('responses' in response)
     return response.responses.reduce(
-      (sum, { response: op }) => sum + (op ? responseBytes(op.value) : 0),
+      (sum, { response: op }) => sum + (op ? kvResponseBytes(op.value) : 0),
       RESPONSE_BYTES,
     );
-  return RESPONSE_BYTES + pairsBytes(pairsIn(response));
+  return RESPONSE_BYTES + keyValuesBytes(pairsIn(response));
 }
 
-function pairsIn(response: Exclude<AnyResponse, TxnResponse>): readonly KeyValue[] {
+function pairsIn(response: Exclude<KvResponse, TxnResponse>): readonly KeyValue[] {
   if ('prevKvs' in response) return response.prevKvs;
   if ('kvs' in response) return response.kvs;
   return 'prevKv' in response && response.prevKv ? [response.prevKv] : [];
 }
 
-export type AnyResponse = PutResponse | DeleteRangeResponse | RangeResponse | TxnResponse | CompactionResponse;
+export type KvResponse = PutResponse | DeleteRangeResponse | RangeResponse | TxnResponse | CompactionResponse;
 
 export function putError(store: MvccStore, request: PutRequest): EtcdError | null {
   if (request.lease !== 0n && store.leases.get(request.lease) === undefined) return etcdErrors.leaseNotFound;
@@ -142,7 +142,10 @@ export function executePut(store: MvccStore, request: PutRequest): PutResponse {
 }
 
 /** The size of the pairs that a deletion will return. */
-export function* deletionBytes(store: MvccStore, { key, rangeEnd, prevKv }: DeleteRangeRequest): WorkSteps<number> {
+export function* deleteResponseBytes(
+  store: MvccStore,
+  { key, rangeEnd, prevKv }: DeleteRangeRequest,
+): WorkSteps<number> {
   return prevKv ? yield* rangeResponseBytes(store, { ...everyKey, key, rangeEnd }) : 0;
 }
 
@@ -164,9 +167,9 @@ export function* executeTxn(
   admit: AdmitResponse,
 ): WorkSteps<TxnResponse | { readonly error: EtcdError }> {
   const path = yield* evaluateCompares(new KeyScanner(store), request, store.revision);
-  const ops = opsOfPath(path);
+  const ops = opsOfTxnPath(path);
   // Puts anywhere in the path are checked before ranges, as etcd does: it decides which of two errors a client sees.
-  const error = putsError(store, ops) ?? rangesError(store, ops) ?? admit(yield* readBytes(store, ops));
+  const error = putsError(store, ops) ?? rangeRevisionsError(store, ops) ?? admit(yield* readBytes(store, ops));
   if (error) return { error };
   const response = yield* execute(store, path);
   return { ...response, header: revisionHeader(store.visibleRevision) };
@@ -191,7 +194,7 @@ function putsError(store: MvccStore, ops: readonly RequestOp[]): EtcdError | nul
   return null;
 }
 
-export function rangesError(readable: ReadableRevisions, ops: readonly RequestOp[]): EtcdError | null {
+export function rangeRevisionsError(readable: ReadableRevisions, ops: readonly RequestOp[]): EtcdError | null {
   for (const { request } of ops) {
     const error = request?.$case === 'requestRange' ? revisionError(readable, request.value.revision) : null;
     if (error) return error;
@@ -204,7 +207,7 @@ function* readBytes(store: MvccStore, ops: readonly RequestOp[]): WorkSteps<numb
   let bytes = 0;
   for (const { request } of ops) {
     if (request?.$case === 'requestRange') bytes += yield* rangeResponseBytes(store, request.value);
-    if (request?.$case === 'requestDeleteRange') bytes += yield* deletionBytes(store, request.value);
+    if (request?.$case === 'requestDeleteRange') bytes += yield* deleteResponseBytes(store, request.value);
     if (store.endsStep(1) || isScan(request)) yield;
     if (request?.$case === 'requestPut' && request.value.prevKv) {
       const latest = store.latest(request.value.key);
@@ -221,9 +224,9 @@ function isScan(op: RequestOp['request']): boolean {
 }
 
 /** The operations of the branches taken, each list before those nested in it. */
-export function opsOfPath({ ops, nested }: TxnPath, found: RequestOp[] = []): RequestOp[] {
+export function opsOfTxnPath({ ops, nested }: TxnPath, found: RequestOp[] = []): RequestOp[] {
   for (const op of ops) found.push(op);
-  for (const path of nested) opsOfPath(path, found);
+  for (const path of nested) opsOfTxnPath(path, found);
   return found;
 }
 
@@ -268,7 +271,7 @@ function* holds(scanner: KeyScanner, compare: Compare, revision: number): WorkSt
     const ref = versions.at(newest, revision);
     if (ref === NO_VERSION || versions.isDeletion(ref)) return true;
     keys++;
-    if (isOfValue) scanner.spend(versions.valueBytes(ref) / BYTES_PER_VISIT);
+    if (isOfValue) scanner.spend(versions.valueBytes(ref) / VALUE_BYTES_PER_KEY_VISIT);
     return satisfies(compare.result, orderOf(ref));
   });
   return keys > 0 ? isMet : !isOfValue && satisfies(compare.result, orderOf(NO_VERSION));

@@ -8,7 +8,7 @@ import { keyRangeAsText } from './admin/rights.ts';
 import { type EtcdError, grpcCode } from './errors.ts';
 import { type KeyText, keyText, lowerBound } from './ordered-map.ts';
 import { versionsBytes } from './range.ts';
-import { BYTES_PER_VISIT, KeyScanner } from './scan.ts';
+import { VALUE_BYTES_PER_KEY_VISIT, KeyScanner } from './scan.ts';
 import type { WorkSteps } from './steps.ts';
 import type { KeyRange, MvccStore } from './store.ts';
 import { isReadOnlyTxn } from './transaction.ts';
@@ -27,7 +27,7 @@ const tooMuchWork: EtcdError = {
 
 type Scan = KeyRange & Partial<Pick<RangeRequest, 'revision' | 'sortTarget' | 'limit'>>;
 
-interface Parts {
+interface Deps {
   /** The comparisons and operations that cover several keys or go back in history. */
   readonly scans: Scan[];
   readonly puts: KeyText[];
@@ -63,20 +63,20 @@ function* visitsOf(scanner: KeyScanner, scan: Scan, sortedPuts: readonly KeyText
     scanner.spend(newer);
     visits += 1 + newer;
     if (sortTarget === Target.VALUE && ref !== NO_VERSION && !versions.isDeletion(ref))
-      visits += versionsBytes(versions, [ref], false) / BYTES_PER_VISIT;
+      visits += versionsBytes(versions, [ref], false) / VALUE_BYTES_PER_KEY_VISIT;
     return true;
   });
   return sortTarget === Target.KEY || limit === 1n ? visits : VISITS_TO_SORT * visits;
 }
 
-function partsOf({ compare, success, failure }: TxnRequest, parts: Parts): Parts {
-  for (const one of compare) if (one.rangeEnd.length > 0) parts.scans.push(one);
+function partsOf({ compare, success, failure }: TxnRequest, deps: Deps): Deps {
+  for (const one of compare) if (one.rangeEnd.length > 0) deps.scans.push(one);
   for (const { request } of [...success, ...failure]) {
-    if (request?.$case === 'requestTxn') partsOf(request.value, parts);
-    else if (request === undefined || parts.isReadOnly) continue;
-    else if (request.$case === 'requestPut') parts.puts.push(keyText(request.value.key));
+    if (request?.$case === 'requestTxn') partsOf(request.value, deps);
+    else if (request === undefined || deps.isReadOnly) continue;
+    else if (request.$case === 'requestPut') deps.puts.push(keyText(request.value.key));
     else if (request.value.rangeEnd.length > 0 || (request.$case === 'requestRange' && request.value.revision > 0n))
-      parts.scans.push(request.value);
+      deps.scans.push(request.value);
   }
-  return parts;
+  return deps;
 }

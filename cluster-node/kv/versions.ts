@@ -17,7 +17,7 @@
  */
 import type { KeyValue } from '../shared/contract/etcd/kv.ts';
 import type { KeyText } from './ordered-map.ts';
-import { alignedSize, slabOffsetOf, SlabAllocator } from './slabs.ts';
+import { slabAlignedSize, slabOffsetOf, SlabAllocator } from './slabs.ts';
 
 /**
  * A version's position. Valid until `VersionStore.drop` or, for a reader that was open then, until that reader is closed.
@@ -52,7 +52,7 @@ const MAX_SHORT_LENGTH = 2 ** 15 - 1;
 const MAX_SHORT_REVISION = 2 ** 32 - 1;
 
 /** A version to be stored. */
-export interface NewVersion {
+export interface NewKeyVersion {
   readonly revision: number;
   readonly createRevision: number;
   readonly version: number;
@@ -62,7 +62,7 @@ export interface NewVersion {
 }
 
 /** A version's head, and the position of its key, which the value follows. */
-export interface VersionHead extends Omit<NewVersion, 'key' | 'value'> {
+export interface KeyVersionHeader extends Omit<NewKeyVersion, 'key' | 'value'> {
   readonly memory: ArrayBufferLike;
   readonly keyOffset: number;
   readonly keyBytes: number;
@@ -75,11 +75,11 @@ export class VersionStore {
   readonly slabs = new SlabAllocator();
 
   /** Copies the bytes. The new version has no predecessor yet. */
-  add({ revision, createRevision, version, lease, key, value }: NewVersion): VersionRef {
+  add({ revision, createRevision, version, lease, key, value }: NewKeyVersion): VersionRef {
     const length = key.length + value.length;
     const isShort = lease === 0n && revision <= MAX_SHORT_REVISION && length <= MAX_SHORT_LENGTH;
     const headBytes = isShort ? SHORT_HEAD_BYTES : LONG_HEAD_BYTES;
-    const ref = this.slabs.allocate(alignedSize(headBytes + length));
+    const ref = this.slabs.allocate(slabAlignedSize(headBytes + length));
     const { bytes, numbers } = this.slabs.of(ref);
     const at = slabOffsetOf(ref);
     numbers.setFloat64(at + PREVIOUS, NO_VERSION, true);
@@ -122,7 +122,7 @@ export class VersionStore {
   }
 
   /** Finds the record once. Until V8 has optimized the caller, this is much cheaper than reading each field by itself. */
-  head(ref: VersionRef): VersionHead {
+  head(ref: VersionRef): KeyVersionHeader {
     const { memory, numbers } = this.slabs.of(ref);
     const at = slabOffsetOf(ref);
     const isShort = !isLong(numbers, at);
@@ -293,7 +293,7 @@ export class VersionStore {
   }
 
   #recordBytes(ref: VersionRef): number {
-    return alignedSize(this.#headBytes(ref) + this.keyBytes(ref) + this.valueBytes(ref));
+    return slabAlignedSize(this.#headBytes(ref) + this.keyBytes(ref) + this.valueBytes(ref));
   }
 
   #part(ref: VersionRef, from: number, length: number): Uint8Array {

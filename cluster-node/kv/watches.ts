@@ -10,7 +10,7 @@
 import { type WatchCursor, WatchCursors } from './cursors.ts';
 import { changesByKey, changesByRevision, endOfEventBatch, type KeyChange, type KeyHistory } from './key-change.ts';
 import { keyText } from './ordered-map.ts';
-import { RangeIndex, type TextRange } from './range-index.ts';
+import { KeyRangeIndex, type KeyTextRange } from './range-index.ts';
 import { isOpenEndedRange, type KeyRange } from './store.ts';
 import type { VersionStore } from './versions.ts';
 
@@ -31,7 +31,7 @@ export interface Watcher {
   onLost(compactedUpTo: number | null): void;
 }
 
-export interface WatchParts {
+export interface WatchRegistryDeps {
   /** History of the current machine, which may be replaced. */
   readonly history: () => KeyHistory;
   /** Monotonic milliseconds. */
@@ -40,7 +40,7 @@ export interface WatchParts {
   readonly onAdded?: () => void;
 }
 
-interface Registration extends TextRange {
+interface Registration extends KeyTextRange {
   readonly watcher: Watcher;
   readonly stream: object;
   /** The first revision that the watcher still needs. Not updated while the watcher is in step or has a cursor. */
@@ -64,10 +64,10 @@ const GAINING = { readPerWritten: 2, maxMs: 10 };
 const PAUSE_MS = 100;
 
 export class WatchRegistry {
-  readonly #parts: WatchParts;
+  readonly #deps: WatchRegistryDeps;
   readonly #places = new Map<Watcher, Registration>();
   /** Invariant: each watcher is in exactly one of the next four collections. */
-  readonly #inStep = new RangeIndex<Registration>();
+  readonly #inStep = new KeyRangeIndex<Registration>();
   readonly #cursors = new WatchCursors<Registration>();
   readonly #queueOfStream = new Map<object, Set<Registration>>();
   readonly #paused = new Set<Registration>();
@@ -80,8 +80,8 @@ export class WatchRegistry {
   /** Revisions that the cursors must still read in the next time slice. */
   #owedRevisions = 0;
 
-  constructor(parts: WatchParts) {
-    this.#parts = parts;
+  constructor(deps: WatchRegistryDeps) {
+    this.#deps = deps;
   }
 
   /** The streams whose watchers are behind because the stream has no room. */
@@ -95,13 +95,13 @@ export class WatchRegistry {
 
   /** `from`: the first revision to deliver, in the past or in the future. Delivery may begin before this returns. */
   add(watcher: Watcher, from: number): void {
-    this.#parts.onAdded?.();
+    this.#deps.onAdded?.();
     this.onApplied();
     const { key, rangeEnd } = watcher.range;
     const text = keyText(key);
     const end = rangeEnd.length === 0 ? text : isOpenEndedRange(rangeEnd) ? null : keyText(rangeEnd);
     const stream = watcher.stream ?? watcher;
-    const history = this.#history ?? this.#follow(this.#parts.history());
+    const history = this.#history ?? this.#follow(this.#deps.history());
     const place = {
       watcher,
       stream,
@@ -144,7 +144,7 @@ export class WatchRegistry {
   onApplied(): void {
     const before = this.#history;
     if (before === null) return;
-    const history = this.#parts.history();
+    const history = this.#deps.history();
     const from = this.#reportedUpTo + 1;
     const upTo = history.revision;
     if (history === before && upTo < from) return;
@@ -199,7 +199,7 @@ export class WatchRegistry {
     this.#detach(place);
     place.next = next;
     if (!place.watcher.hasRoom) return this.#enqueue(place);
-    if (this.#paused.size === 0) this.#parts.later(PAUSE_MS, () => this.#endPause());
+    if (this.#paused.size === 0) this.#deps.later(PAUSE_MS, () => this.#endPause());
     this.#paused.add(place);
   }
 
@@ -227,7 +227,7 @@ export class WatchRegistry {
   #scheduleSlice(): void {
     if (this.#isSliceDue) return;
     this.#isSliceDue = true;
-    this.#parts.later(0, () => {
+    this.#deps.later(0, () => {
       this.#isSliceDue = false;
       this.onApplied();
       this.#repeat(() => this.#admitNext());
@@ -241,8 +241,8 @@ export class WatchRegistry {
 
   /** Repeats the step until it finds nothing to do, or the time slice ends. */
   #repeat(step: () => boolean, allowedMs = () => SLICE_MS): void {
-    const beganMs = this.#parts.nowMs();
-    while (step()) if (this.#parts.nowMs() - beganMs >= allowedMs()) return this.#scheduleSlice();
+    const beganMs = this.#deps.nowMs();
+    while (step()) if (this.#deps.nowMs() - beganMs >= allowedMs()) return this.#scheduleSlice();
   }
 
   #admitNext(): boolean {

@@ -31,23 +31,25 @@ async function main(argv: readonly string[]): Promise<number> {
     case 'supervise':
       return (await import('../programs/supervisor/supervise.ts')).runSupervisor(rest);
     case 'pause':
-      return (await import('../programs/supervisor/pause-holder.ts')).holdPause(rest);
+      return (await import('../programs/supervisor/pause-holder.ts')).runPauseHolder(rest);
     case 'password-thread':
-      return (await import('../server/clients/password-thread.ts')).servePasswords();
+      return (await import('../server/clients/password-thread.ts')).runPasswordHashWorker();
     case 'alert-thread':
-      return (await import('../services/alerts/alert-thread.ts')).serveAlerts();
+      return (await import('../services/alerts/alert-thread.ts')).runAlertThread();
     case 'backup':
       return (await import('../services/backups/jobs.ts')).runBackupJob();
     case 'send':
       return (await import('../services/backups/sender.ts')).runBackupSender();
     case 'maintenance':
-      return (await import('../programs/maintenance/command.ts')).runMaintenance(rest);
+      return (await import('../programs/maintenance/command.ts')).runMaintenanceCommand(rest);
     case 'drives':
       return (await import('../monitoring/hardware/drives-command.ts')).runDrivesCommand(rest);
     case 'inspect':
       return inspect(rest);
     case 'salvage':
-      return forEngine(command, async () => (await import('../programs/inspect/salvage/command.ts')).runSalvage(rest));
+      return forEngine(command, async () =>
+        (await import('../programs/inspect/salvage/command.ts')).runSalvageCommand(rest),
+      );
     case 'replay':
       return forEngine(command, async () => (await import('../programs/inspect/replay/command.ts')).runReplayCommand());
     case 'history':
@@ -77,7 +79,7 @@ async function run(argv: readonly string[]): Promise<number> {
 
 async function inspect(argv: readonly string[]): Promise<number> {
   try {
-    return await (await import('../programs/inspect/command.ts')).runInspect(argv);
+    return await (await import('../programs/inspect/command.ts')).runInspectCommand(argv);
   } catch (error) {
     process.stderr.write(`synod-node inspect: ${(error as Error).message}\n${USAGE}\n`);
     return nodeExitCodes.badConfig;

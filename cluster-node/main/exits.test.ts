@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { exitReasonOf, noRestartExitCodes } from '../shared/contract/common/exit-codes.ts';
 import { systemErrorOf } from '../shared/contract/common/system-error.ts';
-import { type ExitStatus, exitForDiskError, exitForStartError } from './exits.ts';
+import { type NodeExitStatus, exitForDiskError, exitForStartError } from './exits.ts';
 import { ListenError } from '../server/net/listen.ts';
 import { DataMismatchError } from '../storage/errors.ts';
 
 const failure = (code: string) => Object.assign(new Error(code), { code });
-const reasonOf = ({ code }: ExitStatus) => exitReasonOf({ code, signal: null });
+const reasonOf = ({ code }: NodeExitStatus) => exitReasonOf({ code, signal: null });
 
 function dataFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'synod-exits-'));

@@ -5,20 +5,20 @@ import { type NodeExitCode, nodeExitCodes } from '../shared/contract/common/exit
 import { ListenError } from '../server/net/listen.ts';
 import type { ConfigError } from '../server/startup/load-config.ts';
 import { KeyUnreadableError } from '../server/startup/node-certificates.ts';
-import { noteDiskFailure } from '../storage/disk-failures.ts';
+import { recordDiskFailure } from '../storage/disk-failures.ts';
 import { InjectedDiskError } from '../storage/disk-gate.ts';
 import {
   DataDamagedError,
   DataLockedError,
   DataMismatchError,
-  isNoSpace,
-  isOutOfDescriptors,
+  isNoSpaceError,
+  isOutOfDescriptorsError,
   isReadOnlyError,
 } from '../storage/errors.ts';
 import { SupersededError } from '../storage/superseded.ts';
 import { isPermissionDenied, systemErrorOf } from '../shared/contract/common/system-error.ts';
 
-export interface ExitStatus {
+export interface NodeExitStatus {
   readonly code: NodeExitCode;
   /** The last line of the node's log. */
   readonly text: string;
@@ -27,11 +27,11 @@ export interface ExitStatus {
 export function exitForConfigError(error: ConfigError): NodeExitCode {
   const { cause } = error;
   const isKey = cause instanceof KeyUnreadableError;
-  if (isOutOfDescriptors(isKey ? cause.cause : cause)) return nodeExitCodes.outOfDescriptors;
+  if (isOutOfDescriptorsError(isKey ? cause.cause : cause)) return nodeExitCodes.outOfDescriptors;
   return isKey ? nodeExitCodes.keyUnreadable : nodeExitCodes.badConfig;
 }
 
-export function exitForViolation({ message }: InvariantError): ExitStatus {
+export function exitForInvariantError({ message }: InvariantError): NodeExitStatus {
   return {
     code: nodeExitCodes.invariantViolated,
     text:
@@ -40,7 +40,7 @@ export function exitForViolation({ message }: InvariantError): ExitStatus {
   };
 }
 
-export function exitForStartError(dataDir: string, error: unknown): ExitStatus {
+export function exitForStartError(dataDir: string, error: unknown): NodeExitStatus {
   if ((error as NodeJS.ErrnoException).code === 'EIO') return exitForDiskError(dataDir, error);
   const text = `the node cannot start: ${(error as Error).message}`;
   if (error instanceof AdminSocketError && isPermissionDenied(systemErrorOf(error)))
@@ -50,7 +50,7 @@ export function exitForStartError(dataDir: string, error: unknown): ExitStatus {
 }
 
 /** After a disk error nobody knows what is on disk. One restart may read and check the log again; the next error keeps the node down. */
-export function exitForDiskError(dataDir: string, error: unknown): ExitStatus {
+export function exitForDiskError(dataDir: string, error: unknown): NodeExitStatus {
   const passing = passingExit(dataDir, error);
   if (passing !== null) return passing;
   const what = `reading or writing the log in ${dataDir} failed`;
@@ -60,7 +60,7 @@ export function exitForDiskError(dataDir: string, error: unknown): ExitStatus {
   };
   try {
     // An injected failure must not count against the real disk.
-    if (error instanceof InjectedDiskError || !noteDiskFailure(dataDir, Date.now())) return once;
+    if (error instanceof InjectedDiskError || !recordDiskFailure(dataDir, Date.now())) return once;
   } catch (cause) {
     // A file system that finds damage fails the current write and then becomes read-only. Report that as the cause.
     const readOnly = isReadOnlyError(cause) ? passingExit(dataDir, cause) : null;
@@ -75,13 +75,13 @@ export function exitForDiskError(dataDir: string, error: unknown): ExitStatus {
 }
 
 /** The exit for a transient error, which casts no doubt on the data; null for any other error. */
-function passingExit(dataDir: string, error: unknown): ExitStatus | null {
-  if (isNoSpace(error))
+function passingExit(dataDir: string, error: unknown): NodeExitStatus | null {
+  if (isNoSpaceError(error))
     return {
       code: nodeExitCodes.diskFull,
       text: `no space left in ${dataDir}; free some space and start the node again`,
     };
-  if (isOutOfDescriptors(error))
+  if (isOutOfDescriptorsError(error))
     return {
       code: nodeExitCodes.outOfDescriptors,
       text: 'no file descriptor is left; raise the limit on open files (LimitNOFILE, ulimit -n, fs.file-max)',

@@ -2,11 +2,11 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { PaxosCore } from '../paxos/core.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
-import { CORE_LIMITS } from '../server/startup/create-core.ts';
-import type { CoreLoop, CoreParts } from '../server/loop/core-loop.ts';
-import { Ticker } from '../server/loop/ticker.ts';
+import { PAXOS_CORE_LIMITS } from '../server/startup/create-core.ts';
+import type { CoreLoop, CoreLoopDeps } from '../server/loop/core-loop.ts';
+import { CoreTicker } from '../server/loop/ticker.ts';
 import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
-import { createLoop, type LoopParts } from './node-loop.ts';
+import { createCoreLoop, type NodeLoopDeps } from './node-loop.ts';
 
 const TIMING = { heartbeatMs: 50, electionTimeoutMs: 300 };
 const LINK_MS = 2;
@@ -32,7 +32,7 @@ class IdleCluster {
 
   #start(self: number): CoreLoop {
     const addressees = new Set<number>();
-    const peers: CoreParts['peers'] = {
+    const peers: CoreLoopDeps['peers'] = {
       send: (to, message) => {
         this.counts.messages += 1;
         addressees.add(to);
@@ -46,7 +46,7 @@ class IdleCluster {
         addressees.clear();
       },
     };
-    const storage: Partial<CoreParts['log']> = {
+    const storage: Partial<CoreLoopDeps['log']> = {
       append: (records) => records.forEach(({ sequence }) => loop.submit({ kind: 'durable', upTo: sequence })),
       flush: nothing,
       // The loop calls this once for each event-loop turn in which it runs.
@@ -56,9 +56,9 @@ class IdleCluster {
       loop.submit({ kind: 'tick' });
       return false;
     };
-    const ticker = new Ticker({ ...TIMING, nowMs: () => performance.now(), onTick });
-    const core = new PaxosCore({ ...CORE_LIMITS, ...TIMING, self, configuration, seed: self }, null);
-    const loop: CoreLoop = createLoop(core, {
+    const ticker = new CoreTicker({ ...TIMING, nowMs: () => performance.now(), onTick });
+    const core = new PaxosCore({ ...PAXOS_CORE_LIMITS, ...TIMING, self, configuration, seed: self }, null);
+    const loop: CoreLoop = createCoreLoop(core, {
       loaded: { self: exampleMember(self) },
       membership: { configuration },
       pending: { expire: nothing },
@@ -67,7 +67,7 @@ class IdleCluster {
       storage,
       peers,
       ticker,
-    } as unknown as LoopParts);
+    } as unknown as NodeLoopDeps);
     ticker.start();
     return loop;
   }

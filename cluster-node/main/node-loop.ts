@@ -2,39 +2,39 @@
 import type { MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import { quorumSizesOf } from '../shared/contract/cluster/configuration.ts';
 import type { PaxosCore } from '../paxos/core.ts';
-import type { PendingCalls } from '../server/clients/pending.ts';
-import { CoreLoop, type CoreParts } from '../server/loop/core-loop.ts';
-import type { Ticker } from '../server/loop/ticker.ts';
-import { fetchState } from '../server/state/fetch-state.ts';
-import type { ReplicaCheck } from '../server/state/replica-check.ts';
-import { SnapshotOffers } from '../server/state/snapshot-offers.ts';
+import type { PendingClientCalls } from '../server/clients/pending.ts';
+import { CoreLoop, type CoreLoopDeps } from '../server/loop/core-loop.ts';
+import type { CoreTicker } from '../server/loop/ticker.ts';
+import { fetchStateFromPeer } from '../server/state/fetch-state.ts';
+import type { DivergenceMonitor } from '../server/state/replica-check.ts';
+import { SnapshotOfferPolicy } from '../server/state/snapshot-offers.ts';
 import type { StateManager } from '../server/state/state-manager.ts';
-import type { NodeParts } from './node-parts.ts';
+import type { NodeComponents } from './node-parts.ts';
 
 const UNREADABLE = { ms: 10_000, overText: 'no further log reads have failed' };
 
-export interface LoopParts extends NodeParts, Pick<CoreParts, 'peers'> {
+export interface NodeLoopDeps extends NodeComponents, Pick<CoreLoopDeps, 'peers'> {
   readonly boot: number;
-  readonly ticker: Ticker;
+  readonly ticker: CoreTicker;
   readonly state: StateManager;
-  readonly check: ReplicaCheck;
-  readonly pending: PendingCalls;
+  readonly check: DivergenceMonitor;
+  readonly pending: PendingClientCalls;
   /** A member has asked for entries that are no longer in memory. */
   readonly onLagging: (member: MemberSlot, fromSlot: Slot) => void;
   /** The machine has applied everything up to this slot. */
   readonly onApplied: (slot: Slot) => void;
 }
 
-export function createLoop(core: PaxosCore, parts: LoopParts): CoreLoop {
-  const { loaded, storage, snapshots, membership, eventLog, alarms, boot, state, pending, onApplied } = parts;
+export function createCoreLoop(core: PaxosCore, deps: NodeLoopDeps): CoreLoop {
+  const { loaded, storage, snapshots, membership, eventLog, alarms, boot, state, pending, onApplied } = deps;
   const { self } = loaded;
-  const offers = new SnapshotOffers();
+  const offers = new SnapshotOfferPolicy();
   const loop: CoreLoop = new CoreLoop(core, {
     nowMs: () => performance.now(),
     log: storage,
     apply: (slot, value) => state.apply(slot, value),
     decidesAlone: () => quorumSizesOf(membership.configuration).phase2 === 1,
-    peers: parts.peers,
+    peers: deps.peers,
     onApplied: ({ request, result }) => {
       if (request.origin === self.memberSlot && request.boot === boot) pending.applied(request.sequence, result);
     },
@@ -48,31 +48,34 @@ export function createLoop(core: PaxosCore, parts: LoopParts): CoreLoop {
     onLost: ({ sequence }) => pending.lost(sequence),
     onEvent: (event) => {
       eventLog.onCoreEvent(event);
-      if (event.kind === 'contradicted') parts.check.logs.onContradicted(event.from, event.slot);
+      if (event.kind === 'contradicted') deps.check.logs.onContradicted(event.from, event.slot);
     },
     onLogUnreadable: ({ message }) =>
       alarms.raiseFor({ kind: 'logUnreadable', text: `the log could not be read for a peer: ${message}` }, UNREADABLE),
-    onEntryDamaged: parts.onEntryDamaged,
+    onEntryDamaged: deps.onEntryDamaged,
     snapshotSlot: () => snapshots.shared?.slot ?? 0,
     offersSnapshot: (to, fromSlot) => {
-      parts.onLagging(to, fromSlot);
+      deps.onLagging(to, fromSlot);
       const snapshot = snapshots.shared;
-      if (snapshot === null || parts.audit.isDisputed(snapshot.slot)) return false;
+      if (snapshot === null || deps.audit.isDisputed(snapshot.slot)) return false;
       return offers.offers({ to, fromSlot, snapshot, logBytes: storage.bytesBetween(fromSlot, snapshot.slot) });
     },
     onFetchSnapshot: (from, minSlot) =>
-      void fetchState({ from, minSlot }, { snapshots, storage, alarms, state, submit: (input) => loop.submit(input) }),
+      void fetchStateFromPeer(
+        { from, minSlot },
+        { snapshots, storage, alarms, state, submit: (input) => loop.submit(input) },
+      ),
     onInstall: (slot) => {
       state.install(slot);
-      if (snapshots.newest?.slot === slot) parts.check.onSnapshot(snapshots.newest);
+      if (snapshots.newest?.slot === slot) deps.check.onSnapshot(snapshots.newest);
       onApplied(state.machine.appliedUpTo);
     },
     onHeartbeat: (from) => {
-      if (core.wantsTickWith(from, performance.now())) parts.ticker.tickNow();
+      if (core.wantsTickWith(from, performance.now())) deps.ticker.tickNow();
     },
-    onTicked: parts.onTicked,
+    onTicked: deps.onTicked,
     onDraining: () => pending.expire(),
-    onDrained: () => parts.ticker.wakeBy(core.restsUntilMs),
+    onDrained: () => deps.ticker.wakeBy(core.restsUntilMs),
   });
   return loop;
 }

@@ -6,49 +6,49 @@
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NodeAlerts } from '../services/alerts/node-alerts.ts';
-import { type ClientServer, clientBoundsOf, createClientServer } from '../server/api/client-server.ts';
+import { type ClientServer, clientServerLimitsOf, createClientServer } from '../server/api/client-server.ts';
 import { listenForMetrics } from '../server/api/plain/metrics-listener.ts';
 import { VERSION } from '../shared/basics/version.ts';
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import { metricsListenerOf } from '../shared/contract/cluster/cluster-settings.ts';
 import type { BriefNodeSample } from '../shared/contract/calls/sample.ts';
 import { explainListenError } from '../server/net/listen.ts';
-import { createLoop } from './node-loop.ts';
-import type { NodeParts } from './node-parts.ts';
-import type { CoreEvent, CoreInput } from '../paxos/interface.ts';
-import { LinkFilter } from '../server/peer/link-filter.ts';
+import { createCoreLoop } from './node-loop.ts';
+import type { NodeComponents } from './node-parts.ts';
+import type { PaxosCoreEvent, PaxosCoreInput } from '../paxos/interface.ts';
+import { LinkFaultFilter } from '../server/peer/link-filter.ts';
 import type { RecorderSampler } from '../monitoring/recorder/sampler.ts';
 import { adminHandlers } from '../server/admin/admin-handlers.ts';
-import { createCore } from '../server/startup/create-core.ts';
-import { ClientPort } from '../server/clients/client-port.ts';
-import type { PendingCalls } from '../server/clients/pending.ts';
+import { createPaxosCore } from '../server/startup/create-core.ts';
+import { NodeClientApiBackend } from '../server/clients/client-port.ts';
+import type { PendingClientCalls } from '../server/clients/pending.ts';
 import type { ServingGate } from '../server/clients/serving-gate.ts';
 import { ServingMonitor } from '../server/clients/serving-monitor.ts';
-import { DescriptorMonitor } from '../server/events/descriptor-monitor.ts';
+import { FileDescriptorMonitor } from '../server/events/descriptor-monitor.ts';
 import { NodeFaults } from '../server/admin/node-faults.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
-import { LogDisk } from '../server/loop/log-disk.ts';
+import { LogDiskMonitor } from '../server/loop/log-disk.ts';
 import { PeerLinks } from '../server/loop/peer-links.ts';
-import { Ticker } from '../server/loop/ticker.ts';
-import { bestSuccessor, Handover } from '../server/members/handover.ts';
+import { CoreTicker } from '../server/loop/ticker.ts';
+import { bestLeaderSuccessor, LeaderHandover } from '../server/members/handover.ts';
 import { LeaderPlacement } from '../server/members/leader-placement.ts';
-import { MemberChanges } from '../server/members/member-changes.ts';
+import { MemberChangeForwarder } from '../server/members/member-changes.ts';
 import { Reconfigurer } from '../server/members/reconfiguring.ts';
 import { CertificateRevocations } from '../server/members/revocations.ts';
 import { DataFileGuard } from '../server/state/file-guard.ts';
-import type { ReplicaCheck } from '../server/state/replica-check.ts';
-import type { InstalledState } from '../server/state/snapshots.ts';
-import { isNearQuota, reclaimAtStart, reclaimOnTick } from '../server/state/reclaim.ts';
-import { SnapshotRequests } from '../server/state/snapshot-requests.ts';
+import type { DivergenceMonitor } from '../server/state/replica-check.ts';
+import type { ReplicatedState } from '../server/state/snapshots.ts';
+import { isNearQuota, reclaimMemoryAtStart, reclaimMemoryOnTick } from '../server/state/reclaim.ts';
+import { CatchUpSnapshots } from '../server/state/snapshot-requests.ts';
 import { StateManager } from '../server/state/state-manager.ts';
 import { HealthMonitor } from '../server/telemetry/health-monitor.ts';
 import { MemoryMonitor } from '../server/telemetry/memory-monitor.ts';
-import { WarmUp } from '../server/warm-up/warm-up.ts';
+import { JitWarmUp } from '../server/warm-up/warm-up.ts';
 import { cgroupShortageOf } from '../monitoring/metrics/cgroup-pressure.ts';
 import { briefNodeSample } from '../server/telemetry/sample.ts';
 import { startBackups } from './start-backups.ts';
 import { startServingGate } from './start-gate.ts';
-import { startRecording } from './start-recording.ts';
+import { startFlightRecording } from './start-recording.ts';
 import { startFairSharing } from './start-sharing.ts';
 import { startMaintenanceLock } from './start-maintenance-lock.ts';
 import { generationHasServed } from '../shared/contract/cluster/generation.ts';
@@ -62,7 +62,7 @@ const LAST_WORD_MS = 100;
 const REWRITE_ON_STOP_MS = 6000;
 
 export class SynodNode {
-  readonly warmUp = new WarmUp({
+  readonly warmUp = new JitWarmUp({
     isServing: () => this.#pending.size > 0,
     hasCapacity: () =>
       this.#parts.recorder.host.hasCapacity &&
@@ -72,22 +72,22 @@ export class SynodNode {
   });
   /** Identifies this run of the node. */
   readonly #boot = randomInt(1, 2 ** 48 - 1);
-  readonly #parts: NodeParts;
+  readonly #parts: NodeComponents;
   readonly #memory: MemoryMonitor;
   readonly #faults: NodeFaults;
-  readonly #logDisk: LogDisk;
-  readonly #check: ReplicaCheck;
+  readonly #logDisk: LogDiskMonitor;
+  readonly #check: DivergenceMonitor;
   readonly #gate: ServingGate;
   readonly #links: PeerLinks;
   readonly #state: StateManager;
-  readonly #pending: PendingCalls;
+  readonly #pending: PendingClientCalls;
   readonly #loop: CoreLoop;
   readonly #files: DataFileGuard;
-  readonly #descriptors: DescriptorMonitor;
+  readonly #descriptors: FileDescriptorMonitor;
   readonly #health: HealthMonitor;
-  readonly #handover: Handover;
+  readonly #handover: LeaderHandover;
   readonly #placement: LeaderPlacement;
-  readonly #port: ClientPort;
+  readonly #port: NodeClientApiBackend;
   readonly #clients: ClientServer;
   readonly #reconfiguring: Reconfigurer;
   readonly #serving: ServingMonitor;
@@ -96,22 +96,22 @@ export class SynodNode {
   readonly #backups: ReturnType<typeof startBackups>;
   readonly #locks: ReturnType<typeof startMaintenanceLock>;
   readonly #sharing: ReturnType<typeof startFairSharing>;
-  readonly #ticker: Ticker;
+  readonly #ticker: CoreTicker;
   #closeMetrics: (() => void) | null = null;
   #isStopping = false;
 
-  constructor(parts: NodeParts) {
+  constructor(parts: NodeComponents) {
     const { loaded, recovered, membership, eventLog, alarms } = parts;
     const { config, self } = loaded;
     this.#parts = parts;
     // The components below submit inputs to the core's loop. The loop is built after them, because it needs them to
     // execute effects.
-    const submit = (input: CoreInput) => this.#loop.submit(input);
+    const submit = (input: PaxosCoreInput) => this.#loop.submit(input);
     this.#memory = new MemoryMonitor({
       quotaBytes: config.quotaBytes,
       onChange: (isShort, text) => alarms[isShort ? 'raise' : 'clear']({ kind: 'memoryShort', text }),
     });
-    const filter = new LinkFilter(self.memberSlot);
+    const filter = new LinkFaultFilter(self.memberSlot);
     this.#faults = new NodeFaults({
       filter,
       clients: { add: (rule) => this.#clients.filter.add(rule) },
@@ -121,7 +121,7 @@ export class SynodNode {
       nowMs: () => performance.now(),
       onEnd: (faultId, how) => eventLog.record({ kind: 'faultEnded', faultId, text: `fault ${faultId} ended: ${how}` }),
     });
-    this.#logDisk = new LogDisk({ ...parts, dataDir: loaded.dataDir });
+    this.#logDisk = new LogDiskMonitor({ ...parts, dataDir: loaded.dataDir });
     const later = { links: () => this.#links, loop: () => this.#loop, port: () => this.#port };
     const { check, gate, pending } = startServingGate(parts, later);
     [this.#check, this.#gate, this.#pending] = [check, gate, pending];
@@ -163,7 +163,7 @@ export class SynodNode {
       onConfiguration: (configuration, fromSlot) => this.#links.onConfiguration(configuration, fromSlot),
       isMemoryTight: () => isNearQuota(this.#state.machine, this.#memory, performance.now()),
     });
-    const snapshotRequests: SnapshotRequests = new SnapshotRequests({
+    const snapshotRequests: CatchUpSnapshots = new CatchUpSnapshots({
       ...parts,
       state: this.#state,
       links: this.#links,
@@ -172,9 +172,9 @@ export class SynodNode {
       nowMs: () => performance.now(),
       sleep: (ms) => sleep(ms, null, { ref: false }),
     });
-    this.#ticker = new Ticker({ ...config, nowMs: () => performance.now(), onTick: this.#onTick.bind(this) });
-    const core = createCore(loaded, recovered, this.#boot);
-    this.#loop = createLoop(core, {
+    this.#ticker = new CoreTicker({ ...config, nowMs: () => performance.now(), onTick: this.#onTick.bind(this) });
+    const core = createPaxosCore(loaded, recovered, this.#boot);
+    this.#loop = createCoreLoop(core, {
       ...parts,
       boot: this.#boot,
       state: this.#state,
@@ -203,10 +203,10 @@ export class SynodNode {
       status: () => this.#loop.status(),
       configuration: () => membership.configuration,
       submit,
-      onEvent: (listener: (event: CoreEvent) => void) => eventLog.listen(listener),
+      onEvent: (listener: (event: PaxosCoreEvent) => void) => eventLog.listen(listener),
       nameOf: (member: MemberSlot) => membership.nameOf(member),
     };
-    this.#handover = new Handover(following);
+    this.#handover = new LeaderHandover(following);
     this.#placement = new LeaderPlacement({
       ...following,
       config,
@@ -218,13 +218,13 @@ export class SynodNode {
     });
     this.#reconfiguring = new Reconfigurer(following);
     const stepDown = () => this.#handOverToBest(config.electionTimeoutMs + HANDOVER_ON_STOP_MS);
-    const memberChanges: MemberChanges = new MemberChanges({
+    const memberChanges: MemberChangeForwarder = new MemberChangeForwarder({
       ...following,
       reconfiguring: this.#reconfiguring,
       links: this.#links,
       stepDown,
     });
-    this.#port = new ClientPort({
+    this.#port = new NodeClientApiBackend({
       ...parts,
       config,
       self,
@@ -242,11 +242,11 @@ export class SynodNode {
       placement: this.#placement,
       metricSources: () => ({ host: parts.host, probes: this.#serving.report().probes, loaded }),
     });
-    this.#clients = createClientServer(this.#port, loaded.clientTls, clientBoundsOf(config));
-    this.#descriptors = new DescriptorMonitor(this.#clients.listener, alarms);
+    this.#clients = createClientServer(this.#port, loaded.clientTls, clientServerLimitsOf(config));
+    this.#descriptors = new FileDescriptorMonitor(this.#clients.listener, alarms);
     this.#sharing = startFairSharing(parts, { sharing: this.#clients.sharing, loop: this.#loop, links: this.#links });
     this.#serving = new ServingMonitor({ ...parts, status: following.status, limits: this.#clients.sharing.limits });
-    this.#sampler = startRecording(parts, { boot: this.#boot, port: this.#port }, () => ({
+    this.#sampler = startFlightRecording(parts, { boot: this.#boot, port: this.#port }, () => ({
       core: this.#loop.status(),
       ...this.#port.takeFigures(),
       dataBytes: parts.storage.dataBytes,
@@ -283,7 +283,7 @@ export class SynodNode {
     const { recovered, storage, snapshots, eventLog, admin, logger } = this.#parts;
     const { clientPort, peerPort } = this.#parts.loaded.self;
     const { peer, client: host } = this.#parts.loaded.listen;
-    await reclaimAtStart(this.#state.machine, this.#memory, performance.now());
+    await reclaimMemoryAtStart(this.#state.machine, this.#memory, performance.now());
     this.#check.open(performance.now());
     this.#links.expectAt(this.#state.machine.admin.places);
     await explainListenError({ purpose: 'peer', host: peer, port: peerPort }, this.#links.transport.open(peer));
@@ -391,11 +391,11 @@ export class SynodNode {
     this.#loop.submit({ kind: 'tick' });
     this.#parts.periodic.runDue(nowMs);
     this.#port.tick(nowMs);
-    const isSweeping = reclaimOnTick(this.#state.machine, this.#memory, nowMs, this.#ticker.shortestMs);
+    const isSweeping = reclaimMemoryOnTick(this.#state.machine, this.#memory, nowMs, this.#ticker.shortestMs);
     return isSweeping || writingForMs > 0 || this.#port.leases.clock.isInPass;
   }
 
-  #stateNow(): InstalledState {
+  #stateNow(): ReplicatedState {
     return { machine: this.#state.machine, configuration: this.#parts.membership.configuration };
   }
 
@@ -434,7 +434,7 @@ export class SynodNode {
   async #handOverToBest(timeoutMs: number): Promise<void> {
     if (this.#handover.underWay) await Promise.race([this.#handover.underWay, sleep(timeoutMs)]);
     const status = this.#loop.status();
-    const target = bestSuccessor(status, this.#parts.loaded.config.electionTimeoutMs, {
+    const target = bestLeaderSuccessor(status, this.#parts.loaded.config.electionTimeoutMs, {
       isPreferred: (member) => this.#placement.isInSite(member),
       inMaintenance: this.#locks.holder,
     });

@@ -13,15 +13,15 @@ import { mapMetrics, nodeMetricAggregations } from '../shared/contract/calls/rec
 import type { BriefNodeSample } from '../shared/contract/calls/sample.ts';
 import { DeviceMonitor } from '../monitoring/hardware/devices/device-monitor.ts';
 import { DriveMonitor } from '../monitoring/hardware/drive-monitor.ts';
-import { writeSeedFile } from '../programs/inspect/seed-file.ts';
+import { writeSeedSnapshot } from '../programs/inspect/seed-file.ts';
 import { KeyValueMachine } from '../kv/machine.ts';
-import { noteDiskExit } from '../monitoring/recorder/disk-exits.ts';
+import { recordDiskErrorExit } from '../monitoring/recorder/disk-exits.ts';
 import { trackFilePath, recorderFolder } from '../monitoring/recorder/format.ts';
 import { FlightRecorder } from '../monitoring/recorder/recorder.ts';
-import { TrackWriter } from '../monitoring/recorder/track-writer.ts';
-import { KnownDisks } from '../server/members/known-disks.ts';
+import { RecorderTrackWriter } from '../monitoring/recorder/track-writer.ts';
+import { KnownPeerDisks } from '../server/members/known-disks.ts';
 import { CertificateRevocations } from '../server/members/revocations.ts';
-import { LargeWrites } from '../server/state/large-writes.ts';
+import { LargeWriteMarker } from '../server/state/large-writes.ts';
 import { LogComparisonFiles } from '../server/state/log-notes.ts';
 import { enterQuarantine, leaveQuarantine } from '../server/state/quarantine.ts';
 import { openMaintenanceLockFile } from './start-maintenance-lock.ts';
@@ -33,7 +33,7 @@ const writers: Record<string, (root: string) => unknown> = {
   'a quarantine': (root) => enterQuarantine(root, quarantine),
   'the end of a quarantine': (root) => leaveQuarantine(root, { ...quarantine, atUnixMs: Date.now() }),
   "a peer's disk": async (root) => {
-    const disks = await KnownDisks.open(root, (error) => expect.unreachable(String(error)));
+    const disks = await KnownPeerDisks.open(root, (error) => expect.unreachable(String(error)));
     disks.meet(2, '00c0ffee00c0ffee');
     await disks.close();
   },
@@ -45,7 +45,7 @@ const writers: Record<string, (root: string) => unknown> = {
     });
   },
   'the note of a large write': (root) => {
-    const writes = new LargeWrites(root, logger);
+    const writes = new LargeWriteMarker(root, logger);
     writes.poll({ hasExecutedLarge: true });
     return writes.close();
   },
@@ -60,11 +60,11 @@ const writers: Record<string, (root: string) => unknown> = {
       nodeId: 'n',
       remainingMs: 60_000,
     }),
-  'a seed file': (root) => writeSeedFile(new KeyValueMachine().snapshot(), join(root, 'seed')),
+  'a seed file': (root) => writeSeedSnapshot(new KeyValueMachine().snapshot(), join(root, 'seed')),
   'an exit after a disk failure': (root) =>
-    noteDiskExit(join(root, 'exits'), { exitReason: 'diskFailed', systemError: undefined, atUnixMs: 1 }),
+    recordDiskErrorExit(join(root, 'exits'), { exitReason: 'diskFailed', systemError: undefined, atUnixMs: 1 }),
   'a synced flight record': async (root) => {
-    const track = new TrackWriter(join(root, 'recorder'), 'events');
+    const track = new RecorderTrackWriter(join(root, 'recorder'), 'events');
     track.add('an event\n');
     await track.write({ sync: false });
     await track.write({ sync: true });

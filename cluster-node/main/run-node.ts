@@ -3,18 +3,24 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { setNativeCrc32 } from '../shared/basics/digest.ts';
-import { handleViolations } from '../shared/basics/invariant.ts';
+import { setInvariantHandler } from '../shared/basics/invariant.ts';
 import { exitReasonOf, type NodeExitCode, nodeExitCodes } from '../shared/contract/common/exit-codes.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
 import { DowntimeFault } from '../programs/supervisor/downtime.ts';
-import { diskExitsPathOf, noteDiskExit } from '../monitoring/recorder/disk-exits.ts';
+import { diskErrorExitsPathOf, recordDiskErrorExit } from '../monitoring/recorder/disk-exits.ts';
 import { InjectedDiskError } from '../storage/disk-gate.ts';
-import { downtimePathOf } from '../programs/supervisor/downtime-note.ts';
+import { downtimeFaultPathOf } from '../programs/supervisor/downtime-note.ts';
 import { startNode } from './start-node.ts';
-import { type ExitStatus, exitForConfigError, exitForDiskError, exitForStartError, exitForViolation } from './exits.ts';
-import { tuneCompilers, tuneHeap } from '../server/process/v8-tuning.ts';
+import {
+  type NodeExitStatus,
+  exitForConfigError,
+  exitForDiskError,
+  exitForStartError,
+  exitForInvariantError,
+} from './exits.ts';
+import { tuneV8Compilers, tuneV8Heap } from '../server/process/v8-tuning.ts';
 import { createLogger } from '../server/process/logger.ts';
-import { ConfigError, type LoadedConfig, loadConfig } from '../server/startup/load-config.ts';
+import { ConfigError, type LoadedNodeConfig, loadNodeConfig } from '../server/startup/load-config.ts';
 import { warmUpElections } from '../server/startup/rehearsal.ts';
 import { serviceManagerOf } from '../server/process/service-manager.ts';
 import { VERSION } from '../shared/basics/version.ts';
@@ -28,15 +34,15 @@ const REHEARSE_AFTER_MS = 1500;
 export async function runNode(configPath: string): Promise<number> {
   process.umask(0o077);
   setNativeCrc32(crc32);
-  tuneHeap();
+  tuneV8Heap();
   const logger = createLogger();
   // Node.js would print warnings as plain text. Experimental APIs need no warning: the runtime ships with Synod.
   process.removeAllListeners('warning').on('warning', (err) => {
     if (err.name !== 'ExperimentalWarning') logger.warn({ err }, 'runtime warning');
   });
-  let loaded: LoadedConfig;
+  let loaded: LoadedNodeConfig;
   try {
-    loaded = loadConfig(configPath);
+    loaded = loadNodeConfig(configPath);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     logger.fatal(
@@ -53,8 +59,8 @@ export async function runNode(configPath: string): Promise<number> {
     nodeLogger.fatal({ exitCode: code, systemError, err: error }, message);
     process.exit(code);
   };
-  const endWith = ({ code, text }: ExitStatus, error: unknown) => end(code, error, text);
-  handleViolations((error) => endWith(exitForViolation(error), error));
+  const endWith = ({ code, text }: NodeExitStatus, error: unknown) => end(code, error, text);
+  setInvariantHandler((error) => endWith(exitForInvariantError(error), error));
   process.on('uncaughtException', (error) =>
     end(nodeExitCodes.crashed, error, 'the node hit a bug and is stopping as a precaution'),
   );
@@ -67,7 +73,7 @@ export async function runNode(configPath: string): Promise<number> {
   let doing = 'it is initializing';
   serviceManager.starting(() => doing);
   const downtime = new DowntimeFault({
-    notePath: downtimePathOf(loaded.firstStartPath),
+    notePath: downtimeFaultPathOf(loaded.firstStartPath),
     supervisorSocket: process.env['NOTIFY_SOCKET'] ? null : join(dirname(configPath), nodeLayout.supervisorSocket),
     logger: nodeLogger,
   });
@@ -83,7 +89,7 @@ export async function runNode(configPath: string): Promise<number> {
       const exit = exitForDiskError(loaded.dataDir, error);
       const exitReason = exitReasonOf({ code: exit.code, signal: null });
       if (!(error instanceof InjectedDiskError))
-        noteDiskExit(diskExitsPathOf(loaded.firstStartPath), {
+        recordDiskErrorExit(diskErrorExitsPathOf(loaded.firstStartPath), {
           exitReason,
           systemError: systemErrorOf(error),
           atUnixMs: Date.now(),
@@ -103,7 +109,7 @@ export async function runNode(configPath: string): Promise<number> {
   // An interrupted start leaves no more behind than a crash does, and the next start handles that.
   const node = await Promise.race([starting, stopAsked.then(() => null)]);
   if (node !== null) {
-    tuneCompilers();
+    tuneV8Compilers();
     serviceManager.ready();
     void downtime.crashWhenDue();
     sleep(REHEARSE_AFTER_MS, null, { ref: false })

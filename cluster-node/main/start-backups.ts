@@ -1,29 +1,29 @@
 /** Connects the scheduled backups to a running node. */
 import { waitUntilApplied } from '../server/api/settled.ts';
-import type { ClientPort } from '../server/clients/client-port.ts';
+import type { NodeClientApiBackend } from '../server/clients/client-port.ts';
 import type { ServingGate } from '../server/clients/serving-gate.ts';
 import { snapshotSource } from '../server/clients/snapshot-source.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';
-import type { LinkFilter } from '../server/peer/link-filter.ts';
+import type { LinkFaultFilter } from '../server/peer/link-filter.ts';
 import { NodeBackups } from '../services/backups/node-backups.ts';
-import type { LogSource } from '../services/backups/node-archiving.ts';
+import type { ArchiverLogSource } from '../services/backups/node-archiving.ts';
 import { generationIdOf } from '../shared/contract/cluster/generation.ts';
-import { isNoSpace } from '../storage/errors.ts';
-import type { NodeParts } from './node-parts.ts';
+import { isNoSpaceError } from '../storage/errors.ts';
+import type { NodeComponents } from './node-parts.ts';
 
 const READ_BARRIER_MS = 7000;
 
 interface Running {
-  readonly port: ClientPort;
+  readonly port: NodeClientApiBackend;
   readonly gate: Pick<ServingGate, 'mayAnswer'>;
   readonly links: Pick<PeerLinks, 'sendCall'>;
   readonly loop: Pick<CoreLoop, 'status'>;
-  readonly filter: LinkFilter;
+  readonly filter: LinkFaultFilter;
 }
 
 /** null: the cluster takes no scheduled backups. */
-export function startBackups(parts: NodeParts, running: Running): NodeBackups | null {
+export function startBackups(parts: NodeComponents, running: Running): NodeBackups | null {
   const { port, loop, filter, links } = running;
   const { membership, loaded } = parts;
   const { checksums } = parts.recovered;
@@ -63,15 +63,15 @@ export function startBackups(parts: NodeParts, running: Running): NodeBackups | 
     },
   });
   parts.diskEvents.on('stalled', (_, error) => {
-    if (isNoSpace(error)) backups.onDiskFull();
+    if (isNoSpaceError(error)) backups.onDiskFull();
   });
   return backups;
 }
 
 function logSourceOf(
-  { loaded, storage, trimmer, membership }: NodeParts,
+  { loaded, storage, trimmer, membership }: NodeComponents,
   { port, loop, gate, links }: Running,
-): LogSource {
+): ArchiverLogSource {
   const nowUnixMs = () => port.stamper.unixMs();
   const applied = async () => {
     await waitUntilApplied(port, READ_BARRIER_MS);

@@ -1,23 +1,23 @@
 /** Builds the gate that decides whether to serve clients, based on comparing this node's state with its peers'. */
-import type { NodeParts } from './node-parts.ts';
-import type { ClientPort } from '../server/clients/client-port.ts';
-import { PendingCalls } from '../server/clients/pending.ts';
+import type { NodeComponents } from './node-parts.ts';
+import type { NodeClientApiBackend } from '../server/clients/client-port.ts';
+import { PendingClientCalls } from '../server/clients/pending.ts';
 import { ServingGate } from '../server/clients/serving-gate.ts';
 import { alarmEvent } from '../server/events/event-text.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';
-import { ReplicaCheck } from '../server/state/replica-check.ts';
+import { DivergenceMonitor } from '../server/state/replica-check.ts';
 
 /** These are built afterwards, from what `startServingGate` returns. */
-interface LaterParts {
+interface LaterDeps {
   readonly links: () => PeerLinks;
   readonly loop: () => CoreLoop;
-  readonly port: () => ClientPort;
+  readonly port: () => NodeClientApiBackend;
 }
 
-export function startServingGate(parts: NodeParts, { links, loop, port }: LaterParts) {
+export function startServingGate(parts: NodeComponents, { links, loop, port }: LaterDeps) {
   const { loaded, recovered, eventLog, audit } = parts;
-  const check: ReplicaCheck = new ReplicaCheck({
+  const check: DivergenceMonitor = new DivergenceMonitor({
     ...parts,
     ...recovered,
     ...loaded.config,
@@ -39,7 +39,7 @@ export function startServingGate(parts: NodeParts, { links, loop, port }: LaterP
     onOpen: () => pending.release(port().machine.appliedUpTo),
     onShut: () => pending.stop(),
   });
-  const pending: PendingCalls = new PendingCalls({
+  const pending: PendingClientCalls = new PendingClientCalls({
     nowMs: () => performance.now(),
     abandon: (sequence) => loop().submit({ kind: 'abandon', request: port().requestId(sequence) }),
     onWriteFailed: (reason) => parts.meters.tally.onWriteFailed(reason),

@@ -2,19 +2,19 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { NodePort } from '../server/api/port.ts';
+import type { ClientApiBackend } from '../server/api/port.ts';
 import { DISK_HANGS_AFTER_MS } from '../shared/contract/common/conditions.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
 import type { BriefNodeSample } from '../shared/contract/calls/sample.ts';
-import { LOCK_REPLY_TIMEOUT_MS, MaintenanceLockManager } from '../programs/maintenance/lock-manager.ts';
-import { MaintenanceLockFile, type MaintenanceLockFileParts } from '../programs/maintenance/lock-file.ts';
-import type { NodeParts } from './node-parts.ts';
+import { MAINTENANCE_REPLY_TIMEOUT_MS, MaintenanceLockManager } from '../programs/maintenance/lock-manager.ts';
+import { MaintenanceLockFile, type MaintenanceLockFileDeps } from '../programs/maintenance/lock-file.ts';
+import type { NodeComponents } from './node-parts.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';
 import { writeFileDurably } from '../storage/files.ts';
 
 interface Running {
-  readonly port: Pick<NodePort, 'readBarrier'>;
+  readonly port: Pick<ClientApiBackend, 'readBarrier'>;
   readonly loop: Pick<CoreLoop, 'status'>;
   readonly links: PeerLinks;
   readonly glance: () => BriefNodeSample;
@@ -22,7 +22,7 @@ interface Running {
 }
 
 export function startMaintenanceLock(
-  { loaded, membership, logger, eventLog }: NodeParts,
+  { loaded, membership, logger, eventLog }: NodeComponents,
   running: Running,
 ): MaintenanceLockManager {
   const { loop, links } = running;
@@ -49,7 +49,7 @@ export function startMaintenanceLock(
 
 export function openMaintenanceLockFile(
   nodeDir: string,
-  { logger, isMember }: Pick<NodeParts, 'logger'> & Pick<MaintenanceLockFileParts, 'isMember'>,
+  { logger, isMember }: Pick<NodeComponents, 'logger'> & Pick<MaintenanceLockFileDeps, 'isMember'>,
 ): MaintenanceLockFile {
   const path = join(nodeDir, nodeLayout.maintenance);
   return new MaintenanceLockFile({
@@ -67,7 +67,7 @@ export function openMaintenanceLockFile(
 
 /** A linearizable read proves that the node has a leader with a quorum, and has executed all that was decided. */
 async function works({ port, glance }: Running, isStop: boolean): Promise<boolean> {
-  await port.readBarrier((LOCK_REPLY_TIMEOUT_MS * 2) / 3);
+  await port.readBarrier((MAINTENANCE_REPLY_TIMEOUT_MS * 2) / 3);
   const { votes, faultySlots, faults, writePendingMs = 0 } = glance();
   return votes && faultySlots === 0 && (isStop || faults.length === 0) && writePendingMs < DISK_HANGS_AFTER_MS;
 }

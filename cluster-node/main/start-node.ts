@@ -12,41 +12,41 @@ import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
 import { generationIdOf } from '../shared/contract/cluster/generation.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
-import { storageTools } from '../monitoring/hardware/devices/storage-tools.ts';
+import { createStorageToolRunner } from '../monitoring/hardware/devices/storage-tools.ts';
 import { KERNEL_ROOTS } from '../monitoring/metrics/kernel-files.ts';
 import { SynodNode } from './node.ts';
-import { driveSource } from '../monitoring/hardware/drive-source.ts';
+import { findSmartDataSource } from '../monitoring/hardware/drive-source.ts';
 import { HostMonitor } from '../monitoring/hardware/host-monitor.ts';
-import type { NodeParts } from './node-parts.ts';
+import type { NodeComponents } from './node-parts.ts';
 import { createHelloFrame } from '../server/peer/codec.ts';
 import { FlightRecorder } from '../monitoring/recorder/recorder.ts';
-import { DutiesMonitor } from '../server/startup/duties-monitor.ts';
-import { revisionAgesFile } from '../server/clients/revision-ages.ts';
-import { AddressMonitor } from '../server/events/address-monitor.ts';
-import { Alarms } from '../server/events/alarms.ts';
-import { PeriodicWork } from '../server/process/periodic-work.ts';
+import { DutiesFileMonitor } from '../server/startup/duties-monitor.ts';
+import { openRevisionAgeStore } from '../server/clients/revision-ages.ts';
+import { HostAddressMonitor } from '../server/events/address-monitor.ts';
+import { AlarmRegistry } from '../server/events/alarms.ts';
+import { PeriodicTasks } from '../server/process/periodic-work.ts';
 import type { DiskEvents } from '../server/events/disk-events.ts';
-import { EventLog } from '../server/events/event-log.ts';
-import { KnownDisks } from '../server/members/known-disks.ts';
-import type { LoadedConfig } from '../server/startup/load-config.ts';
+import { NodeEventLog } from '../server/events/event-log.ts';
+import { KnownPeerDisks } from '../server/members/known-disks.ts';
+import type { LoadedNodeConfig } from '../server/startup/load-config.ts';
 import { NodeMembership } from '../server/members/membership.ts';
 import { LeaseGrantorFile } from '../server/state/grantor-file.ts';
-import { LargeWrites } from '../server/state/large-writes.ts';
+import { LargeWriteMarker } from '../server/state/large-writes.ts';
 import { runDeferredLogCheck } from '../server/state/late-check.ts';
 import { LogComparisonFiles } from '../server/state/log-notes.ts';
 import { LogTrimmer } from '../server/state/log-trimmer.ts';
-import { IdleSnapshots } from '../server/state/pause-snapshots.ts';
+import { IdleSnapshotTrigger } from '../server/state/pause-snapshots.ts';
 import { enterQuarantine } from '../server/state/quarantine.ts';
 import { recoverNode, WholeLogNeededError } from '../server/startup/recover.ts';
 import { StateAudit } from '../server/state/state-audit.ts';
-import { waitForLog } from '../server/state/wait-for-log.ts';
+import { createDecidedSlotWaiter } from '../server/state/wait-for-log.ts';
 import { NodeMeters } from '../server/telemetry/sample.ts';
 import { installSeedSnapshot, assertSeedApplied } from '../server/startup/seed.ts';
-import { type InstalledState, SnapshotManager } from '../server/state/snapshots.ts';
-import { type EntryDamagedError, isNoSpace, LogClosedError } from '../storage/errors.ts';
+import { type ReplicatedState, SnapshotManager } from '../server/state/snapshots.ts';
+import { type EntryDamagedError, isNoSpaceError, LogClosedError } from '../storage/errors.ts';
 import { deletePartialSnapshots, newestSnapshotSlot, openSnapshotStore } from '../storage/snapshot-store.ts';
-import { openStorage, type StorageOptions } from '../storage/storage.ts';
-import { markSuperseded, refuseSuperseded, SupersededError } from '../storage/superseded.ts';
+import { openNodeStorage, type NodeStorageOptions } from '../storage/storage.ts';
+import { markDataSuperseded, checkDataNotSuperseded, SupersededError } from '../storage/superseded.ts';
 import type { SystemError } from '../shared/contract/common/system-error.ts';
 
 const FETCH_AGAIN_MS = 1000;
@@ -55,7 +55,7 @@ const CHECK_AFTER_MS = 3000;
 /** Until the node has its ticker, a timer runs the periodic work. */
 const STARTING_TICK_MS = 250;
 
-export interface ProcessHooks {
+export interface NodeProcessHooks {
   readonly logger: Logger;
   /** The process must end now: the disk failed. */
   readonly onDiskFailed: (error: unknown) => void;
@@ -71,41 +71,41 @@ export interface ProcessHooks {
   readonly onTicked: () => void;
   /** The error that the process is ending with. */
   readonly fatalError?: () => SystemError | undefined;
-  readonly downtime: NodeParts['downtime'] & { readonly wasInjected: boolean };
+  readonly downtime: NodeComponents['downtime'] & { readonly wasInjected: boolean };
 }
 
 /** Starts a node. Throws ListenError, the errors of storage/errors.ts, or a system error, and then leaves nothing open. */
-export async function startNode(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNode> {
-  const periodic = new PeriodicWork();
+export async function startNode(loaded: LoadedNodeConfig, hooks: NodeProcessHooks): Promise<SynodNode> {
+  const periodic = new PeriodicTasks();
   const ticks = setInterval(() => periodic.runDue(performance.now()), STARTING_TICK_MS).unref();
   try {
     return await start(loaded, hooks, periodic);
   } catch (error) {
-    if (isNoSpace(error)) await deletePartialSnapshots(loaded.dataDir).catch(() => undefined);
+    if (isNoSpaceError(error)) await deletePartialSnapshots(loaded.dataDir).catch(() => undefined);
     throw error;
   } finally {
     clearInterval(ticks);
   }
 }
 
-async function start(loaded: LoadedConfig, hooks: ProcessHooks, periodic: PeriodicWork): Promise<SynodNode> {
+async function start(loaded: LoadedNodeConfig, hooks: NodeProcessHooks, periodic: PeriodicTasks): Promise<SynodNode> {
   const { config, self, dataDir, firstStartPath } = loaded;
   const { logger, onDiskFailed } = hooks;
-  await refuseSuperseded(dataDir, generationIdOf(config));
+  await checkDataNotSuperseded(dataDir, generationIdOf(config));
   const meters = new NodeMeters();
   const membership = new NodeMembership(firstConfiguration(config.members), {
     named: loaded.contacts,
     contacts: config.contacts,
   });
-  const eventLog = new EventLog({ logger, meters, nameOf: (member) => membership.nameOf(member) });
-  const alarms = new Alarms(eventLog);
-  const addresses = new AddressMonitor([self.address, loaded.listen.peer, loaded.listen.client], alarms);
+  const eventLog = new NodeEventLog({ logger, meters, nameOf: (member) => membership.nameOf(member) });
+  const alarms = new AlarmRegistry(eventLog);
+  const addresses = new HostAddressMonitor([self.address, loaded.listen.peer, loaded.listen.client], alarms);
   periodic.add({
     reloadCertificates: () => reloadCertificates(loaded, { alarms, logger }),
     checkAddresses: () => addresses.check(),
   });
   const diskEvents: DiskEvents = new EventEmitter();
-  const folder: StorageOptions = {
+  const folder: NodeStorageOptions = {
     dataDir,
     firstStartPath,
     identity: { clusterId: generationIdOf(config), nodeId: config.nodeId, memberSlot: self.memberSlot },
@@ -115,7 +115,7 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks, periodic: Period
       onFatal: onDiskFailed,
     },
   };
-  let storage = await openStorage({ ...folder, snapshotSlot: await newestSnapshotSlot(dataDir) });
+  let storage = await openNodeStorage({ ...folder, snapshotSlot: await newestSnapshotSlot(dataDir) });
   const recorder = new FlightRecorder({ dataDir, logger });
   await recorder.begin();
   process.once('exit', (exitCode) => recorder.end(exitCode, hooks.fatalError?.()));
@@ -138,16 +138,16 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks, periodic: Period
     const parts = await prepare(first, hooks, progress).catch(async (error: unknown) => {
       if (!(error instanceof WholeLogNeededError)) throw error;
       await storage.close();
-      storage = await openStorage(folder);
+      storage = await openNodeStorage(folder);
       return prepare({ ...first, storage }, hooks, progress);
     });
-    const drives = { source: driveSource(), keptPath: loaded.drivesPath, nowMs: () => performance.now() };
+    const drives = { source: findSmartDataSource(), keptPath: loaded.drivesPath, nowMs: () => performance.now() };
     const devices = {
       dataDir: loaded.dataDir,
       keptPath: loaded.devicesPath,
-      sources: { ...KERNEL_ROOTS, ask: storageTools() },
+      sources: { ...KERNEL_ROOTS, ask: createStorageToolRunner() },
     };
-    const revisionAges = revisionAgesFile({
+    const revisionAges = openRevisionAgeStore({
       path: join(dirname(firstStartPath), nodeLayout.compaction),
       generationId: generationIdOf(config),
       nowUnixMs: Date.now,
@@ -175,7 +175,10 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks, periodic: Period
 }
 
 /** Begins before the state is read, because a node that waits for a peer's snapshot may need new certificates for that. */
-function reloadCertificates({ certificates }: LoadedConfig, { alarms, logger }: Pick<NodeParts, 'alarms' | 'logger'>) {
+function reloadCertificates(
+  { certificates }: LoadedNodeConfig,
+  { alarms, logger }: Pick<NodeComponents, 'alarms' | 'logger'>,
+) {
   const kind = 'certificatesUnusable';
   return certificates.poll({
     onUsable: (isNew) => {
@@ -188,8 +191,8 @@ function reloadCertificates({ certificates }: LoadedConfig, { alarms, logger }: 
 }
 
 /** The parts that exist before the node's state is read. */
-type FirstParts = Pick<
-  NodeParts,
+type FirstDeps = Pick<
+  NodeComponents,
   | 'loaded'
   | 'storage'
   | 'diskEvents'
@@ -204,10 +207,10 @@ type FirstParts = Pick<
 
 /** Reads the node's state and builds everything that the running node consists of. */
 async function prepare(
-  first: FirstParts,
-  hooks: ProcessHooks,
+  first: FirstDeps,
+  hooks: NodeProcessHooks,
   progress: (doing: string) => void,
-): Promise<Omit<NodeParts, 'host' | 'revisionAges' | 'crashes' | 'periodic'>> {
+): Promise<Omit<NodeComponents, 'host' | 'revisionAges' | 'crashes' | 'periodic'>> {
   const { loaded, storage, diskEvents, membership, alarms, logger } = first;
   const { config, self, dataDir } = loaded;
   const { onEntryDamaged, onTicked, downtime } = hooks;
@@ -215,13 +218,13 @@ async function prepare(
   const onSynced = (tookMs: number) => first.meters.snapshotSyncs.record(tookMs);
   const store = await openSnapshotStore({ dataDir, clusterId, onSynced });
   diskEvents.on('stalled', (_, error) => {
-    if (isNoSpace(error))
+    if (isNoSpaceError(error))
       store.makeRoom().catch((cause: unknown) => logger.error({ err: cause }, 'could not free disk space'));
   });
   const audit = new StateAudit(self.memberSlot);
   const { incarnation } = storage.superblock;
   const hello = createHelloFrame(self, { clusterId, incarnation, log: storage });
-  const disks = await KnownDisks.open(dataDir, (error) =>
+  const disks = await KnownPeerDisks.open(dataDir, (error) =>
     logger.error({ err: error }, 'cannot read or write the record of peer disks'),
   );
   const { work } = first.meters;
@@ -238,7 +241,7 @@ async function prepare(
     peers: () => membership.reachable(performance.now()),
     audit,
     alarms,
-    waitForLog: waitForLog(storage, config.heartbeatMs),
+    waitForLog: createDecidedSlotWaiter(storage, config.heartbeatMs),
     trim: (slot) => trimmer.trim(slot),
   });
   await installSeedSnapshot({ loaded, storage, store, work, onProgress: progress });
@@ -268,7 +271,7 @@ async function prepare(
   const onSuperseded = (generationId: string) => {
     // If the marker cannot be written, the node can be restarted, and stops again when it next meets that peer.
     const end = () => hooks.onSuperseded(new SupersededError(generationId));
-    void markSuperseded(dataDir, generationId).then(end, end);
+    void markDataSuperseded(dataDir, generationId).then(end, end);
   };
   const { newestSlot } = snapshots;
   const pause = () => sleep(CHECK_AFTER_MS, undefined, { ref: false }).then(() => snapshots.fetchEnded());
@@ -276,12 +279,12 @@ async function prepare(
     void runDeferredLogCheck(newestSlot, { ...first, store, snapshots, pause, onStateDiverged }).catch(
       (error: unknown) => error instanceof LogClosedError || hooks.onDiskFailed(error),
     );
-  const largeWrites = new LargeWrites(dataDir, logger);
+  const largeWrites = new LargeWriteMarker(dataDir, logger);
   largeWrites.poll(recovered.machine);
-  const duties = new DutiesMonitor(loaded.dutiesPath, logger);
+  const duties = new DutiesFileMonitor(loaded.dutiesPath, logger);
   void duties.start();
   const endings = { onStateDiverged, onSuperseded, onEntryDamaged };
-  const pauses = new IdleSnapshots(storage);
+  const pauses = new IdleSnapshotTrigger(storage);
   const notes = { disks, largeWrites, logNotes, trimmer };
   return { ...first, ...endings, ...notes, recovered, snapshots, pauses, audit, duties, hello, onTicked, downtime };
 }
@@ -291,7 +294,7 @@ async function fetchUntilDone(
   snapshots: SnapshotManager,
   minSlot: Slot,
   onTrouble: (text: string) => void,
-): Promise<InstalledState> {
+): Promise<ReplicatedState> {
   for (;;) {
     const state = await snapshots.fetch({ first: 0, minSlot, begunFrom: minSlot, onTrouble });
     if (state !== null) return state;

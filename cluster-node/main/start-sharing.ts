@@ -7,7 +7,7 @@ import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
 import { writeFileDurably } from '../storage/files.ts';
-import type { NodeParts } from './node-parts.ts';
+import type { NodeComponents } from './node-parts.ts';
 import { readTextOrNull } from './start-maintenance-lock.ts';
 
 interface Running {
@@ -16,7 +16,7 @@ interface Running {
   readonly links: Pick<PeerLinks, 'isConnected' | 'sendCall'>;
 }
 
-export function startFairSharing({ loaded, logger, diskEvents }: NodeParts, { sharing, loop, links }: Running) {
+export function startFairSharing({ loaded, logger, diskEvents }: NodeComponents, { sharing, loop, links }: Running) {
   const path = join(dirname(loaded.firstStartPath), nodeLayout.clientLimits);
   let usage = performance.eventLoopUtilization();
   const exchange = new FairSharingExchange({

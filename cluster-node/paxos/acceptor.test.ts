@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { MORE_PAGES_MARKER } from '../shared/contract/cluster/peer.ts';
+import { MORE_PROMISE_PAGES_MARKER } from '../shared/contract/cluster/peer.ts';
 import {
   entries,
   entry,
@@ -38,7 +38,7 @@ describe('a promise', () => {
       const node = new LoneCore({ promised: MID, accepted, faulty }, { maxBatchBytes });
       const pages = node.prepare(HIGH).sent('promise');
       const endOf = (at: number) => pages[at]?.entries.at(-1)?.slot ?? 0;
-      while (pages.at(-1)?.page === MORE_PAGES_MARKER && pages.length < 100)
+      while (pages.at(-1)?.page === MORE_PROMISE_PAGES_MARKER && pages.length < 100)
         pages.push(...node.prepare(HIGH, endOf(pages.length - 1) + 1).sent('promise'));
       expect(pages.flatMap((page) => page.entries)).toEqual(accepted);
       for (const [at, page] of pages.entries()) {
@@ -57,7 +57,7 @@ describe('a promise', () => {
 
   it.for([
     [4, [0, 1, 2, 3]],
-    [5, [0, 1, 2, MORE_PAGES_MARKER]],
+    [5, [0, 1, 2, MORE_PROMISE_PAGES_MARKER]],
   ] as const)('of %i pages begins with four', ([count, numbers]) => {
     const node = new LoneCore({ accepted: entries(1, count, LOW) }, { maxBatchBytes: 64 });
     expect(

@@ -3,18 +3,18 @@
  * accepted without a gap under the leader's ballot, because one cumulative acknowledgement is cheaper than one per
  * slot.
  */
-import { reportViolation } from '../shared/basics/invariant.ts';
+import { reportInvariantViolation } from '../shared/basics/invariant.ts';
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import {
   type AcceptMessage,
   type PaxosEntry,
-  MORE_PAGES_MARKER,
+  MORE_PROMISE_PAGES_MARKER,
   type PrepareMessage,
 } from '../shared/contract/cluster/peer.ts';
-import { ResponseSizeLimiter } from './answer-sizes.ts';
-import type { CoreMembership } from './membership.ts';
+import { PeerResponseSizeLimiter } from './answer-sizes.ts';
+import type { PaxosCoreMembership } from './membership.ts';
 import type { EffectOutbox } from './outbox.ts';
-import type { Peers } from './peers.ts';
+import type { PeerTracker } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
 
@@ -41,12 +41,12 @@ const WINDOWS_AHEAD = 4;
  */
 const BYTES_AHEAD = 2;
 
-interface Parts {
+interface Deps {
   readonly out: EffectOutbox;
   readonly log: ReplicaLog;
   readonly rules: PaxosRules;
-  readonly membership: CoreMembership;
-  readonly peers: Peers;
+  readonly membership: PaxosCoreMembership;
+  readonly peers: PeerTracker;
   readonly maxBatchBytes: number;
   readonly heartbeatMs: number;
   /** The limits that every leader observes. */
@@ -66,19 +66,19 @@ export class Acceptor {
   #acknowledgedUpTo: Slot = 0;
   /** Pending advances of `durableUpTo`, in order: it becomes `upTo` once `record` is on disk. */
   #marks: { readonly record: number; readonly upTo: Slot }[] = [];
-  readonly #answerSizes: ResponseSizeLimiter;
-  #parts: Parts;
+  readonly #answerSizes: PeerResponseSizeLimiter;
+  #deps: Deps;
 
-  constructor(parts: Parts, promised: Ballot) {
-    this.#parts = parts;
-    this.#answerSizes = new ResponseSizeLimiter(parts, MAX_BATCHES_AT_ONCE);
+  constructor(deps: Deps, promised: Ballot) {
+    this.#deps = deps;
+    this.#answerSizes = new PeerResponseSizeLimiter(deps, MAX_BATCHES_AT_ONCE);
     this.promised = promised;
   }
 
   /** Binds this acceptor to a higher ballot. */
   raise(ballot: Ballot): void {
     this.promised = ballot;
-    this.#parts.out.persist({ kind: 'promised', ballot });
+    this.#deps.out.persist({ kind: 'promised', ballot });
   }
 
   /**
@@ -88,7 +88,7 @@ export class Acceptor {
    * before learning of the end, and a removed one would raise promises needlessly.
    */
   mayPromise({ ballot, configId }: PrepareMessage): boolean {
-    return configId >= this.#parts.membership.configId && ballot >= this.promised;
+    return configId >= this.#deps.membership.configId && ballot >= this.promised;
   }
 
   /** Phase 1b. */
@@ -100,7 +100,7 @@ export class Acceptor {
 
   /** Phase 2b for everything in the message. Returns false when it was refused. */
   onAccept(from: MemberSlot, message: AcceptMessage): boolean {
-    if (!this.#parts.rules.mayAccept(this.promised, message.ballot)) {
+    if (!this.#deps.rules.mayAccept(this.promised, message.ballot)) {
       this.#refuse(from, message.ballot);
       return false;
     }
@@ -120,17 +120,17 @@ export class Acceptor {
   }
 
   #takenUpTo(): Slot {
-    const { log, maxUndecidedSlots, maxUndecidedBytes } = this.#parts;
+    const { log, maxUndecidedSlots, maxUndecidedBytes } = this.#deps;
     const windows = log.undecidedBytes < BYTES_AHEAD * maxUndecidedBytes ? WINDOWS_AHEAD : 1;
     return log.decidedUpTo + windows * maxUndecidedSlots;
   }
 
   /** Accepts entries proposed under `ballot`; true if any was new. The caller has checked the promise. */
   accept(ballot: Ballot, entries: readonly PaxosEntry[]): boolean {
-    const { log, out } = this.#parts;
+    const { log, out } = this.#deps;
     const { promised } = this;
     if (ballot !== promised)
-      reportViolation('entries are accepted only under the promised ballot', { ballot, promised });
+      reportInvariantViolation('entries are accepted only under the promised ballot', { ballot, promised });
     let isNews = false;
     if (this.countedBallot !== ballot) this.#countFrom(ballot);
     for (const entry of entries) {
@@ -150,13 +150,13 @@ export class Acceptor {
    * write.
    */
   contradicts(chosen: PaxosEntry): boolean {
-    const known = this.#parts.log.get(chosen.slot);
+    const known = this.#deps.log.get(chosen.slot);
     return known !== undefined && known.ballot >= chosen.ballot && known.digest !== chosen.digest;
   }
 
   /** Stores a value that is known to be chosen, under the ballot that the peer reported. */
   keepChosen(entry: PaxosEntry): void {
-    const { log, out, rules } = this.#parts;
+    const { log, out, rules } = this.#deps;
     const known = log.get(entry.slot);
     if (!rules.mustKeepLearned(known, entry)) return;
     if (entry.ballot > this.promised) this.raise(entry.ballot);
@@ -166,12 +166,12 @@ export class Acceptor {
 
   /** Advances `receivedUpTo` over slots that are now accepted or decided. */
   settle(): void {
-    const { log, out, rules } = this.#parts;
+    const { log, out, rules } = this.#deps;
     let upTo = Math.max(this.receivedUpTo, log.decidedUpTo);
     while (rules.countsAsAccepted(log.get(upTo + 1), log.isLost(upTo + 1), this.countedBallot)) upTo += 1;
     if (upTo === this.receivedUpTo) return;
     const { acceptedUpTo } = log;
-    if (upTo > acceptedUpTo) reportViolation('only accepted slots are counted', { upTo, acceptedUpTo });
+    if (upTo > acceptedUpTo) reportInvariantViolation('only accepted slots are counted', { upTo, acceptedUpTo });
     this.receivedUpTo = upTo;
     if (out.durableUpTo >= out.lastRecord) this.durableUpTo = upTo;
     else this.#marks.push({ record: out.lastRecord, upTo });
@@ -194,7 +194,7 @@ export class Acceptor {
    */
   acknowledge(leader: MemberSlot, ballot: Ballot): void {
     const ballots = { leader: ballot, promised: this.promised, counted: this.countedBallot };
-    if (this.#parts.rules.mayAcknowledge(ballots)) this.#acknowledgeNews(leader);
+    if (this.#deps.rules.mayAcknowledge(ballots)) this.#acknowledgeNews(leader);
   }
 
   #acknowledgeNews(leader: MemberSlot): void {
@@ -222,13 +222,13 @@ export class Acceptor {
       durableUpTo,
       receivedUpTo: this.receivedUpTo,
     } as const;
-    if (durableUpTo > this.durableUpTo) this.#parts.out.sendDurable(to, message);
-    else this.#parts.out.send(to, message);
+    if (durableUpTo > this.durableUpTo) this.#deps.out.sendDurable(to, message);
+    else this.#deps.out.send(to, message);
   }
 
   /** Sends, in pages, as much as can arrive in time. The candidate then requests the rest. */
   #sendPromise(to: MemberSlot, { ballot, fromSlot }: PrepareMessage): void {
-    const { log, out, maxBatchBytes } = this.#parts;
+    const { log, out, maxBatchBytes } = this.#deps;
     const isNear = fromSlot >= log.startSlot && log.decidedUpTo - fromSlot < DECIDED_SLOTS_IN_PROMISE;
     let coversFrom = fromSlot;
     let readFrom = isNear ? fromSlot : Math.max(fromSlot, log.decidedUpTo + 1);
@@ -244,20 +244,20 @@ export class Acceptor {
       // restarted before the last page. The last page lists all faulty slots, since releases before 0.5.0 read only that
       // list.
       const faulty = last ? log.faulty() : log.faulty(coversFrom, lastSlot);
-      const page = last || room > 0 ? at : MORE_PAGES_MARKER;
+      const page = last || room > 0 ? at : MORE_PROMISE_PAGES_MARKER;
       out.sendDurable(to, { kind: 'promise', ballot, fromSlot: coversFrom, page, last, entries, faulty, decidedUpTo });
       coversFrom = readFrom = lastSlot + 1;
     }
   }
 
   #refuse(to: MemberSlot, ballot: Ballot): void {
-    const { out, membership } = this.#parts;
+    const { out, membership } = this.#deps;
     out.send(to, { kind: 'nack', ballot, promised: this.promised, configId: membership.configId });
   }
 
   #isIntact(from: MemberSlot, entry: PaxosEntry): boolean {
-    if (this.#parts.rules.isIntact(entry)) return true;
-    this.#parts.out.event({ kind: 'digestMismatch', from, slot: entry.slot });
+    if (this.#deps.rules.isIntact(entry)) return true;
+    this.#deps.out.event({ kind: 'digestMismatch', from, slot: entry.slot });
     return false;
   }
 }

@@ -1,18 +1,18 @@
 import { expect, it } from 'vitest';
 import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
-import { ResponseSizeLimiter } from './answer-sizes.ts';
+import { PeerResponseSizeLimiter } from './answer-sizes.ts';
 import { AdaptiveElectionTimeout } from './delays.ts';
-import { CoreMembership } from './membership.ts';
-import { type PeerState, Peers } from './peers.ts';
+import { PaxosCoreMembership } from './membership.ts';
+import { type PeerState, PeerTracker } from './peers.ts';
 import { PAXOS_RULES } from './rules.ts';
 
 const HEARTBEAT_MS = 50;
 
 /** The size in KiB of the sixth answer to a member with these heartbeat round trips, if each answer takes `tookMs`. */
 function sizeAfter(roundTripsMs: readonly number[], tookMs: number): number {
-  const membership = new CoreMembership(1, firstConfiguration([1, 2].map(exampleMember)), PAXOS_RULES);
-  const peers = new Peers({
+  const membership = new PaxosCoreMembership(1, firstConfiguration([1, 2].map(exampleMember)), PAXOS_RULES);
+  const peers = new PeerTracker({
     membership,
     rules: PAXOS_RULES,
     heartbeatMs: 50,
@@ -29,7 +29,7 @@ function sizeAfter(roundTripsMs: readonly number[], tookMs: number): number {
     } as const;
     peers.onReply(peers.get(2) as PeerState, reply, round * HEARTBEAT_MS + roundTripMs);
   }
-  const sizes = new ResponseSizeLimiter({ maxBatchBytes: 1024, heartbeatMs: HEARTBEAT_MS, peers }, 1);
+  const sizes = new PeerResponseSizeLimiter({ maxBatchBytes: 1024, heartbeatMs: HEARTBEAT_MS, peers }, 1);
   return [1, 2, 3, 4, 5, 6].map((slot) => sizes.next(2, slot, slot * tookMs)).at(-1) as number;
 }
 
@@ -48,7 +48,7 @@ it.each([
   { member: 'repeats its request', unansweredMs: 0, slots: [1, 1, 1], size: 64 },
 ])('sends answers of $size KiB to a late member that $member', ({ unansweredMs, slots, size }) => {
   const peer = { latencyMs: 1, repliedAtMs: 0, heartbeatAtMs: unansweredMs } as PeerState;
-  const sizes = new ResponseSizeLimiter(
+  const sizes = new PeerResponseSizeLimiter(
     { maxBatchBytes: 1024, heartbeatMs: HEARTBEAT_MS, peers: { get: () => peer } },
     1,
   );

@@ -5,11 +5,11 @@
  * request or the link has delayed it. A member that is late only because it is busy keeps its size.
  */
 import type { MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
-import type { Peers } from './peers.ts';
+import type { PeerTracker } from './peers.ts';
 
 /** Fractions of `maxBatchBytes`. */
 const FIRST_SHARE = 1 / 4;
-const LEAST_SHARE = 1 / 16;
+const MIN_SHARE = 1 / 16;
 /** An answer is in time within the link's latency plus one heartbeat interval, clamped to these two bounds. */
 const IN_TIME_HEARTBEATS = 2;
 const IN_TIME_HEARTBEATS_FAR = 4;
@@ -17,7 +17,7 @@ const IN_TIME_HEARTBEATS_FAR = 4;
 interface Limits {
   readonly maxBatchBytes: number;
   readonly heartbeatMs: number;
-  readonly peers: Pick<Peers, 'get'>;
+  readonly peers: Pick<PeerTracker, 'get'>;
 }
 
 interface Answer {
@@ -27,7 +27,7 @@ interface Answer {
   readonly maxBytes: number;
 }
 
-export class ResponseSizeLimiter {
+export class PeerResponseSizeLimiter {
   #last = new Map<MemberSlot, Answer>();
   readonly #limits: Limits;
   readonly #largestBytes: number;
@@ -51,9 +51,7 @@ export class ResponseSizeLimiter {
     const farMs = Math.min((peers.get(to)?.latencyMs ?? 0) + heartbeatMs, IN_TIME_HEARTBEATS_FAR * heartbeatMs);
     const isInTime = nextSlot > fromSlot && nowMs - atMs <= Math.max(IN_TIME_HEARTBEATS * heartbeatMs, farMs);
     if (isInTime) return Math.min(this.#largestBytes, maxBytes * 2);
-    return nextSlot > fromSlot && this.#isLinkClear(to)
-      ? maxBytes
-      : Math.max(LEAST_SHARE * maxBatchBytes, maxBytes / 2);
+    return nextSlot > fromSlot && this.#isLinkClear(to) ? maxBytes : Math.max(MIN_SHARE * maxBatchBytes, maxBytes / 2);
   }
 
   /**

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { ballotOf } from '../shared/contract/cluster/ballot.ts';
-import { MORE_PAGES_MARKER } from '../shared/contract/cluster/peer.ts';
+import { MORE_PROMISE_PAGES_MARKER } from '../shared/contract/cluster/peer.ts';
 import { entries, entry, HIGH, LoneCore, LOW, MID, range, voters } from '../programs/simulator/under-test/lone-core.ts';
 
 const FIVE = { configuration: voters(5) };
 const candidate = (...[state, options]: ConstructorParameters<typeof LoneCore>) =>
   new LoneCore({ promised: HIGH, ...state }, options).campaign();
-const MORE = { last: false, page: MORE_PAGES_MARKER };
+const MORE = { last: false, page: MORE_PROMISE_PAGES_MARKER };
 
 describe('a candidate', () => {
   it('asks the other voters from its first undecided slot, once its new ballot is durable', () => {

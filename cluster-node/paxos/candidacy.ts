@@ -8,10 +8,10 @@ import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot
 import {
   type PaxosEntry,
   type FaultySlot,
-  MORE_PAGES_MARKER,
+  MORE_PROMISE_PAGES_MARKER,
   type PromiseMessage,
 } from '../shared/contract/cluster/peer.ts';
-import type { CoreMembership } from './membership.ts';
+import type { PaxosCoreMembership } from './membership.ts';
 import type { EffectOutbox } from './outbox.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
@@ -29,11 +29,11 @@ const PAGE_PATIENCE_HEARTBEATS = 4;
 /** The longest extra wait, in election timeouts, for the rest of a report. */
 const MAX_PAGING_TIMEOUTS = 3;
 
-interface Parts {
+interface Deps {
   readonly out: EffectOutbox;
   readonly log: ReplicaLog;
   readonly rules: PaxosRules;
-  readonly membership: CoreMembership;
+  readonly membership: PaxosCoreMembership;
   readonly heartbeatMs: number;
   readonly maxBatchBytes: number;
 }
@@ -66,16 +66,16 @@ export class Candidacy {
   #questions = new Map<MemberSlot, Question>();
   #reports = new Map<MemberSlot, Report>();
   #reported = new Map<Slot, PaxosEntry>();
-  #parts: Parts;
+  #deps: Deps;
 
   /** Call right after this node's promise to itself was queued for the disk. */
-  constructor(parts: Parts, ballot: Ballot) {
-    this.#parts = parts;
+  constructor(deps: Deps, ballot: Ballot) {
+    this.#deps = deps;
     this.ballot = ballot;
-    this.configId = parts.membership.configId;
-    this.fromSlot = parts.log.decidedUpTo + 1;
-    this.progressAtMs = this.#beganAtMs = parts.out.nowMs;
-    this.#ownRecord = parts.out.lastRecord;
+    this.configId = deps.membership.configId;
+    this.fromSlot = deps.log.decidedUpTo + 1;
+    this.progressAtMs = this.#beganAtMs = deps.out.nowMs;
+    this.#ownRecord = deps.out.lastRecord;
   }
 
   /** How long multi-page reports have been arriving; 0 if there was none. */
@@ -89,7 +89,7 @@ export class Candidacy {
    */
   isStuck(electionTimeoutMs: number): boolean {
     const extraMs = this.#isPaging() ? Math.min(this.pagingMs, MAX_PAGING_TIMEOUTS * electionTimeoutMs) : 0;
-    return this.#parts.out.nowMs - this.progressAtMs >= electionTimeoutMs + extraMs;
+    return this.#deps.out.nowMs - this.progressAtMs >= electionTimeoutMs + extraMs;
   }
 
   #isPaging(): boolean {
@@ -98,12 +98,12 @@ export class Candidacy {
 
   /** Once a heartbeat interval: sends or resends the prepare to the members that have not promised yet. */
   sendPrepares(): void {
-    const { self, quorums } = this.#parts.membership;
+    const { self, quorums } = this.#deps.membership;
     for (const member of quorums.members) if (member !== self && this.#isDue(member)) this.#ask(member);
   }
 
   #isDue(member: MemberSlot): boolean {
-    const { out, log, heartbeatMs, maxBatchBytes } = this.#parts;
+    const { out, log, heartbeatMs, maxBatchBytes } = this.#deps;
     const { atMs } = this.#questions.get(member) ?? NEVER;
     const report = this.#reports.get(member);
     // Keep sending prepares to a member whose report is complete while other reports are still arriving. Otherwise that
@@ -117,7 +117,7 @@ export class Candidacy {
 
   /** Requests the member's report from the first slot that it has not covered yet. */
   #ask(member: MemberSlot): void {
-    const { out } = this.#parts;
+    const { out } = this.#deps;
     const { ballot, configId } = this;
     const fromSlot = this.#nextSlot(member);
     this.#questions.set(member, { fromSlot, atMs: out.nowMs });
@@ -131,31 +131,31 @@ export class Candidacy {
 
   onPromise(from: MemberSlot, message: PromiseMessage): void {
     const report = this.#reports.get(from) ?? unreported(this.fromSlot);
-    if (report.isComplete || !this.#parts.rules.isNextPage(report.coveredUpTo, message.fromSlot)) return;
+    if (report.isComplete || !this.#deps.rules.isNextPage(report.coveredUpTo, message.fromSlot)) return;
     const absurd = afterAbsurdGap(message, Math.max(report.coveredUpTo, message.decidedUpTo));
-    if (absurd !== undefined) return this.#parts.out.event({ kind: 'absurdPromise', from, slot: absurd.slot });
+    if (absurd !== undefined) return this.#deps.out.event({ kind: 'absurdPromise', from, slot: absurd.slot });
     if (!this.#merge(from, message.entries)) return;
     report.coveredUpTo = Math.max(report.coveredUpTo, message.entries.at(-1)?.slot ?? 0);
     report.decidedUpTo = Math.max(report.decidedUpTo, message.decidedUpTo);
     report.isComplete = message.last;
     report.faulty = report.faulty.concat(message.faulty);
     this.#reports.set(from, report);
-    this.progressAtMs = this.#parts.out.nowMs;
+    this.progressAtMs = this.#deps.out.nowMs;
     if (!message.last) this.#onPage(from, message);
   }
 
   /** Handles a page that is not the last: the next one is either in flight or must be requested. */
   #onPage(from: MemberSlot, { fromSlot, page }: PromiseMessage): void {
-    const { nowMs } = this.#parts.out;
+    const { nowMs } = this.#deps.out;
     this.#pagedAtMs = nowMs;
     // A late answer to a request that was repeated must not start a second chain of requests.
     if (fromSlot !== this.#questions.get(from)?.fromSlot) return;
-    if (page === MORE_PAGES_MARKER) this.#ask(from);
+    if (page === MORE_PROMISE_PAGES_MARKER) this.#ask(from);
     else this.#questions.set(from, { fromSlot: this.#nextSlot(from), atMs: nowMs });
   }
 
   hasQuorum(): boolean {
-    return this.#parts.membership.quorums.phase1((member) => this.#hasReported(member));
+    return this.#deps.membership.quorums.phase1((member) => this.#hasReported(member));
   }
 
   /**
@@ -166,7 +166,7 @@ export class Candidacy {
    * shown is at least the ballot of any chosen value.
    */
   hiddenSlot(): Slot | null {
-    const { quorums } = this.#parts.membership;
+    const { quorums } = this.#deps.membership;
     let hidden: Slot | null = null;
     for (const [slot, hiding] of this.#hiding())
       if (quorums.phase2((member) => !this.#hasReported(member) || hiding.has(member)))
@@ -181,7 +181,7 @@ export class Candidacy {
    * slots, this node would propose into slots that are already decided.
    */
   aheadOfUs(): MemberSlot | null {
-    const { log, rules } = this.#parts;
+    const { log, rules } = this.#deps;
     let needed = log.decidedUpTo;
     let ahead: MemberSlot | null = null;
     for (const [member, report] of this.#reports) {
@@ -198,7 +198,7 @@ export class Candidacy {
    * anything accepted after it belongs to another configuration or was never chosen.
    */
   proposals(): PaxosEntry[] {
-    const { log, rules } = this.#parts;
+    const { log, rules } = this.#deps;
     let { barrier } = log;
     let upTo = log.acceptedUpTo;
     for (const slot of this.#reported.keys()) upTo = Math.max(upTo, slot);
@@ -214,19 +214,19 @@ export class Candidacy {
   }
 
   #isStop({ value }: Pick<PaxosEntry, 'value'>): boolean {
-    const { membership, rules } = this.#parts;
+    const { membership, rules } = this.#deps;
     return rules.isLast(membership.successorIn(value) !== null);
   }
 
   #merge(from: MemberSlot, entries: readonly PaxosEntry[]): boolean {
     const news = entries.filter((entry) => !this.#isOwn(entry));
-    const broken = news.find((entry) => !this.#parts.rules.isIntact(entry));
+    const broken = news.find((entry) => !this.#deps.rules.isIntact(entry));
     if (broken !== undefined) {
-      this.#parts.out.event({ kind: 'digestMismatch', from, slot: broken.slot });
+      this.#deps.out.event({ kind: 'digestMismatch', from, slot: broken.slot });
       return false;
     }
     for (const entry of news) {
-      const binding = this.#parts.rules.binding(this.#reported.get(entry.slot), entry);
+      const binding = this.#deps.rules.binding(this.#reported.get(entry.slot), entry);
       if (binding !== undefined) this.#reported.set(entry.slot, binding);
     }
     return true;
@@ -237,26 +237,26 @@ export class Candidacy {
    * ballot.
    */
   #isOwn({ slot, ballot }: PaxosEntry): boolean {
-    const { log, rules } = this.#parts;
+    const { log, rules } = this.#deps;
     return rules.ownReport(log.get(slot))?.ballot === ballot;
   }
 
   /** The entry that must be proposed in this slot, given the other members' reports and this node's own acceptance. */
   #bound(slot: Slot): PaxosEntry | undefined {
-    const { log, rules } = this.#parts;
+    const { log, rules } = this.#deps;
     const own = rules.ownReport(log.get(slot));
     const reported = this.#reported.get(slot);
     return own === undefined ? reported : rules.binding(reported, own);
   }
 
   #hasReported(member: MemberSlot): boolean {
-    if (member === this.#parts.membership.self) return this.#parts.out.durableUpTo >= this.#ownRecord;
+    if (member === this.#deps.membership.self) return this.#deps.out.durableUpTo >= this.#ownRecord;
     return this.#reports.get(member)?.isComplete === true;
   }
 
   /** For each undecided slot, the members that may have accepted a value there that they have not reported. */
   #hiding(): Map<Slot, Set<MemberSlot>> {
-    const { log, membership } = this.#parts;
+    const { log, membership } = this.#deps;
     const hiding = new Map<Slot, Set<MemberSlot>>();
     this.#addHiding(hiding, membership.self, log.faulty());
     for (const [member, report] of this.#reports) this.#addHiding(hiding, member, report.faulty);
@@ -264,7 +264,7 @@ export class Candidacy {
   }
 
   #addHiding(hiding: Map<Slot, Set<MemberSlot>>, member: MemberSlot, faulty: readonly FaultySlot[]): void {
-    const { log, rules } = this.#parts;
+    const { log, rules } = this.#deps;
     for (const { slot, ballot } of faulty) {
       const intact = Math.max(log.get(slot)?.ballot ?? 0, this.#reported.get(slot)?.ballot ?? 0);
       if (slot <= log.decidedUpTo || !rules.mayHide(ballot, intact)) continue;

@@ -5,9 +5,9 @@ import type { PeerMessage } from '../shared/contract/cluster/peer.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import { textOf } from '../programs/simulator/under-test/lone-core.ts';
 import { PaxosCore } from './core.ts';
-import type { CoreOptions, CoreEffect, RecoveredState } from './interface.ts';
+import type { PaxosCoreOptions, PaxosCoreEffect, RecoveredPaxosState } from './interface.ts';
 
-const OPTIONS: CoreOptions = {
+const OPTIONS: PaxosCoreOptions = {
   self: 1,
   configuration: firstConfiguration([1, 2, 3].map(exampleMember)),
   heartbeatMs: 50,
@@ -17,7 +17,7 @@ const OPTIONS: CoreOptions = {
   maxBatchBytes: 1024,
 };
 
-function sends(effects: CoreEffect[]): { to: number; message: PeerMessage; afterDurable: number }[] {
+function sends(effects: PaxosCoreEffect[]): { to: number; message: PeerMessage; afterDurable: number }[] {
   return effects.filter((effect) => effect.kind === 'send');
 }
 
@@ -130,7 +130,7 @@ describe('an acceptor, by the sentences of Paxos Made Simple', () => {
 describe('a proposer, by the sentences of Paxos Made Simple', () => {
   /** A core that has just sent prepares under the returned ballot, with its own promise durable. */
   function candidate(
-    recovered: RecoveredState | null = null,
+    recovered: RecoveredPaxosState | null = null,
     configuration = OPTIONS.configuration,
   ): { core: PaxosCore; ballot: number } {
     const core = new PaxosCore({ ...OPTIONS, configuration }, recovered);
@@ -266,7 +266,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
       promised: 9999 * 1024,
       configId,
     });
-    const withLearner: CoreOptions['configuration'] = {
+    const withLearner: PaxosCoreOptions['configuration'] = {
       ...OPTIONS.configuration,
       members: [...OPTIONS.configuration.members, { ...exampleMember(4), role: 'learner' }],
     };
@@ -385,7 +385,7 @@ describe('client requests', () => {
     core.step({ kind: 'abandon', request: { origin: 1, boot: 1, sequence: 1 } }, nowMs);
     const request = { origin: 1, boot: 1, sequence: 2 };
     core.step({ kind: 'propose', request, value: Buffer.from('second') }, nowMs);
-    const refusals: CoreEffect[] = [];
+    const refusals: PaxosCoreEffect[] = [];
     for (const endMs = nowMs + 5 * OPTIONS.electionTimeoutMs; nowMs < endMs; nowMs += 10)
       refusals.push(...core.step({ kind: 'tick' }, nowMs).filter((effect) => effect.kind === 'refuse'));
     expect(refusals).toEqual([{ kind: 'refuse', request, reason: 'busy' }]);

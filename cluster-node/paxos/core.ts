@@ -20,69 +20,69 @@ import type {
 import { Acceptor } from './acceptor.ts';
 import { AdaptiveElectionTimeout } from './delays.ts';
 import { Election } from './election.ts';
-import { HealthComparison } from './health-comparison.ts';
+import { VoterHealthComparison } from './health-comparison.ts';
 import {
-  type CoreOptions,
-  type CoreStatus,
-  DEFAULT_UNDECIDED_BYTES,
-  type CoreEffect,
-  type CoreInput,
-  type RecoveredState,
+  type PaxosCoreOptions,
+  type PaxosCoreStatus,
+  DEFAULT_MAX_UNDECIDED_BYTES,
+  type PaxosCoreEffect,
+  type PaxosCoreInput,
+  type RecoveredPaxosState,
 } from './interface.ts';
 import { Jitter } from './jitter.ts';
-import { LagTracker } from './lag.ts';
+import { LagReasonTracker } from './lag.ts';
 import { Learner } from './learner.ts';
-import { CoreMembership } from './membership.ts';
+import { PaxosCoreMembership } from './membership.ts';
 import { EffectOutbox } from './outbox.ts';
-import { type PeerState, Peers } from './peers.ts';
+import { type PeerState, PeerTracker } from './peers.ts';
 import { Proposer } from './proposer.ts';
 import { HeartbeatClock } from './pulse.ts';
-import { ClientReads, ReadConfirmation } from './reads.ts';
+import { PendingClientReads, ReadConfirmation } from './reads.ts';
 import { ReplicaLog } from './replica-log.ts';
-import { ClientRequests } from './requests.ts';
+import { PendingClientRequests } from './requests.ts';
 import { PAXOS_RULES, type PaxosRules } from './rules.ts';
-import { coreStatusOf } from './status.ts';
+import { paxosCoreStatusOf } from './status.ts';
 
 const CATCH_UP_RETRY_HEARTBEATS = 4;
 
 export class PaxosCore {
-  readonly #options: CoreOptions;
-  readonly #membership: CoreMembership;
+  readonly #options: PaxosCoreOptions;
+  readonly #membership: PaxosCoreMembership;
   readonly #out: EffectOutbox;
   readonly #log: ReplicaLog;
-  readonly #health: HealthComparison;
-  readonly #peers: Peers;
+  readonly #health: VoterHealthComparison;
+  readonly #peers: PeerTracker;
   readonly #acceptor: Acceptor;
   readonly #learner: Learner;
   readonly #election: Election;
-  readonly #requests: ClientRequests;
-  readonly #reads: ClientReads;
+  readonly #requests: PendingClientRequests;
+  readonly #reads: PendingClientReads;
   readonly #confirmation: ReadConfirmation;
   readonly #proposer: Proposer;
-  readonly #lag: LagTracker;
+  readonly #lag: LagReasonTracker;
   readonly #pulse: HeartbeatClock;
   /**
    * `recovered` is null for a node that has never run. `rules` are for the simulator's negative controls; leave them out.
    * Throws RangeError when the configuration's quorums need not intersect.
    */
-  constructor(options: CoreOptions, recovered: RecoveredState | null, rules: PaxosRules = PAXOS_RULES) {
+  constructor(options: PaxosCoreOptions, recovered: RecoveredPaxosState | null, rules: PaxosRules = PAXOS_RULES) {
     const promised = recovered?.promised ?? 0;
     const out = new EffectOutbox(rules, promised);
     this.#out = out;
     const { self, heartbeatMs, maxBatchBytes, maxUndecidedSlots } = options;
-    const maxUndecidedBytes = options.maxUndecidedBytes ?? DEFAULT_UNDECIDED_BYTES;
+    const maxUndecidedBytes = options.maxUndecidedBytes ?? DEFAULT_MAX_UNDECIDED_BYTES;
     this.#options = options;
-    const membership = new CoreMembership(self, options.configuration, rules);
+    const membership = new PaxosCoreMembership(self, options.configuration, rules);
     this.#membership = membership;
     const log = new ReplicaLog(recovered, options);
     this.#log = log;
     const delays = new AdaptiveElectionTimeout(options.electionTimeoutMs);
-    const peers = new Peers({ membership, rules, delays, heartbeatMs });
+    const peers = new PeerTracker({ membership, rules, delays, heartbeatMs });
     this.#peers = peers;
     this.#pulse = new HeartbeatClock({ options, delays, peers, log });
     const bounds = { maxBatchBytes, maxUndecidedSlots, maxUndecidedBytes, heartbeatMs };
     this.#acceptor = new Acceptor({ out, log, rules, membership, peers, ...bounds }, promised);
-    this.#health = new HealthComparison({ out, peers, membership, options });
+    this.#health = new VoterHealthComparison({ out, peers, membership, options });
     const jitter = new Jitter(options.seed ^ Math.imul(self, 0x9e3779b1));
     this.#election = new Election({ out, peers, options, jitter, delays }, promised);
     this.#learner = new Learner({
@@ -97,13 +97,13 @@ export class PaxosCore {
       onDecided: (entry) => this.#onDecided(entry),
     });
     const obstacle = () => this.#learner.obstacle;
-    this.#lag = new LagTracker({ out, log, peers, membership, election: this.#election, obstacle });
+    this.#lag = new LagReasonTracker({ out, log, peers, membership, election: this.#election, obstacle });
     const next = (attempt: number) => this.#election.route(this.#acceptor.promised, attempt);
     const propose = (...what: Parameters<Proposer['propose']>) => this.#proposer.propose(...what);
-    this.#requests = new ClientRequests({ out, options, route: { propose, next } });
+    this.#requests = new PendingClientRequests({ out, options, route: { propose, next } });
     const register = (...read: Parameters<Proposer['registerRead']>) => this.#proposer.registerRead(...read);
     const isConnected = (member: MemberSlot) => peers.isPresent(member, out.nowMs);
-    this.#reads = new ClientReads({ out, options, route: { register, next, isConnected } });
+    this.#reads = new PendingClientReads({ out, options, route: { register, next, isConnected } });
     this.#confirmation = new ReadConfirmation({
       rules,
       peers,
@@ -131,7 +131,7 @@ export class PaxosCore {
   }
 
   /** Takes one input at `nowMs` (monotonic) and returns the effects to carry out, in order. `isGathering`: see Outbox. */
-  step(input: CoreInput, nowMs: number, isGathering = false): CoreEffect[] {
+  step(input: PaxosCoreInput, nowMs: number, isGathering = false): PaxosCoreEffect[] {
     this.#out.begin(nowMs);
     this.#out.isGathering = isGathering;
     const recordBefore = this.#out.lastRecord;
@@ -169,8 +169,8 @@ export class PaxosCore {
     return log.page({ fromSlot: slot + 1, upToSlot: log.acceptedUpTo, maxBytes: Number.POSITIVE_INFINITY });
   }
 
-  status(nowMs: number): CoreStatus {
-    return coreStatusOf({
+  status(nowMs: number): PaxosCoreStatus {
+    return paxosCoreStatusOf({
       nowMs,
       log: this.#log,
       peers: this.#peers,
@@ -187,7 +187,7 @@ export class PaxosCore {
     });
   }
 
-  #take(input: CoreInput): void {
+  #take(input: PaxosCoreInput): void {
     switch (input.kind) {
       case 'tick':
         return this.#onTick();
@@ -272,7 +272,12 @@ export class PaxosCore {
     this.#pulse.wake();
   }
 
-  #onSnapshotInstalled({ slot, configuration, barrier, restFrom }: CoreInput & { kind: 'snapshotInstalled' }): void {
+  #onSnapshotInstalled({
+    slot,
+    configuration,
+    barrier,
+    restFrom,
+  }: PaxosCoreInput & { kind: 'snapshotInstalled' }): void {
     if (!this.#learner.onSnapshotInstalled(slot, barrier)) return;
     if (configuration.configId > this.#membership.configId) this.#enter(configuration, slot);
     this.#proposer.endBySnapshot();

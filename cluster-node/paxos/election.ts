@@ -10,10 +10,10 @@
 import { type Ballot, ballotMemberSlot, type MemberSlot, type Slot } from '../shared/contract/cluster/ballot.ts';
 import type { PrepareMessage } from '../shared/contract/cluster/peer.ts';
 import type { AdaptiveElectionTimeout } from './delays.ts';
-import type { CoreOptions } from './interface.ts';
+import type { PaxosCoreOptions } from './interface.ts';
 import type { Jitter } from './jitter.ts';
 import type { EffectOutbox } from './outbox.ts';
-import type { PeerState, Peers } from './peers.ts';
+import type { PeerState, PeerTracker } from './peers.ts';
 
 const MAX_BACK_OFF_DOUBLINGS = 4;
 /**
@@ -34,10 +34,10 @@ const BEHIND_PENALTY_HEARTBEATS = 2;
  */
 const IMPAIRED_PENALTY_HEARTBEATS = 6;
 
-interface Parts {
+interface Deps {
   readonly out: EffectOutbox;
-  readonly peers: Peers;
-  readonly options: CoreOptions;
+  readonly peers: PeerTracker;
+  readonly options: PaxosCoreOptions;
   readonly jitter: Jitter;
   readonly delays: AdaptiveElectionTimeout;
 }
@@ -58,22 +58,22 @@ export class Election {
   #highestSeenAtMs = 0;
   /** The first prepare of the latest campaign that this node has heard. */
   #firstPrepare: { readonly ballot: Ballot; readonly fromSlot: Slot; readonly atMs: number } | null = null;
-  #parts: Parts;
+  #deps: Deps;
 
-  constructor(parts: Parts, highestSeen: Ballot) {
-    this.#parts = parts;
+  constructor(deps: Deps, highestSeen: Ballot) {
+    this.#deps = deps;
     this.highestSeen = highestSeen;
   }
 
   sawBallot(ballot: Ballot): void {
     if (ballot <= this.highestSeen) return;
     this.highestSeen = ballot;
-    this.#highestSeenAtMs = this.#parts.out.nowMs;
+    this.#highestSeenAtMs = this.#deps.out.nowMs;
   }
 
   /** Records contact with the leader of `ballot` (possibly this node). Returns whether the leader or ballot changed. */
   follow(leader: MemberSlot, ballot: Ballot): boolean {
-    const { out, peers } = this.#parts;
+    const { out, peers } = this.#deps;
     if (ballot === this.leaderBallot && out.nowMs < (peers.get(leader)?.staleUntilMs ?? 0)) return false;
     this.#contactAtMs = out.nowMs;
     this.#dueAtMs = null;
@@ -87,7 +87,7 @@ export class Election {
 
   /** Subtracts `ms` from the time for which the leader and rival candidates have been silent. */
   excuse(ms: number): void {
-    this.#contactAtMs = Math.min(this.#parts.out.nowMs, this.#contactAtMs + ms);
+    this.#contactAtMs = Math.min(this.#deps.out.nowMs, this.#contactAtMs + ms);
     if (this.#dueAtMs !== null) this.#dueAtMs += ms;
   }
 
@@ -101,12 +101,12 @@ export class Election {
 
   /** Whether the believed leader was heard lately and this acceptor is not bound to a higher ballot. */
   isContent(promised: Ballot): boolean {
-    return this.#parts.out.nowMs < this.contentUntilMs(promised);
+    return this.#deps.out.nowMs < this.contentUntilMs(promised);
   }
 
   /** When this node stops being content unless it hears the leader again. */
   contentUntilMs(promised: Ballot): number {
-    const { options, delays } = this.#parts;
+    const { options, delays } = this.#deps;
     if (this.leader === 0 || this.leaderBallot < promised) return Number.NEGATIVE_INFINITY;
     return this.leader === options.self ? Number.POSITIVE_INFINITY : this.#contactAtMs + delays.timeoutMs;
   }
@@ -116,7 +116,7 @@ export class Election {
    * get lost. The longer it has taken, the longer this node waits before it discards that work with a higher ballot.
    */
   onPrepare({ ballot, fromSlot }: PrepareMessage): void {
-    const { out, options } = this.#parts;
+    const { out, options } = this.#deps;
     if (this.#firstPrepare?.ballot !== ballot) this.#firstPrepare = { ballot, fromSlot, atMs: out.nowMs };
     const reportingMs = fromSlot > this.#firstPrepare.fromSlot ? out.nowMs - this.#firstPrepare.atMs : 0;
     this.#yield(Math.min(reportingMs, MAX_REPORTING_TIMEOUTS * options.electionTimeoutMs));
@@ -128,7 +128,7 @@ export class Election {
    * until one of the two succeeds.
    */
   failed(pagingMs = 0): void {
-    const { out, options } = this.#parts;
+    const { out, options } = this.#deps;
     this.#failures += 1;
     this.#dueAtMs = out.nowMs + options.heartbeatMs + 2 * pagingMs + this.#delayMs();
   }
@@ -148,24 +148,24 @@ export class Election {
    * block every election.
    */
   get campaignTimeoutMs(): number {
-    const { out, peers, delays } = this.#parts;
+    const { out, peers, delays } = this.#deps;
     return delays.timeoutMs + (peers.isQuorumConnected(out.nowMs) ? this.#slowMs : 0);
   }
 
   /** How much longer than configured this node may wait now, because of delays and slow disks. */
   get extraPatienceMs(): number {
-    return this.#parts.delays.timeoutMs - this.#parts.options.electionTimeoutMs + this.#slowMs;
+    return this.#deps.delays.timeoutMs - this.#deps.options.electionTimeoutMs + this.#slowMs;
   }
 
   /** Call this on every tick without a leader. Heartbeats report disk latency, even during a sync. */
   allowForDisks(quorumSyncMs: number): void {
-    const longestMs = MAX_SLOW_TIMEOUTS * this.#parts.options.electionTimeoutMs;
+    const longestMs = MAX_SLOW_TIMEOUTS * this.#deps.options.electionTimeoutMs;
     this.#slowMs = Math.min(longestMs, Math.max(this.#slowMs, SYNCS_PER_CAMPAIGN * quorumSyncMs));
   }
 
   /** A rival candidate needs as much time as this node. A rival whose disk is stuck is not waited for. */
   #shouldYieldToRival(): boolean {
-    const { out, peers } = this.#parts;
+    const { out, peers } = this.#deps;
     const rival = peers.get(ballotMemberSlot(this.highestSeen));
     if (rival === undefined || rival.health.isDiskFull || rival.health.syncMs > this.#slowMs) return false;
     return out.nowMs - this.#highestSeenAtMs < this.#slowMs && peers.isConnected(rival, out.nowMs);
@@ -180,7 +180,7 @@ export class Election {
    * reconnected and been heard by then, so a false alarm changes nothing.
    */
   onLinkDown(peer: PeerState): void {
-    const { out, options, jitter, delays, peers } = this.#parts;
+    const { out, options, jitter, delays, peers } = this.#deps;
     const patienceMs = (this.leader === options.self ? peers.roundMs : options.heartbeatMs) * (1 + jitter.draw());
     const heardAtMs = out.nowMs - delays.timeoutMs + patienceMs;
     peer.staleUntilMs = out.nowMs + STALE_HEARTBEATS * options.heartbeatMs;
@@ -190,7 +190,7 @@ export class Election {
 
   /** Called on every tick while not content and not a candidate: is it time to start phase 1? */
   isDue({ isBehind, isImpaired }: { isBehind: boolean; isImpaired: boolean }): boolean {
-    const { out, options, peers, jitter } = this.#parts;
+    const { out, options, peers, jitter } = this.#deps;
     if (this.#dueAtMs === null) {
       const penalty = (isBehind ? BEHIND_PENALTY_HEARTBEATS : 0) + (isImpaired ? IMPAIRED_PENALTY_HEARTBEATS : 0);
       this.#dueAtMs = out.nowMs + penalty * options.heartbeatMs + this.#delayMs();
@@ -209,7 +209,7 @@ export class Election {
    * relay, since a content peer may be unable to forward the request or return the answer.
    */
   route(promised: Ballot, attempt: number): MemberSlot {
-    const { out, peers } = this.#parts;
+    const { out, peers } = this.#deps;
     const leader = this.isContent(promised) ? peers.get(this.leader) : undefined;
     if (leader !== undefined && peers.isConnected(leader, out.nowMs)) return leader.member;
     const relays = peers.all.filter((peer) => this.#mayRelay(peer));
@@ -218,17 +218,17 @@ export class Election {
   }
 
   #mayRelay(peer: PeerState): boolean {
-    const { out, peers, options } = this.#parts;
+    const { out, peers, options } = this.#deps;
     return peer.believedLeader !== 0 && peer.believedLeader !== options.self && peers.isConnected(peer, out.nowMs);
   }
 
   #yield(extraMs: number): void {
-    const { out, options, jitter, delays } = this.#parts;
+    const { out, options, jitter, delays } = this.#deps;
     this.#dueAtMs = out.nowMs + delays.timeoutMs + options.electionTimeoutMs * jitter.draw() + extraMs;
   }
 
   #delayMs(): number {
-    const { options, jitter } = this.#parts;
+    const { options, jitter } = this.#deps;
     return options.heartbeatMs * 2 ** Math.min(this.#failures, MAX_BACK_OFF_DOUBLINGS) * jitter.draw();
   }
 }

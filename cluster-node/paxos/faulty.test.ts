@@ -4,7 +4,7 @@ import { firstConfiguration } from '../shared/contract/cluster/configuration.ts'
 import type { PaxosEntry, PeerMessage } from '../shared/contract/cluster/peer.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
-import type { RecoveredState } from './interface.ts';
+import type { RecoveredPaxosState } from './interface.ts';
 
 function entry(slot: number, ballot: number, text: string): PaxosEntry {
   const value = Buffer.from(text);
@@ -12,12 +12,12 @@ function entry(slot: number, ballot: number, text: string): PaxosEntry {
 }
 
 /** The recovered state of a node that had promised ballot 2051 (round 2 of member 3) and decided nothing. */
-function recovered(state: Partial<RecoveredState>): () => RecoveredState {
+function recovered(state: Partial<RecoveredPaxosState>): () => RecoveredPaxosState {
   return () => ({ promised: 2051, decidedUpTo: 0, accepted: [], faulty: [], ...state });
 }
 
 /** The entries are on the disks too, as they would be. */
-function started(states: Record<number, Partial<RecoveredState>>, running: readonly number[]): DiskCluster {
+function started(states: Record<number, Partial<RecoveredPaxosState>>, running: readonly number[]): DiskCluster {
   const members = Object.keys(states).map(Number);
   const cluster = new DiskCluster(members, { configuration: firstConfiguration(members.map(exampleMember)) });
   for (const member of members) {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { coreParts } from '../programs/simulator/under-test/core-parts.ts';
 import { range } from '../programs/simulator/under-test/lone-core.ts';
-import { ResponseSizeLimiter } from './answer-sizes.ts';
+import { PeerResponseSizeLimiter } from './answer-sizes.ts';
 import { SendWindow } from './send-window.ts';
 
 const LIMITS = { maxBatchBytes: 65_536, heartbeatMs: 50 };
@@ -15,7 +15,7 @@ it.for([
   ({ latencyMs, inTimeMs }) => {
     const { peers, hear } = coreParts();
     hear(2).latencyMs = latencyMs;
-    const sizes = new ResponseSizeLimiter({ ...LIMITS, peers }, 2);
+    const sizes = new PeerResponseSizeLimiter({ ...LIMITS, peers }, 2);
     const kibibytes = (fromSlot: number, nowMs: number) => sizes.next(2, fromSlot, nowMs) / 1024;
     expect(range(1, 5).map((slot) => kibibytes(slot, slot * inTimeMs))).toEqual([16, 32, 64, 128, 128]);
     // The first request is late, and the others repeat it.

@@ -1,7 +1,7 @@
 /** The leader's view of one other member: what it was sent, what it acknowledged, and when to resend. */
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { AcceptedMessage } from '../shared/contract/cluster/peer.ts';
-import { type InFlightMessage, SendWindow, type WindowLimits } from './send-window.ts';
+import { type InFlightMessage, SendWindow, type SendWindowLimits } from './send-window.ts';
 
 const PATIENCE_HEARTBEATS = 2;
 const MAX_PATIENCE_DOUBLINGS = 2;
@@ -21,7 +21,7 @@ export class FollowerProgress {
   #failures = 0;
   readonly #heartbeatMs: number;
 
-  constructor(limits: WindowLimits, sentUpTo: Slot, nowMs: number) {
+  constructor(limits: SendWindowLimits, sentUpTo: Slot, nowMs: number) {
     this.#window = new SendWindow(limits);
     this.#heartbeatMs = limits.heartbeatMs;
     this.sentUpTo = sentUpTo;

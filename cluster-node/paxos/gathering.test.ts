@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
-import type { CoreInput } from './interface.ts';
+import type { PaxosCoreInput } from './interface.ts';
 
 function idleLeader() {
   const cluster = new DiskCluster([1, 2, 3], { maxUndecidedSlots: 3 });
   cluster.run(1000);
   const origin = cluster.establish();
   /** The number of entries in each accept that leaves. */
-  const step = (input: CoreInput, isGathering: boolean) =>
+  const step = (input: PaxosCoreInput, isGathering: boolean) =>
     cluster.processes
       .get(origin)
       ?.core.step(input, cluster.nowMs, isGathering)

@@ -5,10 +5,10 @@
  */
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import type { NodeHealth } from '../shared/contract/cluster/peer.ts';
-import type { CoreOptions } from './interface.ts';
-import type { CoreMembership } from './membership.ts';
+import type { PaxosCoreOptions } from './interface.ts';
+import type { PaxosCoreMembership } from './membership.ts';
 import type { EffectOutbox } from './outbox.ts';
-import type { PeerState, Peers } from './peers.ts';
+import type { PeerState, PeerTracker } from './peers.ts';
 
 /** A latency counts as much worse when it is this many times as high as the other node's. */
 const WORSE_RATIO = 5;
@@ -31,27 +31,27 @@ const QUIET_TIMEOUTS_DISK_FULL = 4;
 
 export const UNMEASURED_HEALTH: NodeHealth = { syncMs: 0, loopLagMs: 0, isDiskFull: false };
 
-export interface HandOver {
+export interface HandoverDecision {
   readonly target: MemberSlot;
   readonly reason: 'slowDisk' | 'slowLoop' | 'diskFull';
 }
 
-interface Parts {
+interface Deps {
   readonly out: EffectOutbox;
-  readonly peers: Peers;
-  readonly membership: CoreMembership;
-  readonly options: CoreOptions;
+  readonly peers: PeerTracker;
+  readonly membership: PaxosCoreMembership;
+  readonly options: PaxosCoreOptions;
 }
 
-export class HealthComparison {
+export class VoterHealthComparison {
   /** This node's own health measurements. */
   own: NodeHealth = UNMEASURED_HEALTH;
   #worseRounds = 0;
   #last = { target: 0, atMs: Number.NEGATIVE_INFINITY };
-  #parts: Parts;
+  #deps: Deps;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
   /** Whether a connected voter is so much faster that it should lead instead of this node. */
@@ -61,7 +61,7 @@ export class HealthComparison {
 
   /** How long a sync takes on the slowest disk that an election needs; 0 without a quorum. */
   quorumSyncMs(): number {
-    const { out, peers, membership } = this.#parts;
+    const { out, peers, membership } = this.#deps;
     const syncMsOf = (member: MemberSlot) => {
       const { syncMs, isDiskFull } = peers.get(member)?.health ?? this.own;
       return peers.isPresent(member, out.nowMs) && !isDiskFull ? syncMs : Number.POSITIVE_INFINITY;
@@ -72,8 +72,8 @@ export class HealthComparison {
   }
 
   /** Call this once in each heartbeat interval while this node leads. Returns the voter to hand over to now; null: keep leading. */
-  onLeaderRound(): HandOver | null {
-    const { out, options } = this.#parts;
+  onLeaderRound(): HandoverDecision | null {
+    const { out, options } = this.#deps;
     const better = this.#better();
     this.#worseRounds = better === null ? 0 : this.#worseRounds + 1;
     if (better === null) return null;
@@ -88,12 +88,12 @@ export class HealthComparison {
   }
 
   /** The fastest connected voter that is much better than this node in one figure and not much worse in the other. */
-  #better(): HandOver | null {
-    const { out, peers, membership } = this.#parts;
-    let best: { readonly peer: PeerState; readonly reason: HandOver['reason'] } | null = null;
+  #better(): HandoverDecision | null {
+    const { out, peers, membership } = this.#deps;
+    let best: { readonly peer: PeerState; readonly reason: HandoverDecision['reason'] } | null = null;
     for (const peer of peers.all) {
       if (peer.health.isDiskFull || membership.roleOf(peer.member) !== 'voter') continue;
-      const reason = handOverReason(this.own, peer.health);
+      const reason = leaderHandoverReason(this.own, peer.health);
       if (reason === null || !peers.isConnected(peer, out.nowMs)) continue;
       if (best === null || slowness(peer.health) < slowness(best.peer.health)) best = { peer, reason };
     }
@@ -102,7 +102,7 @@ export class HealthComparison {
 }
 
 /** Why a leader with the health `own` would hand over to one with `other`. null: it would not. */
-export function handOverReason(own: NodeHealth, other: NodeHealth): HandOver['reason'] | null {
+export function leaderHandoverReason(own: NodeHealth, other: NodeHealth): HandoverDecision['reason'] | null {
   if (own.isDiskFull) return 'diskFull';
   if (hasWorseDisk(own, other) && !hasWorseLoop(other, own)) return 'slowDisk';
   if (hasWorseLoop(own, other) && !hasWorseDisk(other, own)) return 'slowLoop';

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import { coreParts } from '../programs/simulator/under-test/core-parts.ts';
 import { HEALTHY, range, voters } from '../programs/simulator/under-test/lone-core.ts';
-import { HealthComparison, handOverReason } from './health-comparison.ts';
+import { VoterHealthComparison, leaderHandoverReason } from './health-comparison.ts';
 
 const health = (syncMs: number, loopLagMs = 1) => ({ ...HEALTHY, syncMs, loopLagMs });
 const FULL = { ...health(1), isDiskFull: true };
@@ -17,12 +17,12 @@ it.for([
   [health(99), health(1, 999), null],
   [health(1, 999), health(99), null],
 ] as const)('compares %j with %j: %s', ([own, other, reason]) => {
-  expect(handOverReason(own, other)).toBe(reason);
+  expect(leaderHandoverReason(own, other)).toBe(reason);
 });
 
 it('expects an election to wait for the slowest disk of the fastest connected quorum', () => {
   const parts = coreParts({ configuration: voters(5) });
-  const comparison = new HealthComparison(parts);
+  const comparison = new VoterHealthComparison(parts);
   comparison.own = health(300);
   parts.connect(2, { health: FULL });
   parts.connect(3, { health: health(20) });
@@ -39,7 +39,7 @@ it.for([
 ])('hands over to the fastest connected voter in the rounds $rounds', ({ own, rounds }) => {
   const members = [...voters(6).members, { ...exampleMember(7), role: 'learner' } as const];
   const parts = coreParts({ configuration: { ...voters(7), members } });
-  const comparison = new HealthComparison(parts);
+  const comparison = new VoterHealthComparison(parts);
   comparison.own = own;
   expect(comparison.isImpaired()).toBe(own.isDiskFull);
   const others = [

@@ -7,13 +7,17 @@
  */
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Barrier } from '../shared/contract/cluster/barrier.ts';
-import type { ChangeRefusal, Configuration, ConfigurationChange } from '../shared/contract/cluster/configuration.ts';
+import type {
+  MemberChangeRefusal,
+  Configuration,
+  ConfigurationChange,
+} from '../shared/contract/cluster/configuration.ts';
 import type { PaxosEntry, FaultySlot, NodeHealth, PeerMessage, RequestId } from '../shared/contract/cluster/peer.ts';
 
-export const DEFAULT_UNDECIDED_BYTES = 64 * 1024 * 1024;
+export const DEFAULT_MAX_UNDECIDED_BYTES = 64 * 1024 * 1024;
 
 /** The core's construction options. Times are in milliseconds. */
-export interface CoreOptions {
+export interface PaxosCoreOptions {
   readonly self: MemberSlot;
   /** The configuration at the first undecided slot. `self` may be a learner in it, or (once removed) absent. */
   readonly configuration: Configuration;
@@ -36,7 +40,7 @@ export interface CoreOptions {
   /**
    * Byte limit on the undecided values (proposed or queued) at a leader, and likewise on the values that an origin
    * waits for; beyond it a proposal is answered `busy`. The last value admitted may exceed it. Default:
-   * DEFAULT_UNDECIDED_BYTES.
+   * DEFAULT_MAX_UNDECIDED_BYTES.
    */
   readonly maxUndecidedBytes?: number;
   /**
@@ -56,7 +60,7 @@ export interface CoreOptions {
  * What a restarted node knows from its disk. The runtime executes everything up to `decidedUpTo` from its own log; the core
  * delivers from `decidedUpTo + 1` on and counts what comes before as applied.
  */
-export interface RecoveredState {
+export interface RecoveredPaxosState {
   readonly promised: Ballot;
   readonly decidedUpTo: Slot;
   /** The highest accepted entry of every slot that is on disk from `decidedUpTo + 1` on, ascending. */
@@ -68,7 +72,7 @@ export interface RecoveredState {
 /**
  * A record that must reach the disk. The core numbers records consecutively (`sequence`), from 1 at each process start.
  */
-export type DurableRecord =
+export type DurablePaxosRecord =
   | { readonly kind: 'promised'; readonly ballot: Ballot }
   | { readonly kind: 'accepted'; readonly entry: PaxosEntry }
   /**
@@ -77,7 +81,7 @@ export type DurableRecord =
    */
   | { readonly kind: 'decided'; readonly upTo: Slot };
 
-export type CoreInput =
+export type PaxosCoreInput =
   /** Drives every timer; five times a heartbeat interval, but not needed before `PaxosCore.restsUntilMs`. */
   | { readonly kind: 'tick' }
   | { readonly kind: 'message'; readonly from: MemberSlot; readonly message: PeerMessage }
@@ -138,9 +142,9 @@ export type CoreInput =
   /** This node's own health measurements; sent once a second or when they change significantly. */
   | { readonly kind: 'health'; readonly health: NodeHealth };
 
-export type CoreEffect =
+export type PaxosCoreEffect =
   | { readonly kind: 'send'; readonly to: MemberSlot; readonly message: PeerMessage; readonly afterDurable: number }
-  | { readonly kind: 'persist'; readonly sequence: number; readonly record: DurableRecord }
+  | { readonly kind: 'persist'; readonly sequence: number; readonly record: DurablePaxosRecord }
   /** A decided entry, in slot order and once per process run. Execute it, then report `applied`. */
   | { readonly kind: 'deliver'; readonly entry: PaxosEntry }
   /** All earlier slots are applied, and nothing more is proposed until `fill`, which must follow at once. */
@@ -162,10 +166,10 @@ export type CoreEffect =
    * without `snapshotInstalled` or `snapshotFailed`; a fetch that is still making progress continues.
    */
   | { readonly kind: 'fetchSnapshot'; readonly from: MemberSlot; readonly slot: Slot }
-  | { readonly kind: 'event'; readonly event: CoreEvent };
+  | { readonly kind: 'event'; readonly event: PaxosCoreEvent };
 
 /** Protocol events for the timeline; never needed for correctness. */
-export type CoreEvent =
+export type PaxosCoreEvent =
   | {
       readonly kind: 'electionStarted';
       readonly ballot: Ballot;
@@ -184,7 +188,7 @@ export type CoreEvent =
   | {
       readonly kind: 'reconfigureRefused';
       readonly change: ConfigurationChange;
-      readonly refusal: ChangeRefusal | 'leadershipLost';
+      readonly refusal: MemberChangeRefusal | 'leadershipLost';
       readonly reason: string;
     }
   /** The leader hands over because its own disk or event loop is much worse than the target's. */
@@ -200,7 +204,7 @@ export type CoreEvent =
   | { readonly kind: 'digestMismatch'; readonly from: MemberSlot; readonly slot: Slot };
 
 /** The core's state at the time of the call, for status reports and samples. */
-export interface CoreStatus {
+export interface PaxosCoreStatus {
   readonly role: 'leader' | 'candidate' | 'follower';
   readonly believedLeader: MemberSlot;
   readonly leaderBallot: Ballot;

@@ -4,47 +4,47 @@
  */
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Election } from './election.ts';
-import type { CoreMembership } from './membership.ts';
+import type { PaxosCoreMembership } from './membership.ts';
 import type { EffectOutbox } from './outbox.ts';
-import type { Peers } from './peers.ts';
+import type { PeerTracker } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
 
 const ROUNDS_TO_BE_BEHIND = 10;
 
-interface Parts {
+interface Deps {
   readonly out: EffectOutbox;
   readonly log: ReplicaLog;
-  readonly peers: Peers;
-  readonly membership: CoreMembership;
+  readonly peers: PeerTracker;
+  readonly membership: PaxosCoreMembership;
   readonly election: Pick<Election, 'leader'>;
   /** A description of what blocks catch-up, if that is more than waiting for a peer's answer. */
   readonly obstacle: () => string | null;
 }
 
-export class LagTracker {
+export class LagReasonTracker {
   #stillRounds = 0;
   #decidedUpTo: Slot = 0;
-  #parts: Parts;
+  #deps: Deps;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
   /** Call this once per heartbeat interval. */
   onRound(): void {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     const isStill = log.decidedUpTo === this.#decidedUpTo && log.decidedUpTo < this.#credibleUpTo;
     this.#stillRounds = isStill ? this.#stillRounds + 1 : 0;
     this.#decidedUpTo = log.decidedUpTo;
   }
 
   get #credibleUpTo(): Slot {
-    return this.#parts.peers.credibleUpTo(this.#parts.election.leader);
+    return this.#deps.peers.credibleUpTo(this.#deps.election.leader);
   }
 
   /** The reason for the lag; null while this node keeps up. */
   text(): string | null {
-    const { out, log, peers, membership, obstacle } = this.#parts;
+    const { out, log, peers, membership, obstacle } = this.#deps;
     const { configId, self } = membership;
     if (membership.isRemoved) return `member ${self} is no longer in the cluster, as of configuration ${configId}`;
     const waitsFor = obstacle();

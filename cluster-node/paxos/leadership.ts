@@ -6,20 +6,20 @@
  */
 
 import { crc32Of } from '../shared/basics/digest.ts';
-import { reportViolation } from '../shared/basics/invariant.ts';
+import { reportInvariantViolation } from '../shared/basics/invariant.ts';
 import { NumberMap } from '../shared/basics/number-map.ts';
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import { type Configuration, encodeConfiguration } from '../shared/contract/cluster/configuration.ts';
 import type { AcceptMessage, AcceptedMessage, PaxosEntry, RequestId } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { FollowerProgress } from './follower.ts';
-import { type CoreOptions, TICKS_PER_HEARTBEAT } from './interface.ts';
+import { type PaxosCoreOptions, TICKS_PER_HEARTBEAT } from './interface.ts';
 import type { Learner } from './learner.ts';
-import type { CoreMembership } from './membership.ts';
+import type { PaxosCoreMembership } from './membership.ts';
 import type { EffectOutbox } from './outbox.ts';
-import type { Peers } from './peers.ts';
+import type { PeerTracker } from './peers.ts';
 import type { QuorumSystem } from './quorum.ts';
-import { ENTRY_OVERHEAD_BYTES, type ReplicaLog } from './replica-log.ts';
+import { LOG_ENTRY_OVERHEAD_BYTES, type ReplicaLog } from './replica-log.ts';
 import { SlotReservations } from './reservations.ts';
 import type { PaxosRules } from './rules.ts';
 import { MESSAGE_OVERHEAD_BYTES } from './send-window.ts';
@@ -31,15 +31,15 @@ const MAX_BATCH_SLOTS = 2048;
 /** Below this size, a batch costs the nodes more for its messages and syncs than for its values. */
 const SMALL_BATCH_BYTES = 32 * 1024;
 
-interface Parts {
+interface Deps {
   readonly out: EffectOutbox;
   readonly log: ReplicaLog;
   readonly acceptor: Acceptor;
   readonly learner: Learner;
-  readonly peers: Peers;
-  readonly membership: CoreMembership;
+  readonly peers: PeerTracker;
+  readonly membership: PaxosCoreMembership;
   readonly rules: PaxosRules;
-  readonly options: CoreOptions;
+  readonly options: PaxosCoreOptions;
 }
 
 interface Proposal {
@@ -77,20 +77,20 @@ export class Leadership {
   #known = new NumberMap<true>();
   #gatheredBytes = 0;
   #followers = new Map<MemberSlot, FollowerProgress>();
-  #parts: Parts;
+  #deps: Deps;
 
-  constructor(parts: Parts, ballot: Ballot, recovered: readonly PaxosEntry[]) {
-    this.#parts = parts;
+  constructor(deps: Deps, ballot: Ballot, recovered: readonly PaxosEntry[]) {
+    this.#deps = deps;
     this.ballot = ballot;
-    this.reservations = new SlotReservations(parts.out);
-    this.configId = parts.membership.configId;
-    this.#quorums = parts.membership.quorums;
-    this.#proposedUpTo = parts.log.decidedUpTo;
-    this.takeover = new LeaderTakeover(parts, ballot, recovered);
-    for (const { member } of parts.peers.all)
-      this.#followers.set(member, new FollowerProgress(parts.options, parts.log.decidedUpTo, parts.out.nowMs));
+    this.reservations = new SlotReservations(deps.out);
+    this.configId = deps.membership.configId;
+    this.#quorums = deps.membership.quorums;
+    this.#proposedUpTo = deps.log.decidedUpTo;
+    this.takeover = new LeaderTakeover(deps, ballot, recovered);
+    for (const { member } of deps.peers.all)
+      this.#followers.set(member, new FollowerProgress(deps.options, deps.log.decidedUpTo, deps.out.nowMs));
     this.#hasStop = this.#isStopped = this.takeover.endsWithStop;
-    parts.acceptor.accept(ballot, []);
+    deps.acceptor.accept(ballot, []);
     for (const { digest } of recovered) this.#known.set(digest, true);
     this.flush();
   }
@@ -101,7 +101,7 @@ export class Leadership {
   }
 
   get #inFlightSlots(): number {
-    return this.#proposedUpTo - this.#parts.log.decidedUpTo;
+    return this.#proposedUpTo - this.#deps.log.decidedUpTo;
   }
 
   /**
@@ -110,13 +110,13 @@ export class Leadership {
    * harmless, since the second value is also resent.
    */
   propose(value: Uint8Array, digest: number, origin: MemberSlot): boolean {
-    const isForwarded = origin !== this.#parts.options.self;
+    const isForwarded = origin !== this.#deps.options.self;
     if (isForwarded && this.#known.has(digest)) return true;
     if (this.#isFull(value)) return false;
     if (isForwarded) this.#known.set(digest, true);
     this.#gather({ value, digest, isStop: false });
     const follower = this.#followers.get(origin);
-    if (follower !== undefined) follower.awaitsUpTo = this.#parts.log.decidedUpTo + this.undecidedSlots;
+    if (follower !== undefined) follower.awaitsUpTo = this.#deps.log.decidedUpTo + this.undecidedSlots;
     this.flush();
     return true;
   }
@@ -150,7 +150,7 @@ export class Leadership {
    */
   stop(next: Configuration): void {
     if (this.#hasStop || this.isPaused)
-      reportViolation('a configuration ends once, and not during a transfer', { configId: this.configId });
+      reportInvariantViolation('a configuration ends once, and not during a transfer', { configId: this.configId });
     const value = encodeConfiguration(next);
     this.#hasStop = true;
     this.#gather({ value, digest: crc32Of(value), isStop: true });
@@ -159,14 +159,14 @@ export class Leadership {
 
   /** The slot up to which this member's log is durable under this ballot; 0 if unknown. */
   durableUpTo(member: MemberSlot): Slot {
-    const { acceptor, membership, rules } = this.#parts;
+    const { acceptor, membership, rules } = this.#deps;
     if (member !== membership.self) return this.#followers.get(member)?.durableUpTo ?? 0;
     return rules.ownCount(acceptor.durableUpTo, acceptor.receivedUpTo);
   }
 
   /** Proposes the next batch, unless a batch is in flight or more proposals are imminent. True if it sent anything. */
   flush(): boolean {
-    if (this.isPaused || this.#parts.out.isGathering || this.#isBatchInFlight()) return false;
+    if (this.isPaused || this.#deps.out.isGathering || this.#isBatchInFlight()) return false;
     const entries = this.takeover.unproposedSlots > 0 ? this.#takeFromTakeover() : this.#takeBatch();
     if (entries.length === 0) return false;
     this.#sendBatch(entries);
@@ -184,8 +184,8 @@ export class Leadership {
 
   onAccepted(from: MemberSlot, message: AcceptedMessage): void {
     const follower = this.#followers.get(from);
-    if (follower === undefined || !this.#parts.rules.isAnswer(message.ballot, this.ballot)) return;
-    follower.onAccepted(message, this.#parts.out.nowMs);
+    if (follower === undefined || !this.#deps.rules.isAnswer(message.ballot, this.ballot)) return;
+    follower.onAccepted(message, this.#deps.out.nowMs);
     this.count();
     if (follower.sentUpTo < this.#proposedUpTo) this.#sendRest(from, follower);
   }
@@ -196,7 +196,7 @@ export class Leadership {
    * left to decide.
    */
   count(): void {
-    const { log, learner, out, membership, peers } = this.#parts;
+    const { log, learner, out, membership, peers } = this.#deps;
     const chosenUpTo = this.#quorums.phase2UpTo((member) => this.durableUpTo(member));
     const before = log.decidedUpTo;
     if (chosenUpTo > before) {
@@ -220,7 +220,7 @@ export class Leadership {
   get restsUntilMs(): number {
     if (this.#owesNotice && this.undecidedSlots > 0) return Number.NEGATIVE_INFINITY;
     if (!this.#owesNotice && this.undecidedSlots === 0) return Number.POSITIVE_INFINITY;
-    return this.#batchSentAtMs + this.#parts.options.heartbeatMs / TICKS_PER_HEARTBEAT;
+    return this.#batchSentAtMs + this.#deps.options.heartbeatMs / TICKS_PER_HEARTBEAT;
   }
 
   onTick(): void {
@@ -236,7 +236,7 @@ export class Leadership {
 
   /** Starts resending missing entries to followers whose answers are overdue. */
   resend(): void {
-    const { out, peers } = this.#parts;
+    const { out, peers } = this.#deps;
     for (const [member, follower] of this.#followers) {
       const peer = peers.get(member);
       if (follower.durableUpTo >= this.#proposedUpTo || !follower.isOverdue(out.nowMs)) continue;
@@ -252,7 +252,7 @@ export class Leadership {
    * sent.
    */
   #sendRest(member: MemberSlot, follower: FollowerProgress): boolean {
-    const { out, options, log } = this.#parts;
+    const { out, options, log } = this.#deps;
     let isSent = false;
     for (let room = follower.roomBytes; room > 0; room = follower.roomBytes) {
       const fromSlot = Math.max(follower.sentUpTo, log.decidedUpTo) + 1;
@@ -275,7 +275,7 @@ export class Leadership {
   }
 
   #isFull(value?: Uint8Array): boolean {
-    const { log, options } = this.#parts;
+    const { log, options } = this.#deps;
     return exceedsUndecidedLimit(options, this.undecidedSlots, log.undecidedBytes + this.#gatheredBytes, value);
   }
 
@@ -286,7 +286,7 @@ export class Leadership {
   }
 
   #isBatchInFlight(): boolean {
-    const { out, log } = this.#parts;
+    const { out, log } = this.#deps;
     if (log.decidedUpTo >= this.#proposedUpTo) return false;
     return out.durableUpTo < this.#batchRecord || this.#isWorthWaiting();
   }
@@ -296,7 +296,7 @@ export class Leadership {
    * at their disks.
    */
   #isWorthWaiting(): boolean {
-    const { out, peers, options } = this.#parts;
+    const { out, peers, options } = this.#deps;
     if (this.#gathered.length === 0 || this.#gatheredBytes >= SMALL_BATCH_BYTES) return false;
     return this.#quorums.phase2(
       (member) => peers.isPresent(member, out.nowMs) && (peers.get(member)?.latencyMs ?? 0) < (options.nearMs ?? 0),
@@ -308,34 +308,34 @@ export class Leadership {
    * more entries than acceptors take at once.
    */
   #takeFromTakeover(): readonly PaxosEntry[] {
-    return this.takeover.take(Math.min(MAX_BATCH_SLOTS, this.#parts.options.maxUndecidedSlots - this.#inFlightSlots));
+    return this.takeover.take(Math.min(MAX_BATCH_SLOTS, this.#deps.options.maxUndecidedSlots - this.#inFlightSlots));
   }
 
   #takeBatch(): PaxosEntry[] {
     const entries: PaxosEntry[] = [];
     if (this.#gathered.length === 0 || !this.takeover.allowsNewValues) return entries;
     let bytes = 0;
-    if (this.#gathered[0] === RESERVED && !this.#isStopped && this.#parts.log.appliedUpTo === this.#proposedUpTo)
+    if (this.#gathered[0] === RESERVED && !this.#isStopped && this.#deps.log.appliedUpTo === this.#proposedUpTo)
       this.reservations.offer(this.#proposedUpTo + 1);
     for (const proposal of this.#gathered) {
       if (this.#isStopped || proposal === RESERVED) break;
       const { value, digest, isStop } = proposal;
       bytes += value.length;
-      if (entries.length > 0 && (bytes > this.#parts.options.maxBatchBytes || entries.length >= MAX_BATCH_SLOTS)) break;
+      if (entries.length > 0 && (bytes > this.#deps.options.maxBatchBytes || entries.length >= MAX_BATCH_SLOTS)) break;
       entries.push({ slot: this.#proposedUpTo + entries.length + 1, ballot: this.ballot, value, digest });
       this.#gatheredBytes -= value.length;
-      this.#isStopped = this.#parts.rules.isLast(isStop);
+      this.#isStopped = this.#deps.rules.isLast(isStop);
     }
     if (entries.length > 0) this.#gathered = this.#gathered.slice(entries.length);
     return entries;
   }
 
   #sendBatch(entries: readonly PaxosEntry[]): void {
-    const { acceptor, out, peers } = this.#parts;
+    const { acceptor, out, peers } = this.#deps;
     const before = this.#proposedUpTo;
     const slot = entries[0]?.slot ?? 0;
     if (slot !== before + 1)
-      reportViolation('a leader proposes each slot once, in order', { slot, proposedUpTo: before });
+      reportInvariantViolation('a leader proposes each slot once, in order', { slot, proposedUpTo: before });
     this.#proposedUpTo += entries.length;
     acceptor.accept(this.ballot, entries);
     this.#batchRecord = out.lastRecord;
@@ -355,17 +355,17 @@ export class Leadership {
   }
 
   #sendAccept(to: MemberSlot, entries: readonly PaxosEntry[]): void {
-    this.#parts.out.send(to, this.#acceptOf(entries));
+    this.#deps.out.send(to, this.#acceptOf(entries));
   }
 
   #acceptOf(entries: readonly PaxosEntry[]): AcceptMessage {
-    return { kind: 'accept', ballot: this.ballot, entries, decidedUpTo: this.#parts.log.decidedUpTo };
+    return { kind: 'accept', ballot: this.ballot, entries, decidedUpTo: this.#deps.log.decidedUpTo };
   }
 }
 
 /** The size of an accept on the wire. Small values and no-ops take far more than their own length. */
 function bytesOf(entries: readonly PaxosEntry[]): number {
   let bytes = MESSAGE_OVERHEAD_BYTES;
-  for (const { value } of entries) bytes += ENTRY_OVERHEAD_BYTES + value.length;
+  for (const { value } of entries) bytes += LOG_ENTRY_OVERHEAD_BYTES + value.length;
   return bytes;
 }

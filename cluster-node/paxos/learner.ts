@@ -5,15 +5,15 @@
  * ballot (one value per ballot and slot); anything else is fetched, one page at a time, so that a node far behind neither
  * floods its peers nor is flooded.
  */
-import { reportViolation } from '../shared/basics/invariant.ts';
+import { reportInvariantViolation } from '../shared/basics/invariant.ts';
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Barrier } from '../shared/contract/cluster/barrier.ts';
 import type { CatchUpEntries, PaxosEntry } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
-import { ResponseSizeLimiter } from './answer-sizes.ts';
-import type { CoreInput } from './interface.ts';
+import { PeerResponseSizeLimiter } from './answer-sizes.ts';
+import type { PaxosCoreInput } from './interface.ts';
 import type { EffectOutbox } from './outbox.ts';
-import type { PeerState, Peers } from './peers.ts';
+import type { PeerState, PeerTracker } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
 
@@ -23,14 +23,14 @@ import type { PaxosRules } from './rules.ts';
 const SNAPSHOT_PATIENCE_RETRIES = 600;
 const MAX_PATIENCE_DOUBLINGS = 2;
 
-type LogRead = Extract<CoreInput, { kind: 'logRead' }>;
+type LogRead = Extract<PaxosCoreInput, { kind: 'logRead' }>;
 
-interface Parts {
+interface Deps {
   readonly out: EffectOutbox;
   readonly log: ReplicaLog;
   readonly rules: PaxosRules;
   readonly acceptor: Acceptor;
-  readonly peers: Peers;
+  readonly peers: PeerTracker;
   readonly maxBatchBytes: number;
   readonly heartbeatMs: number;
   /**
@@ -67,13 +67,13 @@ export class Learner {
   #failedFrom: MemberSlot = 0;
   /** Peers for which the runtime reads its log, and since when. */
   #reading = new Map<MemberSlot, number>();
-  readonly #answerSizes: ResponseSizeLimiter;
-  #parts: Parts;
+  readonly #answerSizes: PeerResponseSizeLimiter;
+  #deps: Deps;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
-    this.#answerSizes = new ResponseSizeLimiter(parts, 1);
-    this.#decidedAtLastRound = parts.log.decidedUpTo;
+  constructor(deps: Deps) {
+    this.#deps = deps;
+    this.#answerSizes = new PeerResponseSizeLimiter(deps, 1);
+    this.#decidedAtLastRound = deps.log.decidedUpTo;
   }
 
   /** The leader of `ballot` says that everything up to `upTo` is decided. */
@@ -86,7 +86,7 @@ export class Learner {
 
   /** Decides the local entries that the last notice proves to be chosen. */
   advance(): void {
-    const { log, rules } = this.#parts;
+    const { log, rules } = this.#deps;
     while (log.decidedUpTo < this.#noticeUpTo) {
       const next = log.get(log.decidedUpTo + 1);
       if (next === undefined || !rules.noticeProves(this.#noticeBallot, next)) return;
@@ -96,11 +96,11 @@ export class Learner {
 
   /** Call this when the leader has counted a quorum for all slots up to `upTo`. Their entries are stored here. */
   decideUpTo(upTo: Slot): void {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     while (log.decidedUpTo < upTo) {
       const next = log.get(log.decidedUpTo + 1);
       if (next === undefined)
-        return reportViolation('a leader holds every entry that it decides', { slot: log.decidedUpTo + 1 });
+        return reportInvariantViolation('a leader holds every entry that it decides', { slot: log.decidedUpTo + 1 });
       this.#decide(next);
     }
   }
@@ -109,7 +109,7 @@ export class Learner {
    * Learns consecutive decided entries; skips known ones, stops at a hole or at a value that fails its digest check.
    */
   learn(from: MemberSlot, entries: readonly PaxosEntry[]): void {
-    const { log, out, acceptor, rules } = this.#parts;
+    const { log, out, acceptor, rules } = this.#deps;
     for (const entry of entries) {
       if (entry.slot <= log.decidedUpTo) continue;
       if (entry.slot !== log.decidedUpTo + 1) break;
@@ -130,13 +130,13 @@ export class Learner {
   onCatchUpEntries(from: MemberSlot, message: CatchUpEntries): void {
     if (this.#asked?.fromSlot === message.fromSlot) this.#asked = null;
     this.#unanswered = 0;
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     const before = log.decidedUpTo;
     const needsSnapshot = message.entries.length === 0 && message.snapshotSlot > before;
     if (needsSnapshot && message.fromSlot === before + 1) return this.#fetchSnapshot(from, message.snapshotSlot);
     this.learn(from, message.entries);
     const { fromSlot } = message;
-    if (log.decidedUpTo === before) this.#barren = { member: from, fromSlot, atMs: this.#parts.out.nowMs };
+    if (log.decidedUpTo === before) this.#barren = { member: from, fromSlot, atMs: this.#deps.out.nowMs };
     if (log.decidedUpTo >= message.decidedUpTo) return;
     if (log.decidedUpTo > before) this.ask(from);
     // The peer has decided the next slot but did not send it: its copy is damaged or its disk is failing. Try another
@@ -146,7 +146,7 @@ export class Learner {
 
   /** Asks for the next decided entries, unless an earlier request, or a snapshot, may still bring them. */
   ask(member: MemberSlot): void {
-    const { out, log, retryMs } = this.#parts;
+    const { out, log, retryMs } = this.#deps;
     const fromSlot = log.decidedUpTo + 1;
     const isRecent = (question: Question | null, patienceMs = retryMs) =>
       question !== null && out.nowMs - question.atMs < patienceMs;
@@ -169,7 +169,7 @@ export class Learner {
 
   /** A snapshot brought the state machine to this slot. Returns whether that is beyond the decided slots here. */
   onSnapshotInstalled(slot: Slot, barrier: Barrier | null): boolean {
-    const { log, rules } = this.#parts;
+    const { log, rules } = this.#deps;
     this.#fetch = null;
     this.#failedFrom = 0;
     if (!rules.mayInstall(slot, log.decidedUpTo)) return false;
@@ -182,18 +182,18 @@ export class Learner {
   get obstacle(): string | null {
     if (this.#fetch === null) return null;
     const { slot, from, atMs } = this.#fetch;
-    const seconds = Math.round((this.#parts.out.nowMs - atMs) / 1000);
+    const seconds = Math.round((this.#deps.out.nowMs - atMs) / 1000);
     return `the gap is large, so the snapshot at slot ${slot} is fetched from member ${from}, for ${seconds} s now`;
   }
 
   /** After an accept: if the next decided slot is still missing, requesting it is faster than waiting for a resend. */
   askIfStuck(leader: MemberSlot): void {
-    if (this.#parts.log.decidedUpTo < this.#noticeUpTo) this.ask(leader);
+    if (this.#deps.log.decidedUpTo < this.#noticeUpTo) this.ask(leader);
   }
 
   /** Once a heartbeat interval: asks the most advanced peer when nothing was decided here meanwhile. */
   onRound(): void {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     const isStill = log.decidedUpTo === this.#decidedAtLastRound;
     this.#decidedAtLastRound = log.decidedUpTo;
     const source = isStill ? this.#source() : undefined;
@@ -202,7 +202,7 @@ export class Learner {
 
   /** Answers a peer's catch-up request from memory, or has the runtime read its log: one page at a time for each peer. */
   onCatchUpRequest(from: MemberSlot, fromSlot: Slot): void {
-    const { log, out, retryMs } = this.#parts;
+    const { log, out, retryMs } = this.#deps;
     if (fromSlot >= log.startSlot || fromSlot > log.decidedUpTo) {
       const maxBytes = this.#answerSizes.next(from, fromSlot, out.nowMs);
       const entries = log.page({ fromSlot, upToSlot: log.decidedUpTo, maxBytes });
@@ -216,38 +216,38 @@ export class Learner {
   /** Sends the entries that the runtime read from its log or, if there are none, the slot of its snapshot. */
   onLogRead({ to, fromSlot, entries, snapshotSlot }: LogRead): void {
     this.#reading.delete(to);
-    const decided = entries.filter((entry) => entry.slot <= this.#parts.log.decidedUpTo);
+    const decided = entries.filter((entry) => entry.slot <= this.#deps.log.decidedUpTo);
     this.#sendEntries(to, fromSlot, { entries: decided, snapshotSlot: decided.length > 0 ? 0 : snapshotSlot });
   }
 
   /** Records the decided slot. No vote depends on it, but it shortens recovery, and the node's snapshots wait for it. */
   record(): void {
-    const { log, out } = this.#parts;
+    const { log, out } = this.#deps;
     if (log.decidedUpTo === this.#recordedUpTo) return;
     this.#recordedUpTo = log.decidedUpTo;
     out.persist({ kind: 'decided', upTo: log.decidedUpTo });
   }
 
   #sendEntries(to: MemberSlot, fromSlot: Slot, found: Pick<CatchUpEntries, 'entries' | 'snapshotSlot'>): void {
-    const { decidedUpTo } = this.#parts.log;
-    this.#parts.out.send(to, { kind: 'catchUpEntries', fromSlot, ...found, decidedUpTo });
+    const { decidedUpTo } = this.#deps.log;
+    this.#deps.out.send(to, { kind: 'catchUpEntries', fromSlot, ...found, decidedUpTo });
   }
 
   #fetchSnapshot(from: MemberSlot, slot: Slot): void {
-    const { out } = this.#parts;
+    const { out } = this.#deps;
     if (this.#isFetching()) return;
     this.#fetch = { from, slot, atMs: out.nowMs };
     out.emit({ kind: 'fetchSnapshot', from, slot });
   }
 
   #isFetching(): boolean {
-    const { out, retryMs } = this.#parts;
+    const { out, retryMs } = this.#deps;
     return this.#fetch !== null && out.nowMs - this.#fetch.atMs < SNAPSHOT_PATIENCE_RETRIES * retryMs;
   }
 
   /** The most advanced peer that is ahead of this node. Avoids the peer that just failed, if possible. */
   #source(): PeerState | undefined {
-    const { log, peers, out } = this.#parts;
+    const { log, peers, out } = this.#deps;
     const best = peers.mostDecided(out.nowMs);
     if (best === undefined || best.decidedUpTo <= log.decidedUpTo) return undefined;
     if (best.member !== this.#failedFrom) return best;
@@ -256,8 +256,8 @@ export class Learner {
   }
 
   #decide(entry: PaxosEntry): void {
-    this.#parts.log.decide(entry.slot);
-    this.#parts.out.emit({ kind: 'deliver', entry });
-    this.#parts.onDecided(entry);
+    this.#deps.log.decide(entry.slot);
+    this.#deps.out.emit({ kind: 'deliver', entry });
+    this.#deps.onDecided(entry);
   }
 }

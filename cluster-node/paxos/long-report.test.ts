@@ -1,6 +1,6 @@
 /** Acceptors may hold a lot of accepted but undecided data: up to 64 MiB in production. */
 import { describe, expect, it } from 'vitest';
-import { MORE_PAGES_MARKER, type PromiseMessage } from '../shared/contract/cluster/peer.ts';
+import { MORE_PROMISE_PAGES_MARKER, type PromiseMessage } from '../shared/contract/cluster/peer.ts';
 import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
 import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from '../programs/simulator/under-test/stepped-cluster.ts';
 
@@ -78,7 +78,7 @@ describe('a long report', () => {
       const prepare = { kind: 'prepare', ballot, configId: 1, fromSlot } as const;
       cluster.give(acceptor, { kind: 'message', from: candidate, message: prepare });
       pages = reports(cluster, acceptor).slice(before);
-      expect(pages.at(-1)?.last || pages.at(-1)?.page === MORE_PAGES_MARKER).toBe(true);
+      expect(pages.at(-1)?.last || pages.at(-1)?.page === MORE_PROMISE_PAGES_MARKER).toBe(true);
       fromSlot = (pages.at(-1)?.entries.at(-1)?.slot ?? 0) + 1;
       cluster.run(HEARTBEAT_MS);
     }
@@ -95,7 +95,7 @@ describe('a long report', () => {
       const entries = accepted.slice(at * PAGE, (at + 1) * PAGE);
       const part = {
         fromSlot: at * PAGE + 1,
-        page: MORE_PAGES_MARKER,
+        page: MORE_PROMISE_PAGES_MARKER,
         last: at === 2,
         entries,
         faulty: [],

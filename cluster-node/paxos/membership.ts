@@ -4,7 +4,7 @@
  * Paxos"), so each configuration is a Multi-Paxos of its own: its leader has run phase 1 with its quorums, and proposes
  * in its range only.
  */
-import { reportViolation } from '../shared/basics/invariant.ts';
+import { reportInvariantViolation } from '../shared/basics/invariant.ts';
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import {
   type Configuration,
@@ -15,7 +15,7 @@ import {
 import type { QuorumSystem } from './quorum.ts';
 import type { PaxosRules } from './rules.ts';
 
-export class CoreMembership {
+export class PaxosCoreMembership {
   readonly self: MemberSlot;
   configuration: Configuration;
   quorums: QuorumSystem;
@@ -61,7 +61,7 @@ export class CoreMembership {
   /** Throws RangeError when its quorums need not intersect. */
   enter(configuration: Configuration): void {
     if (configuration.configId <= this.configId)
-      reportViolation('the configuration number only increases', {
+      reportInvariantViolation('the configuration number only increases', {
         next: configuration.configId,
         configId: this.configId,
       });

@@ -2,12 +2,12 @@
  * Collects the effects of one step, numbers the records to persist, and tracks which are durable. "Now" is the time
  * given to the step: the core has no other clock.
  */
-import { reportViolation } from '../shared/basics/invariant.ts';
+import { reportInvariantViolation } from '../shared/basics/invariant.ts';
 import type { Ballot, MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import type { PeerMessage } from '../shared/contract/cluster/peer.ts';
-import type { CoreEvent, DurableRecord, CoreEffect } from './interface.ts';
+import type { PaxosCoreEvent, DurablePaxosRecord, PaxosCoreEffect } from './interface.ts';
 import type { PaxosRules } from './rules.ts';
-import { VoteAudit } from './vote-audit.ts';
+import { VoteInvariantChecker } from './vote-audit.ts';
 
 export class EffectOutbox {
   /** Monotonic milliseconds of the step in progress. */
@@ -18,12 +18,12 @@ export class EffectOutbox {
   lastRecord = 0;
   /** True if another proposal follows this step at once, so the current batch is not sent yet. */
   isGathering = false;
-  readonly audit: VoteAudit;
-  #effects: CoreEffect[] = [];
+  readonly audit: VoteInvariantChecker;
+  #effects: PaxosCoreEffect[] = [];
   #rules: PaxosRules;
 
   constructor(rules: PaxosRules, promised: Ballot) {
-    this.audit = new VoteAudit(promised);
+    this.audit = new VoteInvariantChecker(promised);
     this.#rules = rules;
   }
 
@@ -33,11 +33,11 @@ export class EffectOutbox {
     this.#effects = [];
   }
 
-  take(): CoreEffect[] {
+  take(): PaxosCoreEffect[] {
     return this.#effects;
   }
 
-  persist(record: DurableRecord): void {
+  persist(record: DurablePaxosRecord): void {
     this.lastRecord += 1;
     this.audit.onPersist(this.lastRecord, record);
     this.#effects.push({ kind: 'persist', sequence: this.lastRecord, record });
@@ -45,7 +45,7 @@ export class EffectOutbox {
 
   onDurable(record: number): void {
     const { lastRecord } = this;
-    if (record > lastRecord) reportViolation('only written records become durable', { record, lastRecord });
+    if (record > lastRecord) reportInvariantViolation('only written records become durable', { record, lastRecord });
     this.durableUpTo = Math.max(this.durableUpTo, record);
   }
 
@@ -63,11 +63,11 @@ export class EffectOutbox {
     this.#effects.push({ kind: 'send', to, message, afterDurable });
   }
 
-  emit(effect: CoreEffect): void {
+  emit(effect: PaxosCoreEffect): void {
     this.#effects.push(effect);
   }
 
-  event(event: CoreEvent): void {
+  event(event: PaxosCoreEvent): void {
     this.#effects.push({ kind: 'event', event });
   }
 }

@@ -1,9 +1,9 @@
 /** How long a client's request may wait at this node for a leader, in election timeouts. */
-import type { CoreOptions } from './interface.ts';
+import type { PaxosCoreOptions } from './interface.ts';
 
 const GIVE_BACK_AFTER_TIMEOUTS = 4;
 
 /** Milliseconds after which a request that found no leader is refused. */
-export function noLeaderTimeoutMs({ electionTimeoutMs }: CoreOptions): number {
+export function noLeaderTimeoutMs({ electionTimeoutMs }: PaxosCoreOptions): number {
   return GIVE_BACK_AFTER_TIMEOUTS * electionTimeoutMs;
 }

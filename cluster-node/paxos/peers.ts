@@ -9,7 +9,7 @@
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Heartbeat, HeartbeatReply, NodeHealth } from '../shared/contract/cluster/peer.ts';
 import type { AdaptiveElectionTimeout } from './delays.ts';
-import type { CoreMembership } from './membership.ts';
+import type { PaxosCoreMembership } from './membership.ts';
 import type { PaxosRules } from './rules.ts';
 
 export interface PeerState {
@@ -49,15 +49,15 @@ const LATENCY_RISE = 1 / 50;
 /** Beyond this number, the stranger that has been silent longest is forgotten. */
 const MAX_STRANGERS = 16;
 
-interface Parts {
-  readonly membership: CoreMembership;
+interface Deps {
+  readonly membership: PaxosCoreMembership;
   readonly rules: PaxosRules;
   /** Supplies the timeout after which a silent member counts as disconnected. */
   readonly delays: AdaptiveElectionTimeout;
   readonly heartbeatMs: number;
 }
 
-export class Peers {
+export class PeerTracker {
   /** The members of the configuration in force here, without this node. */
   all: readonly PeerState[] = [];
   /** Counts this node's heartbeat rounds. */
@@ -70,17 +70,17 @@ export class Peers {
   #strangers: PeerState[] = [];
   #byMember = new Map<MemberSlot, PeerState>();
   #sentAtMs = new Float64Array(SENT_TIMES_KEPT);
-  #parts: Parts;
+  #deps: Deps;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
-    this.roundMs = parts.heartbeatMs;
+  constructor(deps: Deps) {
+    this.#deps = deps;
+    this.roundMs = deps.heartbeatMs;
     this.onConfiguration();
   }
 
   /** Reclassifies peers as members or strangers after a configuration change, and keeps their state. */
   onConfiguration(): void {
-    const { membership } = this.#parts;
+    const { membership } = this.#deps;
     const known = this.#byMember;
     const members = membership.configuration.members.filter(({ memberSlot }) => memberSlot !== membership.self);
     this.all = members.map(({ memberSlot }) => known.get(memberSlot) ?? unheard(memberSlot));
@@ -98,7 +98,7 @@ export class Peers {
   }
 
   isStranger(peer: PeerState): boolean {
-    return this.#parts.membership.roleOf(peer.member) === null;
+    return this.#deps.membership.roleOf(peer.member) === null;
   }
 
   /** Records a message from `member`, and adds it as a stranger if it is unknown. */
@@ -119,8 +119,8 @@ export class Peers {
    * this node is not a member (any more, or yet), it sends only to nodes that it hears.
    */
   addressees(nowMs: number): readonly PeerState[] {
-    const { self, configId } = this.#parts.membership;
-    const isMember = this.#parts.membership.roleOf(self) !== null;
+    const { self, configId } = this.#deps.membership;
+    const isMember = this.#deps.membership.roleOf(self) !== null;
     if (isMember && this.#strangers.length === 0) return this.all;
     const strangers = this.#strangers.filter((peer) => peer.configId !== configId && this.isHeard(peer, nowMs));
     return [...(isMember ? this.all : this.all.filter((peer) => this.isHeard(peer, nowMs))), ...strangers];
@@ -134,7 +134,7 @@ export class Peers {
   }
 
   onHeartbeat(peer: PeerState, message: Heartbeat, nowMs: number): void {
-    const { delays, membership } = this.#parts;
+    const { delays, membership } = this.#deps;
     // A gap in the sequence means that the peer was cut off or has restarted, which does not count as a delay.
     if (message.sequence === peer.nextSequence && membership.isVoter(peer.member))
       delays.note(nowMs - peer.nextDueAtMs, nowMs, Math.min(this.sequence, message.sequence));
@@ -158,7 +158,7 @@ export class Peers {
     peer.latencyMs = Math.min(peer.roundTripMs, peer.latencyMs + sinceMs * LATENCY_RISE);
     peer.repliedAtMs = nowMs;
     peer.decidedUpTo = Math.max(peer.decidedUpTo, message.decidedUpTo);
-    if (!this.#parts.rules.replyConfirms(message)) return;
+    if (!this.#deps.rules.replyConfirms(message)) return;
     if (message.promised !== peer.repliedUnder) {
       peer.repliedUnder = message.promised;
       peer.repliedSequence = 0;
@@ -175,7 +175,7 @@ export class Peers {
   }
 
   isHeard(peer: PeerState, nowMs: number): boolean {
-    return peer.heartbeatAtMs !== null && nowMs - peer.heartbeatAtMs < this.#parts.delays.timeoutMs;
+    return peer.heartbeatAtMs !== null && nowMs - peer.heartbeatAtMs < this.#deps.delays.timeoutMs;
   }
 
   isConnected(peer: PeerState, nowMs: number): boolean {
@@ -184,29 +184,29 @@ export class Peers {
 
   /** Whether this node and the voters it is connected with, both ways, make a quorum of both phases. */
   isQuorumConnected(nowMs: number): boolean {
-    const { quorums } = this.#parts.membership;
+    const { quorums } = this.#deps.membership;
     return quorums.phase1((member) => this.isPresent(member, nowMs)) && this.canDecide(nowMs);
   }
 
   /** Like `isQuorumConnected`, but only for phase 2, which is all that a leader needs. */
   canDecide(nowMs: number): boolean {
-    return this.#parts.membership.quorums.phase2UpTo((member) => Number(this.isPresent(member, nowMs))) === 1;
+    return this.#deps.membership.quorums.phase2UpTo((member) => Number(this.isPresent(member, nowMs))) === 1;
   }
 
   /** Whether `member` is this node or is connected to it. */
   isPresent(member: MemberSlot, nowMs: number): boolean {
     const peer = this.#byMember.get(member);
-    return member === this.#parts.membership.self || (peer !== undefined && this.isConnected(peer, nowMs));
+    return member === this.#deps.membership.self || (peer !== undefined && this.isConnected(peer, nowMs));
   }
 
   /** A recently heard voter that reports a working leader other than this node. */
   contentPeer(nowMs: number): PeerState | undefined {
-    const { self } = this.#parts.membership;
+    const { self } = this.#deps.membership;
     return this.all.find(
       (peer) =>
         peer.believedLeader !== 0 &&
         peer.believedLeader !== self &&
-        this.#parts.membership.isVoter(peer.member) &&
+        this.#deps.membership.isVoter(peer.member) &&
         this.isHeard(peer, nowMs),
     );
   }
@@ -233,7 +233,7 @@ export class Peers {
   }
 
   #isAnswering(peer: PeerState, nowMs: number): boolean {
-    return peer.repliedAtMs !== null && nowMs - peer.repliedAtMs < this.#parts.delays.timeoutMs;
+    return peer.repliedAtMs !== null && nowMs - peer.repliedAtMs < this.#deps.delays.timeoutMs;
   }
 
   #forgetOldStrangers(): void {

@@ -5,38 +5,38 @@
  * one configuration at most: the node that leads when a stop entry is decided continues in the next configuration with
  * a ballot and a phase 1 of its own.
  */
-import { reportViolation } from '../shared/basics/invariant.ts';
+import { reportInvariantViolation } from '../shared/basics/invariant.ts';
 import { type Ballot, ballotMemberSlot, type MemberSlot, type Slot } from '../shared/contract/cluster/ballot.ts';
-import type { ChangeRefusal, ConfigurationChange } from '../shared/contract/cluster/configuration.ts';
+import type { MemberChangeRefusal, ConfigurationChange } from '../shared/contract/cluster/configuration.ts';
 import type { AcceptedMessage, Nack, PromiseMessage, RequestId } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { Candidacy } from './candidacy.ts';
 import type { Election } from './election.ts';
-import type { HealthComparison } from './health-comparison.ts';
-import type { CoreOptions, CoreStatus } from './interface.ts';
+import type { VoterHealthComparison } from './health-comparison.ts';
+import type { PaxosCoreOptions, PaxosCoreStatus } from './interface.ts';
 import { Leadership } from './leadership.ts';
 import type { Learner } from './learner.ts';
-import type { CoreMembership } from './membership.ts';
+import type { PaxosCoreMembership } from './membership.ts';
 import type { EffectOutbox } from './outbox.ts';
-import type { Peers } from './peers.ts';
+import type { PeerTracker } from './peers.ts';
 import type { ReadConfirmation } from './reads.ts';
 import { planReconfiguration } from './reconfiguration.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
 import { LeadershipTransfer } from './transfer.ts';
 
-interface Parts {
+interface Deps {
   readonly out: EffectOutbox;
   readonly log: ReplicaLog;
   readonly rules: PaxosRules;
-  readonly membership: CoreMembership;
-  readonly options: CoreOptions;
+  readonly membership: PaxosCoreMembership;
+  readonly options: PaxosCoreOptions;
   readonly acceptor: Acceptor;
   readonly learner: Learner;
-  readonly peers: Peers;
+  readonly peers: PeerTracker;
   readonly election: Election;
   readonly confirmation: ReadConfirmation;
-  readonly health: HealthComparison;
+  readonly health: VoterHealthComparison;
   readonly onNewLeader: () => void;
   readonly onLeadershipLost: () => void;
 }
@@ -49,13 +49,13 @@ export class Proposer {
   #transfer: LeadershipTransfer | null = null;
   /** The change requested at this node, until its stop entry is decided. */
   #change: ConfigurationChange | null = null;
-  #parts: Parts;
+  #deps: Deps;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
-  get role(): CoreStatus['role'] {
+  get role(): PaxosCoreStatus['role'] {
     return this.leadership !== null ? 'leader' : this.#candidacy !== null ? 'candidate' : 'follower';
   }
 
@@ -70,7 +70,7 @@ export class Proposer {
   }
 
   onTick(): void {
-    const { out, peers, election, health } = this.#parts;
+    const { out, peers, election, health } = this.#deps;
     if (this.leadership !== null && !peers.canDecide(out.nowMs)) this.#stepDown('noQuorum');
     this.leadership?.onTick();
     if (election.leader === 0) election.allowForDisks(health.quorumSyncMs());
@@ -80,7 +80,7 @@ export class Proposer {
 
   /** This node itself was stalled: discounts `ms` of the time without answers. */
   excuse(ms: number): void {
-    const { nowMs } = this.#parts.out;
+    const { nowMs } = this.#deps.out;
     if (this.#candidacy !== null) this.#candidacy.progressAtMs = Math.min(nowMs, this.#candidacy.progressAtMs + ms);
   }
 
@@ -94,7 +94,7 @@ export class Proposer {
 
   /** Ends a leadership or candidacy that was deposed, or whose configuration has ended. */
   endDeposed(): void {
-    const { promised } = this.#parts.acceptor;
+    const { promised } = this.#deps.acceptor;
     if (this.leadership !== null && promised > this.leadership.ballot) this.#stepDown('higherBallot');
     this.endBelow(promised);
     this.#endReconfigured();
@@ -125,7 +125,7 @@ export class Proposer {
   onPromise(from: MemberSlot, message: PromiseMessage): void {
     if (message.ballot !== this.#candidacy?.ballot) return;
     this.#candidacy.onPromise(from, message);
-    this.#parts.learner.learn(
+    this.#deps.learner.learn(
       from,
       message.entries.filter((entry) => entry.slot <= message.decidedUpTo),
     );
@@ -141,7 +141,7 @@ export class Proposer {
   }
 
   onNack(from: MemberSlot, message: Nack): void {
-    const { election, membership, learner } = this.#parts;
+    const { election, membership, learner } = this.#deps;
     const { ballot, promised, configId } = message;
     // The promise of a learner or a stranger blocks no quorum.
     const isOutbid = membership.isVoter(from) && promised > ballot;
@@ -157,20 +157,20 @@ export class Proposer {
    * with a higher ballot. A candidate gives up for the same reason.
    */
   onForeignPromise(promised: Ballot): void {
-    this.#parts.election.sawBallot(promised);
+    this.#deps.election.sawBallot(promised);
     if (this.leadership !== null && promised > this.leadership.ballot) this.#stepDown('higherBallot');
     if (this.#candidacy !== null && promised > this.#candidacy.ballot) this.#giveUp();
   }
 
   /** Handles a leadership transfer to this node from the leader of the ballot that it has promised. */
   onTransferredTo(ballot: Ballot): void {
-    const { acceptor, membership, options } = this.#parts;
+    const { acceptor, membership, options } = this.#deps;
     if (ballot !== acceptor.promised || this.leadership !== null || !membership.isVoter(options.self)) return;
     this.#campaign('transfer');
   }
 
   onTransferAsked(target: MemberSlot): void {
-    const { out, peers, options, membership } = this.#parts;
+    const { out, peers, options, membership } = this.#deps;
     const { leadership } = this;
     const peer = peers.get(target);
     const refuse = (reason: string) => out.event({ kind: 'transferFailed', target, reason });
@@ -185,9 +185,9 @@ export class Proposer {
   }
 
   onReconfigureAsked(change: ConfigurationChange): void {
-    const { out, log, peers, membership, options, election } = this.#parts;
+    const { out, log, peers, membership, options, election } = this.#deps;
     const { leadership } = this;
-    const refuse = (refusal: ChangeRefusal, reason: string) =>
+    const refuse = (refusal: MemberChangeRefusal, reason: string) =>
       out.event({ kind: 'reconfigureRefused', change, refusal, reason });
     if (leadership === null) {
       const { leader } = election;
@@ -218,11 +218,11 @@ export class Proposer {
 
   reserve(request: RequestId): void {
     if (this.leadership?.reserve(request)) return;
-    this.#parts.out.emit({ kind: 'refuse', request, reason: this.leadership === null ? 'noLeader' : 'busy' });
+    this.#deps.out.emit({ kind: 'refuse', request, reason: this.leadership === null ? 'noLeader' : 'busy' });
   }
 
   registerRead(request: RequestId, replyTo: MemberSlot): boolean {
-    const { rules, log, confirmation } = this.#parts;
+    const { rules, log, confirmation } = this.#deps;
     if (this.leadership === null || !rules.mayAnswerReads(this.leadership.takeover.endsWithStop)) return false;
     const readSlot = rules.readSlot(log.decidedUpTo, this.leadership.takeover.upTo);
     confirmation.add(request, replyTo, readSlot);
@@ -230,7 +230,7 @@ export class Proposer {
   }
 
   #considerCampaign(): void {
-    const { election, acceptor, peers, log, membership, health } = this.#parts;
+    const { election, acceptor, peers, log, membership, health } = this.#deps;
     if (election.isContent(acceptor.promised)) return;
     if (election.forget()) election.hasNewView = true;
     if (!membership.isVoter(membership.self)) return;
@@ -239,10 +239,10 @@ export class Proposer {
   }
 
   #campaign(reason: 'noLeader' | 'transfer' | 'reconfigured'): void {
-    const { out, log, rules, membership, election, acceptor, options } = this.#parts;
+    const { out, log, rules, membership, election, acceptor, options } = this.#deps;
     const ballot = rules.nextBallot(Math.max(election.highestSeen, acceptor.promised, log.barrier), options.self);
     if (ballotMemberSlot(ballot) !== options.self)
-      reportViolation('a node campaigns only with its own ballots', { ballot });
+      reportInvariantViolation('a node campaigns only with its own ballots', { ballot });
     acceptor.raise(ballot);
     election.sawBallot(ballot);
     election.forget();
@@ -259,17 +259,17 @@ export class Proposer {
    * recovers the entry in phase 1.
    */
   #considerHandOver(): void {
-    const { out, options } = this.#parts;
+    const { out, options } = this.#deps;
     const { leadership } = this;
     if (leadership === null || this.#transfer !== null) return;
-    const handOver = this.#parts.health.onLeaderRound();
+    const handOver = this.#deps.health.onLeaderRound();
     if (handOver === null) return;
     out.event({ kind: 'handingOver', ...handOver });
     this.#transfer = new LeadershipTransfer({ out, options, leadership }, handOver.target);
   }
 
   #giveUp(): void {
-    const { election } = this.#parts;
+    const { election } = this.#deps;
     const ahead = this.#candidacy?.aheadOfUs() ?? null;
     const pagingMs = this.#candidacy?.pagingMs;
     this.#candidacy = null;
@@ -278,7 +278,7 @@ export class Proposer {
   }
 
   #tryToLead(): void {
-    const { out, log, rules, learner, election, membership, options, acceptor, peers } = this.#parts;
+    const { out, log, rules, learner, election, membership, options, acceptor, peers } = this.#deps;
     const candidacy = this.#candidacy;
     if (candidacy === null || !candidacy.hasQuorum()) return;
     const ahead = candidacy.aheadOfUs();
@@ -293,7 +293,7 @@ export class Proposer {
     this.leadership = new Leadership(parts, ballot, proposals);
     this.leadership.sendNotice();
     election.follow(options.self, ballot);
-    this.#parts.onNewLeader();
+    this.#deps.onNewLeader();
   }
 
   /**
@@ -301,7 +301,7 @@ export class Proposer {
    * it campaigns.
    */
   #endReconfigured(): void {
-    const { membership, election, options } = this.#parts;
+    const { membership, election, options } = this.#deps;
     const { configId } = membership;
     if (this.#candidacy !== null && this.#candidacy.configId !== configId) this.#candidacy = null;
     if (this.leadership === null || this.leadership.configId === configId) return;
@@ -315,7 +315,7 @@ export class Proposer {
   }
 
   #stepDown(reason: 'noQuorum' | 'higherBallot' | 'reconfigured'): void {
-    const { out, log, election, confirmation, options } = this.#parts;
+    const { out, log, election, confirmation, options } = this.#deps;
     const { leadership } = this;
     if (leadership === null) return;
     // Count the election as a success only if the takeover was decided. Otherwise two rivals could alternate as leader
@@ -332,7 +332,7 @@ export class Proposer {
     this.#change = null;
     confirmation.fail();
     leadership.reservations.cancel(log.decidedUpTo);
-    this.#parts.onLeadershipLost();
+    this.#deps.onLeadershipLost();
     if (election.leader === options.self) election.forget();
     if (!isHandedOver && reason !== 'reconfigured') election.failed();
     election.hasNewView = true;

@@ -5,8 +5,8 @@
  */
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import type { AdaptiveElectionTimeout } from './delays.ts';
-import type { CoreOptions } from './interface.ts';
-import type { Peers } from './peers.ts';
+import type { PaxosCoreOptions } from './interface.ts';
+import type { PeerTracker } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
 
 /** Timers may fire a little early, and the round must not wait for the next timer. */
@@ -15,12 +15,12 @@ const EARLY_SHARE = 0.1;
 const FOLLOWER_WAIT_SHARE = 0.05;
 /** A node is idle after this many rounds without a write, each answered in time by every member. */
 const IDLE_AFTER_ROUNDS = 60;
-const LEAST_ROUNDS_PER_TIMEOUT = 3;
+const MIN_ROUNDS_PER_TIMEOUT = 3;
 
-interface Parts {
-  readonly options: CoreOptions;
+interface Deps {
+  readonly options: PaxosCoreOptions;
   readonly delays: AdaptiveElectionTimeout;
-  readonly peers: Peers;
+  readonly peers: PeerTracker;
   readonly log: ReplicaLog;
 }
 
@@ -31,10 +31,10 @@ export class HeartbeatClock {
   #tickDueAtMs = Number.POSITIVE_INFINITY;
   #stalledMs = 0;
   #isIdleFollower = false;
-  readonly #parts: Parts;
+  readonly #deps: Deps;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
   get roundDueAtMs(): number {
@@ -55,7 +55,7 @@ export class HeartbeatClock {
 
   /** Returns whether a round begins. `leader` is 0 if there is none. */
   onTick(nowMs: number, leader: MemberSlot): boolean {
-    const { options, delays, peers, log } = this.#parts;
+    const { options, delays, peers, log } = this.#deps;
     const { heartbeatMs, electionTimeoutMs } = options;
     delays.note(this.#stalledMs, nowMs, peers.sequence);
     const isRound = this.#mayBeginRound(nowMs);
@@ -65,7 +65,7 @@ export class HeartbeatClock {
       delays.onRound(nowMs);
     }
     if (leader === 0 || this.#stalledMs > heartbeatMs) this.#quietRounds = 0;
-    const idleMs = 2 * heartbeatMs * LEAST_ROUNDS_PER_TIMEOUT <= electionTimeoutMs ? 2 * heartbeatMs : heartbeatMs;
+    const idleMs = 2 * heartbeatMs * MIN_ROUNDS_PER_TIMEOUT <= electionTimeoutMs ? 2 * heartbeatMs : heartbeatMs;
     peers.roundMs = this.#quietRounds >= IDLE_AFTER_ROUNDS ? idleMs : heartbeatMs;
     this.#stalledMs = 0;
     this.#isIdleFollower = peers.roundMs > heartbeatMs && leader !== options.self;
@@ -77,21 +77,21 @@ export class HeartbeatClock {
   wake(): void {
     this.#isIdleFollower = false;
     this.#quietRounds = 0;
-    this.#parts.peers.roundMs = this.#parts.options.heartbeatMs;
+    this.#deps.peers.roundMs = this.#deps.options.heartbeatMs;
   }
 
   get #intervalMs(): number {
-    return this.#parts.peers.roundMs * (this.#isIdleFollower ? 1 + FOLLOWER_WAIT_SHARE : 1);
+    return this.#deps.peers.roundMs * (this.#isIdleFollower ? 1 + FOLLOWER_WAIT_SHARE : 1);
   }
 
   #mayBeginRound(nowMs: number): boolean {
-    const { options, peers } = this.#parts;
+    const { options, peers } = this.#deps;
     const earlyMs = EARLY_SHARE * (this.#isIdleFollower ? peers.roundMs : options.heartbeatMs);
     return nowMs >= this.#round.atMs + peers.roundMs - earlyMs;
   }
 
   #wasQuiet(): boolean {
-    const { peers, log } = this.#parts;
+    const { peers, log } = this.#deps;
     const { atMs, acceptedUpTo } = this.#round;
     if (log.acceptedUpTo !== acceptedUpTo || log.decidedUpTo !== acceptedUpTo) return false;
     return peers.all.every((peer) => peer.decidedUpTo === acceptedUpTo && (peer.repliedAtMs ?? -1) >= atMs);

@@ -24,7 +24,7 @@ export function quorumsOfSize(members: readonly MemberSlot[], phase1Size: number
   const count = members.length;
   if (phase1Size < 1 || phase2Size < 1 || phase1Size > count || phase2Size > count || phase1Size + phase2Size <= count)
     throw new RangeError(`quorums of ${phase1Size} and ${phase2Size} of ${count} members need not intersect`);
-  return countingQuorums(members, phase1Size, phase2Size);
+  return uncheckedQuorumsOfSize(members, phase1Size, phase2Size);
 }
 
 /** The quorums that a configuration specifies: explicit sizes, or majorities. */
@@ -39,7 +39,11 @@ export function majorityQuorums(members: readonly MemberSlot[]): QuorumSystem {
 }
 
 /** Counts without checking that the quorums intersect; exported for negative controls only. */
-export function countingQuorums(members: readonly MemberSlot[], phase1Size: number, phase2Size: number): QuorumSystem {
+export function uncheckedQuorumsOfSize(
+  members: readonly MemberSlot[],
+  phase1Size: number,
+  phase2Size: number,
+): QuorumSystem {
   const countOf = (has: (member: MemberSlot) => boolean) => {
     let count = 0;
     for (const member of members) if (has(member)) count++;

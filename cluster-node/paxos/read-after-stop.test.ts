@@ -3,7 +3,7 @@ import { crc32Of } from '../shared/basics/digest.ts';
 import { encodeConfiguration, firstConfiguration } from '../shared/contract/cluster/configuration.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import { PaxosCore } from './core.ts';
-import type { CoreEffect } from './interface.ts';
+import type { PaxosCoreEffect } from './interface.ts';
 import { PAXOS_RULES } from './rules.ts';
 
 const HASTY = { ...PAXOS_RULES, readSlot: (decidedUpTo: number) => decidedUpTo };
@@ -30,7 +30,7 @@ test.each([
   );
   let nowMs = 0;
   let written = 0;
-  const note = (effects: readonly CoreEffect[]) => {
+  const note = (effects: readonly PaxosCoreEffect[]) => {
     for (const effect of effects) if (effect.kind === 'persist') written = effect.sequence;
     return effects.flatMap((effect) => (effect.kind === 'readReady' ? effect.readSlot : []));
   };

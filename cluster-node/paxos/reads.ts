@@ -8,10 +8,10 @@
 import { NumberMap } from '../shared/basics/number-map.ts';
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { ReadIndexReply, ReadIndexRequest, RequestId } from '../shared/contract/cluster/peer.ts';
-import type { CoreOptions } from './interface.ts';
+import type { PaxosCoreOptions } from './interface.ts';
 import type { EffectOutbox } from './outbox.ts';
 import { noLeaderTimeoutMs } from './patience.ts';
-import type { Peers } from './peers.ts';
+import type { PeerTracker } from './peers.ts';
 import type { QuorumSystem } from './quorum.ts';
 import type { PaxosRules } from './rules.ts';
 import { MESSAGE_OVERHEAD_BYTES, type InFlightMessage, SendWindow } from './send-window.ts';
@@ -26,9 +26,9 @@ interface Unconfirmed {
   readonly round: number;
 }
 
-interface LeaderParts {
+interface LeaderDeps {
   readonly rules: PaxosRules;
-  readonly peers: Peers;
+  readonly peers: PeerTracker;
   readonly quorums: QuorumSystem;
   readonly self: MemberSlot;
   readonly answer: (replyTo: MemberSlot, reply: ReadIndexReply) => void;
@@ -37,21 +37,21 @@ interface LeaderParts {
 /** The leader's side: reads that wait for a quorum to confirm the leadership. */
 export class ReadConfirmation {
   #waiting: Unconfirmed[] = [];
-  #parts: LeaderParts;
+  #deps: LeaderDeps;
 
-  constructor(parts: LeaderParts) {
-    this.#parts = parts;
+  constructor(deps: LeaderDeps) {
+    this.#deps = deps;
   }
 
   add(request: RequestId, replyTo: MemberSlot, readSlot: Slot): void {
-    const { peers, rules } = this.#parts;
+    const { peers, rules } = this.#deps;
     this.#waiting.push({ request, replyTo, readSlot, round: rules.confirmingRound(peers.sequence) });
   }
 
   /** Whether reads are waiting for a new heartbeat round, and no earlier round is in progress. */
   needsRound(): boolean {
     const oldest = this.#waiting[0];
-    return oldest !== undefined && oldest.round > this.#parts.peers.sequence;
+    return oldest !== undefined && oldest.round > this.#deps.peers.sequence;
   }
 
   /**
@@ -60,7 +60,7 @@ export class ReadConfirmation {
    */
   confirm(ballot: Ballot, decidedUpTo: Slot): void {
     if (this.#waiting.length === 0) return;
-    const { quorums, peers, self } = this.#parts;
+    const { quorums, peers, self } = this.#deps;
     const confirmed = quorums.phase2UpTo((member) => {
       if (member === self) return peers.sequence;
       const peer = peers.get(member);
@@ -71,7 +71,7 @@ export class ReadConfirmation {
     let count = 0;
     for (const read of this.#waiting) {
       if (read.round > confirmed || read.readSlot > decidedUpTo) break;
-      this.#parts.answer(read.replyTo, { kind: 'readIndexReply', request: read.request, readSlot: read.readSlot });
+      this.#deps.answer(read.replyTo, { kind: 'readIndexReply', request: read.request, readSlot: read.readSlot });
       count += 1;
     }
     if (count > 0) this.#waiting = this.#waiting.slice(count);
@@ -80,7 +80,7 @@ export class ReadConfirmation {
   /** Fails the waiting reads: this node no longer leads. */
   fail(): void {
     for (const read of this.#waiting)
-      this.#parts.answer(read.replyTo, { kind: 'readIndexReply', request: read.request, readSlot: null });
+      this.#deps.answer(read.replyTo, { kind: 'readIndexReply', request: read.request, readSlot: null });
     this.#waiting = [];
   }
 }
@@ -105,25 +105,25 @@ interface PendingRead {
   parcel: InFlightMessage | null;
 }
 
-interface OriginParts {
+interface OriginDeps {
   readonly out: EffectOutbox;
-  readonly options: CoreOptions;
+  readonly options: PaxosCoreOptions;
   readonly route: ReadRoute;
 }
 
 /** The origin's side: reads that this node received. A read changes nothing, so it may be retried freely. */
-export class ClientReads {
+export class PendingClientReads {
   #bySequence = new NumberMap<PendingRead>();
   /**
    * Paces the reads that are resent after a leader change. Sent all at once, they would delay the heartbeats that keep
    * the new leader in place.
    */
   #questions: SendWindow;
-  #parts: OriginParts;
+  #deps: OriginDeps;
 
-  constructor(parts: OriginParts) {
-    this.#parts = parts;
-    this.#questions = new SendWindow(parts.options);
+  constructor(deps: OriginDeps) {
+    this.#deps = deps;
+    this.#questions = new SendWindow(deps.options);
   }
 
   get count(): number {
@@ -131,7 +131,7 @@ export class ClientReads {
   }
 
   add(request: RequestId): void {
-    const { out, options } = this.#parts;
+    const { out, options } = this.#deps;
     if (this.#bySequence.size >= options.maxUndecidedSlots) {
       out.emit({ kind: 'refuse', request, reason: 'busy' });
       return;
@@ -146,13 +146,13 @@ export class ClientReads {
   }
 
   onLeaderChange(): void {
-    this.#questions = new SendWindow(this.#parts.options);
+    this.#questions = new SendWindow(this.#deps.options);
     for (const pending of this.#bySequence.values()) pending.parcel = null;
     for (const pending of this.#bySequence.values()) this.#dispatch(pending);
   }
 
   onRound(): void {
-    const { out, options } = this.#parts;
+    const { out, options } = this.#deps;
     const giveBackBeforeMs = out.nowMs - noLeaderTimeoutMs(options);
     for (const pending of this.#bySequence.values()) {
       if (pending.routedAtMs <= giveBackBeforeMs) {
@@ -163,7 +163,7 @@ export class ClientReads {
   }
 
   onRequest(from: MemberSlot, message: ReadIndexRequest): void {
-    const { out, route } = this.#parts;
+    const { out, route } = this.#deps;
     const { request, hops } = message;
     if (route.register(request, from)) return;
     const next = hops < MAX_HOPS ? route.next(request.sequence + hops) : 0;
@@ -172,7 +172,7 @@ export class ClientReads {
   }
 
   onReply(message: ReadIndexReply): void {
-    const { out, options } = this.#parts;
+    const { out, options } = this.#deps;
     const { request, readSlot } = message;
     if (request.origin !== options.self) return out.send(request.origin, message);
     const pending = this.#bySequence.get(request.sequence);
@@ -186,7 +186,7 @@ export class ClientReads {
   }
 
   #dispatch(pending: PendingRead): void {
-    const { out, options, route } = this.#parts;
+    const { out, options, route } = this.#deps;
     pending.retryAtMs = out.nowMs + options.electionTimeoutMs;
     const isRegistered = route.register(pending.request, options.self);
     const next = isRegistered ? options.self : route.next(pending.request.sequence + pending.attempts++);
@@ -204,6 +204,6 @@ export class ClientReads {
   #remove(sequence: number): void {
     const parcel = this.#bySequence.get(sequence)?.parcel ?? null;
     this.#bySequence.delete(sequence);
-    if (parcel !== null) this.#questions.onAnswered(parcel, this.#parts.out.nowMs);
+    if (parcel !== null) this.#questions.onAnswered(parcel, this.#deps.out.nowMs);
   }
 }

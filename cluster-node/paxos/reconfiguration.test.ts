@@ -5,10 +5,10 @@ import {
   firstConfiguration,
   votersOf,
 } from '../shared/contract/cluster/configuration.ts';
-import { parseChangeRefusal } from '../shared/contract/calls/earlier-releases.ts';
+import { parseMemberChangeRefusal } from '../shared/contract/calls/earlier-releases.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import {
-  type LeaderView,
+  type ReconfigurationContext,
   MAX_PROMOTION_LAG_SLOTS,
   type ReconfigurationPlan,
   planReconfiguration,
@@ -16,15 +16,23 @@ import {
 
 const THREE = firstConfiguration([1, 2, 3].map(exampleMember));
 const { memberSlot: _, ...NEW_MEMBER } = exampleMember(4);
-const FINE: LeaderView = { leader: 1, isPresent: () => true, decidedUpTo: 1000, durableUpTo: () => 1000 };
+const FINE: ReconfigurationContext = { leader: 1, isPresent: () => true, decidedUpTo: 1000, durableUpTo: () => 1000 };
 
-function next(now: Configuration, change: ConfigurationChange, around: Partial<LeaderView> = {}): Configuration {
+function next(
+  now: Configuration,
+  change: ConfigurationChange,
+  around: Partial<ReconfigurationContext> = {},
+): Configuration {
   const plan = planReconfiguration(now, change, { ...FINE, ...around });
   if (plan.kind === 'refused') throw new Error(plan.reason);
   return plan.configuration;
 }
 
-function refusal(now: Configuration, change: ConfigurationChange, around: Partial<LeaderView> = {}): string {
+function refusal(
+  now: Configuration,
+  change: ConfigurationChange,
+  around: Partial<ReconfigurationContext> = {},
+): string {
   const plan: ReconfigurationPlan = planReconfiguration(now, change, { ...FINE, ...around });
   return plan.kind === 'refused' ? plan.reason : 'not refused';
 }
@@ -131,7 +139,7 @@ it.each([{ isPresent: () => false }, { durableUpTo: () => 0 }])(
     expect(planReconfiguration(withLearner, promotion, { ...FINE, ...around })).toMatchObject({
       refusal: 'learnerNotReady',
     });
-    expect(parseChangeRefusal(refusal(withLearner, promotion, around))).toBe('learnerNotReady');
+    expect(parseMemberChangeRefusal(refusal(withLearner, promotion, around))).toBe('learnerNotReady');
     expect(planReconfiguration(withFour, promotion, { ...FINE, ...around })).toMatchObject({ refusal: 'invalid' });
   },
 );

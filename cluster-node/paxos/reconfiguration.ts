@@ -6,7 +6,7 @@
  */
 import { MAX_MEMBER_SLOT, type MemberSlot, type Slot } from '../shared/contract/cluster/ballot.ts';
 import {
-  type ChangeRefusal,
+  type MemberChangeRefusal,
   type Configuration,
   type ConfigurationChange,
   type Member,
@@ -21,7 +21,7 @@ import {
 export const MAX_PROMOTION_LAG_SLOTS = 512;
 const MAX_MEMBERS = 63;
 
-export interface LeaderView {
+export interface ReconfigurationContext {
   readonly leader: MemberSlot;
   /** The leader itself, or a member that it is connected with both ways. */
   isPresent(member: MemberSlot): boolean;
@@ -32,15 +32,19 @@ export interface LeaderView {
 
 export type ReconfigurationPlan =
   | { readonly kind: 'next'; readonly configuration: Configuration }
-  | { readonly kind: 'refused'; readonly refusal: ChangeRefusal; readonly reason: string };
+  | { readonly kind: 'refused'; readonly refusal: MemberChangeRefusal; readonly reason: string };
 
-const refused = (refusal: ChangeRefusal, reason: string): ReconfigurationPlan => ({ kind: 'refused', refusal, reason });
+const refused = (refusal: MemberChangeRefusal, reason: string): ReconfigurationPlan => ({
+  kind: 'refused',
+  refusal,
+  reason,
+});
 
 /** The configuration that this change leads to, or the reason why it must not be made now. */
 export function planReconfiguration(
   now: Configuration,
   change: ConfigurationChange,
-  around: LeaderView,
+  around: ReconfigurationContext,
 ): ReconfigurationPlan {
   const obstacle = obstacleTo(now, change, around);
   if (obstacle !== null) return refused('invalid', obstacle);
@@ -58,7 +62,7 @@ export function planReconfiguration(
   return flaw === null ? { kind: 'next', configuration } : refused('unsafe', flaw);
 }
 
-function obstacleTo(now: Configuration, change: ConfigurationChange, around: LeaderView): string | null {
+function obstacleTo(now: Configuration, change: ConfigurationChange, around: ReconfigurationContext): string | null {
   switch (change.kind) {
     case 'addLearner':
       return obstacleToAdding(now, change.member);
@@ -87,14 +91,14 @@ function obstacleToPromoting(now: Configuration, memberSlot: MemberSlot): string
   return member.role === 'voter' ? `${nameOf(member)} is already a voter` : null;
 }
 
-function lackOfLearner(member: Member, around: LeaderView): string | null {
+function lackOfLearner(member: Member, around: ReconfigurationContext): string | null {
   if (!around.isPresent(member.memberSlot)) return `${nameOf(member)} is not connected to the leader`;
   const lag = around.decidedUpTo - around.durableUpTo(member.memberSlot);
   if (lag <= MAX_PROMOTION_LAG_SLOTS) return null;
   return `${nameOf(member)} has not caught up: it lacks ${lag} decided slots, at most ${MAX_PROMOTION_LAG_SLOTS} are allowed`;
 }
 
-function obstacleToRemoving(now: Configuration, memberSlot: MemberSlot, around: LeaderView): string | null {
+function obstacleToRemoving(now: Configuration, memberSlot: MemberSlot, around: ReconfigurationContext): string | null {
   const member = now.members.find((candidate) => candidate.memberSlot === memberSlot);
   if (member === undefined) return `there is no member ${memberSlot} in configuration ${now.configId}`;
   if (member.role === 'voter' && votersOf(now).length === 1) return `${nameOf(member)} is the last voter`;
@@ -139,7 +143,7 @@ function flawOfSizes(now: Configuration, next: Configuration): string | null {
   return `${named} need not intersect those in force, of ${from.phase1} and ${from.phase2}: set quorums of ${first} first`;
 }
 
-function absenceIn(next: Configuration, around: LeaderView): string | null {
+function absenceIn(next: Configuration, around: ReconfigurationContext): string | null {
   const voters = next.members.filter(({ role }) => role === 'voter');
   const absent = voters.filter(({ memberSlot }) => !around.isPresent(memberSlot));
   const { phase1, phase2 } = quorumSizesOf(next);

@@ -4,20 +4,20 @@
  * because peers that are a little behind ask for them; older ones are read from disk by the runtime.
  */
 
-import { reportViolation } from '../shared/basics/invariant.ts';
+import { reportInvariantViolation } from '../shared/basics/invariant.ts';
 import { NumberMap } from '../shared/basics/number-map.ts';
 import type { Ballot, Slot } from '../shared/contract/cluster/ballot.ts';
 import { type Barrier, decodeBarrier } from '../shared/contract/cluster/barrier.ts';
 import type { PaxosEntry, FaultySlot } from '../shared/contract/cluster/peer.ts';
-import type { CoreOptions, RecoveredState } from './interface.ts';
+import type { PaxosCoreOptions, RecoveredPaxosState } from './interface.ts';
 
 const DEFAULT_WINDOW_SLOTS = 4096;
 const WINDOW_BYTES = 16 * 1024 * 1024;
 /** The bytes counted for each entry besides its value, so that a page of no-ops is limited too. */
-export const ENTRY_OVERHEAD_BYTES = 32;
-const NOTHING: RecoveredState = { promised: 0, decidedUpTo: 0, accepted: [], faulty: [] };
+export const LOG_ENTRY_OVERHEAD_BYTES = 32;
+const NOTHING: RecoveredPaxosState = { promised: 0, decidedUpTo: 0, accepted: [], faulty: [] };
 
-type LogOptions = Pick<CoreOptions, 'memorySlots' | 'generationKey' | 'barrier'>;
+type LogOptions = Pick<PaxosCoreOptions, 'memorySlots' | 'generationKey' | 'barrier'>;
 
 export class ReplicaLog {
   /** Everything up to and including this slot is known to be chosen, with its value. */
@@ -39,7 +39,7 @@ export class ReplicaLog {
   #bytes = 0;
   #windowSlots: number;
 
-  constructor(recovered: RecoveredState | null, options: LogOptions = {}) {
+  constructor(recovered: RecoveredPaxosState | null, options: LogOptions = {}) {
     const { promised, decidedUpTo, accepted, faulty } = recovered ?? NOTHING;
     this.#windowSlots = options.memorySlots ?? DEFAULT_WINDOW_SLOTS;
     this.#generationKey = options.generationKey ?? 0;
@@ -78,10 +78,14 @@ export class ReplicaLog {
   put(entry: PaxosEntry): void {
     const { slot, ballot } = entry;
     const { decidedUpTo } = this;
-    if (slot <= decidedUpTo) reportViolation('a chosen value never changes', { slot, ballot, decidedUpTo });
+    if (slot <= decidedUpTo) reportInvariantViolation('a chosen value never changes', { slot, ballot, decidedUpTo });
     const replaced = this.#entries.get(slot);
     if (replaced !== undefined && ballot < replaced.ballot)
-      reportViolation('the accepted ballot of a slot never decreases', { slot, ballot, accepted: replaced.ballot });
+      reportInvariantViolation('the accepted ballot of a slot never decreases', {
+        slot,
+        ballot,
+        accepted: replaced.ballot,
+      });
     const growth = entry.value.length - (replaced?.value.length ?? 0);
     this.#entries.set(slot, entry);
     this.#bytes += growth;
@@ -94,9 +98,9 @@ export class ReplicaLog {
   /** The next slot is decided, and its value is here. */
   decide(slot: Slot): void {
     const { decidedUpTo } = this;
-    if (slot !== decidedUpTo + 1) reportViolation('slots are decided in order', { slot, decidedUpTo });
+    if (slot !== decidedUpTo + 1) reportInvariantViolation('slots are decided in order', { slot, decidedUpTo });
     const entry = this.#entries.get(slot);
-    if (entry === undefined) reportViolation('a decided value is in the log', { slot });
+    if (entry === undefined) reportInvariantViolation('a decided value is in the log', { slot });
     this.decidedUpTo = slot;
     this.undecidedBytes -= entry?.value.length ?? 0;
     if (entry !== undefined) this.#noteBarrier(decodeBarrier(entry.value));
@@ -107,7 +111,7 @@ export class ReplicaLog {
   /** Skips to a snapshot: marks all slots up to `slot` as decided and applied, and drops their entries. Later entries stay. */
   skipTo(slot: Slot, barrier: Barrier | null): void {
     const { decidedUpTo } = this;
-    if (slot < decidedUpTo) reportViolation('the decided slot never decreases', { slot, decidedUpTo });
+    if (slot < decidedUpTo) reportInvariantViolation('the decided slot never decreases', { slot, decidedUpTo });
     for (const entry of this.#entries.values()) {
       if (entry.slot > slot) break;
       this.#bytes -= entry.value.length;
@@ -129,7 +133,7 @@ export class ReplicaLog {
     for (let slot = range.fromSlot; slot <= range.upToSlot; slot++) {
       const entry = this.#entries.get(slot);
       if (entry === undefined) continue;
-      bytes += entry.value.length + ENTRY_OVERHEAD_BYTES;
+      bytes += entry.value.length + LOG_ENTRY_OVERHEAD_BYTES;
       if (entries.length > 0 && bytes > range.maxBytes) break;
       entries.push(entry);
     }
@@ -139,7 +143,7 @@ export class ReplicaLog {
   /** Records the applied slot and evicts old entries beyond the window. */
   applied(upTo: Slot): void {
     const { decidedUpTo } = this;
-    if (upTo > decidedUpTo) reportViolation('only decided slots are applied', { upTo, decidedUpTo });
+    if (upTo > decidedUpTo) reportInvariantViolation('only decided slots are applied', { upTo, decidedUpTo });
     if (upTo > this.appliedUpTo) this.appliedUpTo = upTo;
     while (this.startSlot <= this.appliedUpTo && this.#isOverWindow()) {
       const oldest = this.#entries.get(this.startSlot);

@@ -9,7 +9,7 @@ import { NumberMap } from '../shared/basics/number-map.ts';
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import { isConfigurationValue } from '../shared/contract/cluster/configuration.ts';
 import type { PaxosEntry, ForwardMessage, ForwardRefused, RequestId } from '../shared/contract/cluster/peer.ts';
-import type { CoreOptions } from './interface.ts';
+import type { PaxosCoreOptions } from './interface.ts';
 import type { EffectOutbox } from './outbox.ts';
 import { noLeaderTimeoutMs } from './patience.ts';
 import { MESSAGE_OVERHEAD_BYTES, type InFlightMessage, SendWindow } from './send-window.ts';
@@ -46,13 +46,13 @@ interface Pending {
   parcel: InFlightMessage | null;
 }
 
-interface Parts {
+interface Deps {
   readonly out: EffectOutbox;
-  readonly options: CoreOptions;
+  readonly options: PaxosCoreOptions;
   readonly route: ProposalRoute;
 }
 
-export class ClientRequests {
+export class PendingClientRequests {
   #bySequence = new NumberMap<Pending>();
   /** Total size of the requests' values. */
   #bytes = 0;
@@ -63,11 +63,11 @@ export class ClientRequests {
   #diskDelayMs = 0;
   /** Requests that wait for room in the send window, in arrival order. */
   #waiting: Pending[] = [];
-  #parts: Parts;
+  #deps: Deps;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
-    this.#forwards = new SendWindow(parts.options);
+  constructor(deps: Deps) {
+    this.#deps = deps;
+    this.#forwards = new SendWindow(deps.options);
   }
 
   get count(): number {
@@ -77,7 +77,7 @@ export class ClientRequests {
   /** Throws RangeError if the value looks like a configuration. Only `reconfigure` may propose configurations. */
   add(request: RequestId, value: Uint8Array, waitMs = 0): void {
     if (isConfigurationValue(value)) throw new RangeError('a client request must not be a configuration');
-    const { out, options } = this.#parts;
+    const { out, options } = this.#deps;
     if (exceedsUndecidedLimit(options, this.#bySequence.size, this.#bytes, value)) {
       out.emit({ kind: 'refuse', request, reason: 'busy' });
       return;
@@ -104,7 +104,7 @@ export class ClientRequests {
 
   /** Stops resending the request. A request that was never sent is refused, because it cannot be chosen. */
   abandon(request: RequestId): void {
-    const { out, route } = this.#parts;
+    const { out, route } = this.#deps;
     const pending = this.#bySequence.get(request.sequence);
     if (pending === undefined) return;
     this.#remove(pending);
@@ -128,13 +128,13 @@ export class ClientRequests {
     for (const pending of this.#bySequence.values()) {
       if (pending.attempts === 0) continue;
       this.#remove(pending);
-      this.#parts.out.emit({ kind: 'lost', request: pending.request });
+      this.#deps.out.emit({ kind: 'lost', request: pending.request });
     }
   }
 
   /** Call this when the leader changes: requests that the old leader held may be lost. */
   onLeaderChange(): void {
-    this.#forwards = new SendWindow(this.#parts.options);
+    this.#forwards = new SendWindow(this.#deps.options);
     this.#waiting = [];
     for (const pending of this.#bySequence.values()) pending.parcel = null;
     for (const pending of this.#bySequence.values()) this.#dispatch(pending);
@@ -142,15 +142,15 @@ export class ClientRequests {
 
   /** Retries pending requests soon: this node's proposals may be lost, and it may never hear the next leader directly. */
   onLeadershipLost(): void {
-    const { out, options } = this.#parts;
+    const { out, options } = this.#deps;
     for (const pending of this.#bySequence.values())
       pending.retryAtMs = Math.min(pending.retryAtMs, out.nowMs + options.heartbeatMs);
   }
 
   /** Call this once per heartbeat interval. */
   onRound(quorumSyncMs: number): void {
-    this.#diskDelayMs = quorumSyncMs > this.#parts.options.heartbeatMs ? SYNCS_PER_WRITE * quorumSyncMs : 0;
-    const { out, options, route } = this.#parts;
+    this.#diskDelayMs = quorumSyncMs > this.#deps.options.heartbeatMs ? SYNCS_PER_WRITE * quorumSyncMs : 0;
+    const { out, options, route } = this.#deps;
     const giveBackBeforeMs = out.nowMs - noLeaderTimeoutMs(options);
     // A request that only waits for room in the send window will get it eventually, so it is not stuck.
     const hasRoute = route.next(0) !== 0;
@@ -167,7 +167,7 @@ export class ClientRequests {
 
   /** A peer's client request: proposed if this node leads, else passed on. */
   onForward(from: MemberSlot, message: ForwardMessage): void {
-    const { out, route } = this.#parts;
+    const { out, route } = this.#deps;
     const { request, value, hops } = message;
     // A correct node never forwards a configuration value: `add` rejects it.
     if (isConfigurationValue(value)) return;
@@ -184,7 +184,7 @@ export class ClientRequests {
    * gets no error and the request is tried again a little later.
    */
   onRefused(message: ForwardRefused): void {
-    const { out, options } = this.#parts;
+    const { out, options } = this.#deps;
     if (message.request.origin !== options.self) return out.send(message.request.origin, message);
     const pending = this.#bySequence.get(message.request.sequence);
     if (pending?.request.boot === message.request.boot)
@@ -192,7 +192,7 @@ export class ClientRequests {
   }
 
   #dispatch(pending: Pending): void {
-    const { out, options, route } = this.#parts;
+    const { out, options, route } = this.#deps;
     const { request, value, digest } = pending;
     pending.retryAtMs = out.nowMs + options.heartbeatMs;
     const outcome = route.propose(value, digest, request.origin);
@@ -218,7 +218,7 @@ export class ClientRequests {
    */
   #skipsWindow(value: Uint8Array): boolean {
     const isSmall = (value.length + MESSAGE_OVERHEAD_BYTES) * SMALL_RATIO * this.count < this.#bytes;
-    return isSmall || this.#parts.options.isUrgent?.(value) === true;
+    return isSmall || this.#deps.options.isUrgent?.(value) === true;
   }
 
   #waitForRoom(pending: Pending): void {
@@ -235,7 +235,7 @@ export class ClientRequests {
 
   #remove(pending: Pending): void {
     if (!this.#bySequence.delete(pending.request.sequence)) return;
-    if (pending.parcel !== null) this.#forwards.onAnswered(pending.parcel, this.#parts.out.nowMs, this.#diskDelayMs);
+    if (pending.parcel !== null) this.#forwards.onAnswered(pending.parcel, this.#deps.out.nowMs, this.#diskDelayMs);
     this.#bytes -= pending.value.length;
     const sameDigest = this.#byDigest.get(pending.digest) ?? [];
     if (sameDigest.length <= 1) this.#byDigest.delete(pending.digest);

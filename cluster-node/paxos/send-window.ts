@@ -8,12 +8,12 @@
 const LEAST = 1 / 4;
 const MAX_WINDOW = 4;
 /** The minimum window. A few packets are too little data to delay other messages. */
-const LEAST_BYTES = 4096;
+const MIN_BYTES = 4096;
 const IN_TIME_HEARTBEATS = 2;
 /** Approximate bytes of a message besides its values. */
 export const MESSAGE_OVERHEAD_BYTES = 64;
 
-export interface WindowLimits {
+export interface SendWindowLimits {
   readonly maxBatchBytes: number;
   readonly heartbeatMs: number;
 }
@@ -29,11 +29,11 @@ export class SendWindow {
   #bytes: number;
   #inFlightBytes = 0;
   #resizedAtMs = Number.NEGATIVE_INFINITY;
-  readonly #limits: WindowLimits;
+  readonly #limits: SendWindowLimits;
 
-  constructor(limits: WindowLimits) {
+  constructor(limits: SendWindowLimits) {
     this.#limits = limits;
-    this.#bytes = Math.max(LEAST_BYTES, LEAST * limits.maxBatchBytes);
+    this.#bytes = Math.max(MIN_BYTES, LEAST * limits.maxBatchBytes);
   }
 
   /** The bytes that may be sent now; 0 while the window is at least half full, so that pages do not keep shrinking. */
@@ -65,6 +65,6 @@ export class SendWindow {
     const { maxBatchBytes } = this.#limits;
     this.#resizedAtMs = nowMs;
     const bytes = Math.min(MAX_WINDOW * maxBatchBytes, this.#bytes * factor);
-    this.#bytes = Math.max(LEAST_BYTES, LEAST * maxBatchBytes, bytes);
+    this.#bytes = Math.max(MIN_BYTES, LEAST * maxBatchBytes, bytes);
   }
 }

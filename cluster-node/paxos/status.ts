@@ -1,25 +1,25 @@
 /** The parts of the core's state from which status and samples are built. */
 import type { Ballot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Election } from './election.ts';
-import type { CoreStatus } from './interface.ts';
-import type { Peers } from './peers.ts';
+import type { PaxosCoreStatus } from './interface.ts';
+import type { PeerTracker } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
 
 interface Observed
   extends Pick<
-    CoreStatus,
+    PaxosCoreStatus,
     'configuration' | 'leaderBallot' | 'behind' | 'role' | 'undecidedSlots' | 'pendingRequests' | 'transferTarget'
   > {
   readonly nowMs: number;
   readonly log: ReplicaLog;
-  readonly peers: Peers;
+  readonly peers: PeerTracker;
   readonly election: Election;
   readonly promised: Ballot;
   /** The slot that blocked this node's last campaign; see `Candidacy.hiddenSlot`. */
   readonly hiddenSlot: Slot | null;
 }
 
-export function coreStatusOf(observed: Observed): CoreStatus {
+export function paxosCoreStatusOf(observed: Observed): PaxosCoreStatus {
   const { nowMs, log, peers, election, promised, hiddenSlot: _, ...reported } = observed;
   const isContent = election.isContent(promised);
   return {

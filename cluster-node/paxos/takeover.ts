@@ -7,20 +7,20 @@ import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot
 import { encodeBarrier } from '../shared/contract/cluster/barrier.ts';
 import { generationHasServed } from '../shared/contract/cluster/generation.ts';
 import type { PaxosEntry } from '../shared/contract/cluster/peer.ts';
-import type { CoreOptions } from './interface.ts';
-import type { CoreMembership } from './membership.ts';
+import type { PaxosCoreOptions } from './interface.ts';
+import type { PaxosCoreMembership } from './membership.ts';
 import type { EffectOutbox } from './outbox.ts';
-import type { Peers } from './peers.ts';
+import type { PeerTracker } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
 
-interface Parts {
+interface Deps {
   readonly out: EffectOutbox;
   readonly log: ReplicaLog;
-  readonly peers: Peers;
-  readonly membership: CoreMembership;
+  readonly peers: PeerTracker;
+  readonly membership: PaxosCoreMembership;
   readonly rules: PaxosRules;
-  readonly options: CoreOptions;
+  readonly options: PaxosCoreOptions;
 }
 
 export class LeaderTakeover {
@@ -35,15 +35,15 @@ export class LeaderTakeover {
   #unproposed: readonly PaxosEntry[];
   /** 0 until the barrier is queued. */
   #barrierSlot: Slot = 0;
-  readonly #parts: Parts;
+  readonly #deps: Deps;
 
-  constructor(parts: Parts, ballot: Ballot, recovered: readonly PaxosEntry[]) {
-    this.#parts = parts;
+  constructor(deps: Deps, ballot: Ballot, recovered: readonly PaxosEntry[]) {
+    this.#deps = deps;
     this.#ballot = ballot;
     this.#unproposed = recovered;
-    this.recoveredUpTo = parts.log.decidedUpTo + recovered.length;
+    this.recoveredUpTo = deps.log.decidedUpTo + recovered.length;
     const last = recovered.at(-1);
-    this.endsWithStop = last !== undefined && parts.membership.successorIn(last.value) !== null;
+    this.endsWithStop = last !== undefined && deps.membership.successorIn(last.value) !== null;
     this.queueIdleBarrier();
   }
 
@@ -57,7 +57,7 @@ export class LeaderTakeover {
   }
 
   get allowsNewValues(): boolean {
-    const { log, rules } = this.#parts;
+    const { log, rules } = this.#deps;
     return rules.mayProposeNew(log.decidedUpTo, this.#barrierSlot);
   }
 
@@ -67,7 +67,7 @@ export class LeaderTakeover {
    * decided slots that another disk has forgotten.
    */
   queueIdleBarrier(): void {
-    const { out, peers, membership, options } = this.#parts;
+    const { out, peers, membership, options } = this.#deps;
     if (this.#barrierSlot > 0 || !generationHasServed(this.recoveredUpTo, { slot: options.seedSlot ?? 0 })) return;
     const isKnownNotAhead = (voter: MemberSlot) =>
       peers.isPresent(voter, out.nowMs) && (peers.get(voter)?.decidedUpTo ?? 0) <= this.recoveredUpTo;
@@ -76,7 +76,7 @@ export class LeaderTakeover {
 
   /** Queues the barrier, unless it is queued already. */
   queueBarrier(): void {
-    const { rules, options } = this.#parts;
+    const { rules, options } = this.#deps;
     if (this.#barrierSlot > 0 || !rules.needsBarrier(this.endsWithStop)) return;
     const ballot = this.#ballot;
     const value = encodeBarrier({ generationKey: options.generationKey ?? 0, ballot });
@@ -90,7 +90,7 @@ export class LeaderTakeover {
     let count = 0;
     for (const { value } of this.#unproposed) {
       bytes += value.length;
-      if (count >= maxSlots || (count > 0 && bytes > this.#parts.options.maxBatchBytes)) break;
+      if (count >= maxSlots || (count > 0 && bytes > this.#deps.options.maxBatchBytes)) break;
       count += 1;
     }
     const entries = this.#unproposed.slice(0, count);

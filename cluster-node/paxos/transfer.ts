@@ -4,13 +4,13 @@
  * takes an ordinary higher ballot, and if it never does, the leader goes on after one election timeout.
  */
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
-import type { CoreOptions } from './interface.ts';
+import type { PaxosCoreOptions } from './interface.ts';
 import type { Leadership } from './leadership.ts';
 import type { EffectOutbox } from './outbox.ts';
 
-interface Parts {
+interface Deps {
   readonly out: EffectOutbox;
-  readonly options: CoreOptions;
+  readonly options: PaxosCoreOptions;
   readonly leadership: Leadership;
 }
 
@@ -18,18 +18,18 @@ export class LeadershipTransfer {
   readonly target: MemberSlot;
   #deadlineMs: number;
   #sentAtMs: number | null = null;
-  #parts: Parts;
+  #deps: Deps;
 
-  constructor(parts: Parts, target: MemberSlot) {
-    this.#parts = parts;
+  constructor(deps: Deps, target: MemberSlot) {
+    this.#deps = deps;
     this.target = target;
-    this.#deadlineMs = parts.out.nowMs + parts.options.electionTimeoutMs;
-    parts.leadership.isPaused = true;
+    this.#deadlineMs = deps.out.nowMs + deps.options.electionTimeoutMs;
+    deps.leadership.isPaused = true;
   }
 
   /** Hands over once the target has caught up. Returns false on timeout; the leader then continues. */
   advance(): boolean {
-    const { out, options, leadership } = this.#parts;
+    const { out, options, leadership } = this.#deps;
     if (out.nowMs >= this.#deadlineMs) {
       leadership.isPaused = false;
       leadership.flush();

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
-import type { CoreOptions } from './interface.ts';
+import type { PaxosCoreOptions } from './interface.ts';
 
 /** Nothing is decided, because the followers do not hear the leader. Values that begin with "!" are urgent. */
-function stalled(limits: Partial<CoreOptions>) {
+function stalled(limits: Partial<PaxosCoreOptions>) {
   const cluster = new DiskCluster([1, 2, 3], { ...limits, isUrgent: (value) => value[0] === '!'.charCodeAt(0) });
   cluster.run(1500);
   const leader = cluster.establish();

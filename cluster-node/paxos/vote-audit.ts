@@ -3,12 +3,12 @@
  * account and uses neither `rules.ts` nor the acceptor's counters, so a mistake there stops the node before a peer can
  * rely on it. Each check takes constant time.
  */
-import { reportViolation } from '../shared/basics/invariant.ts';
+import { reportInvariantViolation } from '../shared/basics/invariant.ts';
 import type { Ballot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { PeerMessage } from '../shared/contract/cluster/peer.ts';
-import type { DurableRecord } from './interface.ts';
+import type { DurablePaxosRecord } from './interface.ts';
 
-export class VoteAudit {
+export class VoteInvariantChecker {
   #promised: Ballot;
   /** Sequence numbers of the newest promise and the newest acceptance; 0: none since the start. */
   #promiseRecord = 0;
@@ -20,17 +20,17 @@ export class VoteAudit {
     this.#promised = promised;
   }
 
-  onPersist(sequence: number, record: DurableRecord): void {
+  onPersist(sequence: number, record: DurablePaxosRecord): void {
     const promised = this.#promised;
     if (record.kind === 'promised') {
       const { ballot } = record;
-      if (ballot <= promised) reportViolation('the promised ballot only increases', { ballot, promised });
+      if (ballot <= promised) reportInvariantViolation('the promised ballot only increases', { ballot, promised });
       this.#promised = ballot;
       this.#promiseRecord = sequence;
     } else if (record.kind === 'accepted') {
       const { slot, ballot } = record.entry;
       if (ballot > promised)
-        reportViolation('no accepted ballot exceeds the promised ballot', { slot, ballot, promised });
+        reportInvariantViolation('no accepted ballot exceeds the promised ballot', { slot, ballot, promised });
       this.#acceptRecord = sequence;
       this.#acceptedSlot = slot;
     }
@@ -45,7 +45,7 @@ export class VoteAudit {
         const { ballot } = message;
         const record = this.#promiseRecord;
         if (record > durableRecord)
-          reportViolation('a ballot is durable before it is used', { ballot, record, durableRecord });
+          reportInvariantViolation('a ballot is durable before it is used', { ballot, record, durableRecord });
         return this.#checkBallot(ballot);
       }
       case 'accepted':
@@ -58,12 +58,16 @@ export class VoteAudit {
   onCounted(upTo: Slot, durableRecord: number): void {
     const record = this.#acceptRecord;
     if (record > durableRecord && this.#acceptedSlot <= upTo)
-      reportViolation('only durable entries are acknowledged', { slot: this.#acceptedSlot, record, durableRecord });
+      reportInvariantViolation('only durable entries are acknowledged', {
+        slot: this.#acceptedSlot,
+        record,
+        durableRecord,
+      });
   }
 
   #checkBallot(ballot: Ballot): void {
     const promised = this.#promised;
     if (ballot !== promised)
-      reportViolation('a node proposes and votes only under its promised ballot', { ballot, promised });
+      reportInvariantViolation('a node proposes and votes only under its promised ballot', { ballot, promised });
   }
 }

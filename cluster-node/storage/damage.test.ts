@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { inspectData, dataFolderOwnerPid } from '../programs/inspect/inspect.ts';
-import { noteDiskFailure } from './disk-failures.ts';
+import { inspectDataFolder, dataFolderOwnerPid } from '../programs/inspect/inspect.ts';
+import { recordDiskFailure } from './disk-failures.ts';
 import { randomFrom } from './log/log-under-test.ts';
 import { accepted, endOfLog, entry, offsetsOf, open, openSmall, readAll, segmentPaths } from './storage-under-test.ts';
 
@@ -183,11 +183,11 @@ test('a decided entry that is damaged in service is named, and what stands befor
 test('a second failure of the disk soon after the first one is the last', () => {
   mkdirSync(dataDir);
   const startMs = 1_700_000_000_000;
-  expect(noteDiskFailure(dataDir, startMs)).toBe(false);
-  expect(noteDiskFailure(dataDir, startMs + 60_000)).toBe(true);
-  expect(noteDiskFailure(dataDir, startMs + 120_000)).toBe(false);
-  expect(noteDiskFailure(dataDir, startMs + 120_000 + 2 * 3_600_000)).toBe(false);
-  expect(() => noteDiskFailure(join(root, 'gone'), startMs)).toThrow('ENOENT');
+  expect(recordDiskFailure(dataDir, startMs)).toBe(false);
+  expect(recordDiskFailure(dataDir, startMs + 60_000)).toBe(true);
+  expect(recordDiskFailure(dataDir, startMs + 120_000)).toBe(false);
+  expect(recordDiskFailure(dataDir, startMs + 120_000 + 2 * 3_600_000)).toBe(false);
+  expect(() => recordDiskFailure(join(root, 'gone'), startMs)).toThrow('ENOENT');
 });
 
 test('random damage to a real log: nothing acknowledged is wrong or forgotten without a word', async () => {
@@ -201,7 +201,7 @@ test('random damage to a real log: nothing acknowledged is wrong or forgotten wi
   const path = segmentPaths(dataDir)[0] as string;
   const whole = beginningOf(path);
   const end = endOfLog(dataDir);
-  const sound = await inspectData(dataDir, null);
+  const sound = await inspectDataFolder(dataDir, null);
   expect(sound).toMatchObject({ verdict: 'sound', damages: [], state: { promised: 4097 } });
   for (let round = 0; round < 60; round++) {
     const damaged = Buffer.from(whole);
@@ -210,7 +210,7 @@ test('random damage to a real log: nothing acknowledged is wrong or forgotten wi
       damaged[at] = (damaged[at] as number) ^ (1 << random(8));
     }
     overwrite(path, damaged);
-    const report = await inspectData(dataDir, null);
+    const report = await inspectDataFolder(dataDir, null);
     const state = report.state ?? { promised: 4097, decidedUpTo: 60, undecided: 0 };
     expect(report.verdict === 'sound', `round ${round}`).toBe(report.damages.length === 0);
     expect(state.promised).toBe(4097);
@@ -222,21 +222,21 @@ test('random damage to a real log: nothing acknowledged is wrong or forgotten wi
 test('inspect lists records, changes nothing, and says why a folder refuses', async () => {
   const { storage, write } = await open(dataDir);
   await write({ kind: 'promised', ballot: 2049 }, accepted(1, 2049, 'one'), { kind: 'decided', upTo: 1 });
-  const whileOpen = await inspectData(dataDir, { from: 1, upTo: 4 });
+  const whileOpen = await inspectDataFolder(dataDir, { from: 1, upTo: 4 });
   expect(whileOpen.records.map(({ kind }) => kind)).toEqual(['head', 'promised', 'accepted', 'decided']);
   expect(dataFolderOwnerPid(dataDir)).toBe(process.pid);
   await storage.close();
   const path = segmentPaths(dataDir)[0] as string;
   const before = readFileSync(path);
-  expect(await inspectData(dataDir, null)).toMatchObject({
+  expect(await inspectDataFolder(dataDir, null)).toMatchObject({
     superblock: { intactCopies: 4, contents: { nodeId: 'n-test0001' } },
     segments: [{ firstRecord: 1, slots: { from: 1, upTo: 1 }, records: { promised: 1, accepted: 1, decided: 1 } }],
     verdict: 'sound',
   });
   expect(readFileSync(path).equals(before)).toBe(true);
   rmSync(path);
-  expect(await inspectData(dataDir, null)).toMatchObject({ verdict: 'refuses', reason: 'the log is gone' });
+  expect(await inspectDataFolder(dataDir, null)).toMatchObject({ verdict: 'refuses', reason: 'the log is gone' });
   writeFileSync(path, before);
   writeFileSync(join(dataDir, 'superblock'), Buffer.alloc(16_384));
-  expect(await inspectData(dataDir, null)).toMatchObject({ verdict: 'refuses', superblock: { intactCopies: 0 } });
+  expect(await inspectDataFolder(dataDir, null)).toMatchObject({ verdict: 'refuses', superblock: { intactCopies: 0 } });
 });

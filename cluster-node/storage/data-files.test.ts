@@ -13,9 +13,9 @@ import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { failOnce, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { DataLockedError } from './errors.ts';
 import { lockDataFolder } from './lock.ts';
-import { segmentFile } from './log/commands.ts';
+import { logSegmentPath } from './log/commands.ts';
 import { decodeSyncMark } from './log/mark.ts';
-import { saltOf } from './log/record.ts';
+import { logChecksumSaltOf } from './log/record.ts';
 import { accepted, entry, openSmall } from './storage-under-test.ts';
 
 let dataDir: string;
@@ -44,31 +44,31 @@ test('each small file is missed, and is written again', async () => {
     await storage.files.rewriteSmallFiles();
     expect([await lost(), existsSync(at(file))]).toEqual([[], true]);
     expect(
-      decodeSyncMark(readFileSync(at('synced')), saltOf(storage.superblock.incarnation))?.upTo,
+      decodeSyncMark(readFileSync(at('synced')), logChecksumSaltOf(storage.superblock.incarnation))?.upTo,
     ).toBeGreaterThanOrEqual(syncedUpTo);
     expect(() => lockDataFolder(dataDir)).toThrow(DataLockedError);
   }
-  expect(storage.files.isSmall(at(segmentFile(1)))).toBe(false);
+  expect(storage.files.isSmall(at(logSegmentPath(1)))).toBe(false);
 });
 
 test('only the mark and the segment in use may be modified', async () => {
   const { lost } = await running();
   utimesSync(at('superblock'), 1, 1);
   expect(await lost()).toEqual(['superblock']);
-  for (const file of ['synced', segmentFile(1), segmentFile(2)]) utimesSync(at(file), 1, 1);
-  expect(await lost()).toEqual(['superblock', segmentFile(1)]);
+  for (const file of ['synced', logSegmentPath(1), logSegmentPath(2)]) utimesSync(at(file), 1, 1);
+  expect(await lost()).toEqual(['superblock', logSegmentPath(1)]);
 });
 
 test('a segment in use that is shortened or overwritten is lost', async () => {
   const { storage, lost } = await running();
   // No later head may land in the overwritten file.
   await storage.close();
-  truncateSync(at(segmentFile(2)), 4000);
-  expect(await lost()).toEqual([segmentFile(2)]);
-  writeFileSync(at(segmentFile(2)), Buffer.alloc(4096));
-  void failOnce('openFileHandle', segmentFile(2), 'EMFILE');
+  truncateSync(at(logSegmentPath(2)), 4000);
+  expect(await lost()).toEqual([logSegmentPath(2)]);
+  writeFileSync(at(logSegmentPath(2)), Buffer.alloc(4096));
+  void failOnce('openFileHandle', logSegmentPath(2), 'EMFILE');
   expect(await lost()).toEqual([]);
-  expect(await lost()).toEqual([segmentFile(2)]);
+  expect(await lost()).toEqual([logSegmentPath(2)]);
 });
 
 test('a missing snapshot is lost, unless the node has dropped it during the check', async () => {
@@ -103,10 +103,10 @@ test('a new log replaces a prepared segment without a false alarm, and the old l
   await write(accepted(3, 10, 'x'.repeat(1500)));
   await storage.close();
   const { storage: again } = await openSmall(dataDir);
-  renameSync(at(segmentFile(3)), at('elsewhere'));
-  expect(await lost()).toEqual([segmentFile(3)]);
+  renameSync(at(logSegmentPath(3)), at('elsewhere'));
+  expect(await lost()).toEqual([logSegmentPath(3)]);
   await again.installSnapshot(3);
   await again.dropOldLog({ segment: again.beginAnew([]), slot: 3 });
-  expect([existsSync(at(segmentFile(2))), await again.files.lost(() => null)]).toEqual([false, []]);
+  expect([existsSync(at(logSegmentPath(2))), await again.files.lost(() => null)]).toEqual([false, []]);
   await again.close();
 });

@@ -1,20 +1,20 @@
 /** The files without which a node cannot start: finds those that were lost while it runs, and writes the small ones again. */
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeFirstStart } from './first-start.ts';
+import { writeFirstStartRecord } from './first-start.ts';
 import { DataMismatchError } from './errors.ts';
 import type { FileLock } from './file-lock.ts';
-import { FileMonitor, type LostFile, statOf, type WatchedFile } from './file-monitor.ts';
+import { LostFileMonitor, type LostFile, statOrNull, type WatchedFile } from './file-monitor.ts';
 import { makeFolder, syncFolder, writeFileDurably } from './files.ts';
 import { lockDataFolder } from './lock.ts';
-import { LOG_FOLDER, SYNC_MARK_FILE, segmentFile } from './log/commands.ts';
+import { LOG_FOLDER, SYNC_MARK_FILE, logSegmentPath } from './log/commands.ts';
 import { newSyncMark } from './log/mark.ts';
-import { saltOf } from './log/record.ts';
+import { logChecksumSaltOf } from './log/record.ts';
 import type { LogDriver } from './log-driver.ts';
 import { SNAPSHOT_FOLDER } from './snapshot-store.ts';
 import { type Superblock, writeSuperblock } from './superblock.ts';
 
-interface DataFilesParts {
+interface DataFilesDeps {
   readonly dataDir: string;
   readonly firstStartPath: string;
   readonly superblock: Superblock;
@@ -23,28 +23,28 @@ interface DataFilesParts {
   readonly lock: FileLock;
 }
 
-export class DataFiles {
-  readonly #parts: DataFilesParts;
-  readonly #watch = new FileMonitor();
+export class EssentialDataFiles {
+  readonly #deps: DataFilesDeps;
+  readonly #watch = new LostFileMonitor();
   /** Held open, to tell a data folder that was deleted from one that was moved or unmounted. */
   #folder: FileHandle;
   #lock: FileLock | null;
 
-  private constructor(parts: DataFilesParts, folder: FileHandle) {
-    this.#parts = parts;
+  private constructor(deps: DataFilesDeps, folder: FileHandle) {
+    this.#deps = deps;
     this.#folder = folder;
-    this.#lock = parts.lock;
+    this.#lock = deps.lock;
   }
 
-  static async open(parts: DataFilesParts): Promise<DataFiles> {
-    const files = new DataFiles(parts, await open(parts.dataDir, 'r'));
+  static async open(deps: DataFilesDeps): Promise<EssentialDataFiles> {
+    const files = new EssentialDataFiles(deps, await open(deps.dataDir, 'r'));
     await files.#watch.accept(files.#needed(null));
     return files;
   }
 
   /** `snapshot` gives the newest snapshot's file, if there is one. Throws the system's error. */
   async lost(snapshot: () => WatchedFile | null): Promise<LostFile[]> {
-    const { dataDir, driver } = this.#parts;
+    const { dataDir, driver } = this.#deps;
     const lost = await this.#watch.lost(this.#needed(snapshot()));
     const { lastWrite } = driver;
     // This last check is postponed while no file descriptor is available; the other checks need no descriptor.
@@ -60,7 +60,7 @@ export class DataFiles {
 
   /** Segments that a write found missing since the last call of this method or `lost`. Does no I/O. */
   missed(): LostFile[] {
-    const { dataDir, driver } = this.#parts;
+    const { dataDir, driver } = this.#deps;
     return driver.takeMissed().map((file) => ({ path: join(dataDir, file), how: 'gone' }));
   }
 
@@ -74,7 +74,7 @@ export class DataFiles {
    * between is refused. Throws DataMismatchError while the folder is elsewhere, DataLockedError, or the system's error.
    */
   async rewriteSmallFiles(): Promise<void> {
-    const { dataDir, firstStartPath, superblock, driver } = this.#parts;
+    const { dataDir, firstStartPath, superblock, driver } = this.#deps;
     await this.#regainFolder();
     for (const name of [LOG_FOLDER, SNAPSHOT_FOLDER]) await makeFolder(join(dataDir, name));
     this.#lock?.release();
@@ -83,18 +83,18 @@ export class DataFiles {
     const { syncedUpTo } = driver.planner;
     await writeFileDurably(
       join(dataDir, SYNC_MARK_FILE),
-      Buffer.from(newSyncMark(saltOf(superblock.incarnation), syncedUpTo)),
+      Buffer.from(newSyncMark(logChecksumSaltOf(superblock.incarnation), syncedUpTo)),
     );
     driver.onMarkReplaced(syncedUpTo);
     await writeSuperblock(join(dataDir, 'superblock'), superblock);
-    await writeFirstStart(firstStartPath, superblock);
+    await writeFirstStartRecord(firstStartPath, superblock);
     await this.#watch.accept(this.#smallFiles());
   }
 
   /** Call this when a new log begins: the old files' metadata does not apply to new files with the same names. */
   forget(): void {
     this.#watch.forget();
-    this.#parts.driver.takeMissed();
+    this.#deps.driver.takeMissed();
   }
 
   async close(): Promise<void> {
@@ -105,8 +105,8 @@ export class DataFiles {
 
   /** If the folder was only moved, recreating it would leave two folders that claim to be this node's. */
   async #regainFolder(): Promise<void> {
-    const { dataDir } = this.#parts;
-    const [held, found] = [await this.#folder.stat(), await statOf(dataDir)];
+    const { dataDir } = this.#deps;
+    const [held, found] = [await this.#folder.stat(), await statOrNull(dataDir)];
     if (found?.ino === held.ino && found.dev === held.dev) return;
     if (held.nlink > 0) throw new DataMismatchError(`${dataDir} was moved away or its disk unmounted; put it back`);
     await makeFolder(dataDir);
@@ -117,7 +117,7 @@ export class DataFiles {
   }
 
   #smallFiles(): WatchedFile[] {
-    const { dataDir, firstStartPath } = this.#parts;
+    const { dataDir, firstStartPath } = this.#deps;
     return [
       { path: firstStartPath },
       { path: join(dataDir, 'superblock') },
@@ -127,12 +127,12 @@ export class DataFiles {
   }
 
   #needed(snapshot: WatchedFile | null): WatchedFile[] {
-    const { dataDir, driver } = this.#parts;
+    const { dataDir, driver } = this.#deps;
     const { first, written, ready } = driver.planner.segmentFiles;
     const files = this.#smallFiles();
     const sizeBytes = driver.planner.segmentBytes;
     for (let segment = first; segment <= ready; segment++)
-      files.push({ path: join(dataDir, segmentFile(segment)), sizeBytes, isInUse: segment >= written });
+      files.push({ path: join(dataDir, logSegmentPath(segment)), sizeBytes, isInUse: segment >= written });
     return snapshot === null ? files : [...files, snapshot];
   }
 }

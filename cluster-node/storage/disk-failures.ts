@@ -15,7 +15,7 @@ const SOON_MS = 60 * 60 * 1000;
  * Records a failure. Returns true if the node must stay down, because this is the second failure. The count then
  * restarts, because only an operator starts the node again. Throws the system's error.
  */
-export function noteDiskFailure(dataDir: string, nowUnixMs: number): boolean {
+export function recordDiskFailure(dataDir: string, nowUnixMs: number): boolean {
   const path = join(dataDir, NOTE);
   const sinceMs = nowUnixMs - Number(readNote(path) ?? Number.NEGATIVE_INFINITY);
   if (sinceMs >= 0 && sinceMs <= SOON_MS) {

@@ -8,7 +8,7 @@
  * bundle.
  */
 import { Worker } from 'node:worker_threads';
-import { reportViolation } from '../shared/basics/invariant.ts';
+import { reportInvariantViolation } from '../shared/basics/invariant.ts';
 
 /** Int32 cells of the shared control block. The write's duration follows them as a float64. */
 const cells = { asked: 0, answered: 1, memory: 2, length: 3, offset: 4, failed: 5, sent: 6 } as const;
@@ -77,7 +77,7 @@ export class DiskThread {
    * `isAwaited` is false, the promise does not settle until `attend` is called.
    */
   async write({ file, offset, bytes }: SyncedWrite, isAwaited = true): Promise<number> {
-    if (this.#isWriting) reportViolation('the log has one write in flight', { offset });
+    if (this.#isWriting) reportInvariantViolation('the log has one write in flight', { offset });
     if (this.#file !== file) {
       this.#send({ kind: 'open', path: `${this.#folder}/${file}`, flags: this.#flags });
       this.#file = file;

@@ -26,9 +26,9 @@ const hasCode =
   (error: unknown): boolean =>
     codes.includes((error as NodeJS.ErrnoException | null)?.code ?? '');
 
-export const isNoSpace = hasCode('ENOSPC', 'EDQUOT');
+export const isNoSpaceError = hasCode('ENOSPC', 'EDQUOT');
 /** The process or the host has no file descriptors left. This affects only opening, so the data on disk is intact. */
-export const isOutOfDescriptors = hasCode('EMFILE', 'ENFILE');
+export const isOutOfDescriptorsError = hasCode('EMFILE', 'ENFILE');
 export const isReadOnlyError = hasCode('EROFS');
 export const isNotFoundError = hasCode('ENOENT', 'ENOTDIR');
 

@@ -2,14 +2,14 @@ import { renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { failOnce, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
-import { FileMonitor, type WatchedFile } from './file-monitor.ts';
+import { LostFileMonitor, type WatchedFile } from './file-monitor.ts';
 
 let path: string;
-let watch: FileMonitor;
+let watch: LostFileMonitor;
 beforeEach(() => {
   path = join(temporaryDisk(), 'file');
   writeFileSync(path, 'abc');
-  watch = new FileMonitor();
+  watch = new LostFileMonitor();
 });
 
 const lossOf = async (file: Partial<WatchedFile> = {}) => (await watch.lost([{ path, ...file }]))[0]?.how ?? 'intact';

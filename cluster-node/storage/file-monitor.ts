@@ -35,13 +35,13 @@ interface Sighting {
   readonly isInUse: boolean;
 }
 
-export class FileMonitor {
+export class LostFileMonitor {
   #seen = new Map<string, Sighting>();
   #witness: (WriteLocation & { readonly bytes: Buffer }) | null = null;
 
   /** Takes the files' current state as the baseline, even if missing: startup has handled earlier losses. */
   async accept(files: readonly WatchedFile[]): Promise<void> {
-    for (const { path, isInUse = false } of files) this.#seen.set(path, { stats: await statOf(path), isInUse });
+    for (const { path, isInUse = false } of files) this.#seen.set(path, { stats: await statOrNull(path), isInUse });
   }
 
   /** Discards the baseline after the node has rewritten its files. */
@@ -57,7 +57,7 @@ export class FileMonitor {
     for (const file of files) {
       const { path, isInUse = false } = file;
       const before = this.#seen.get(path);
-      const stats = await statOf(path).catch(unlessOutOfReach);
+      const stats = await statOrNull(path).catch(unlessOutOfReach);
       const how = lossOf(file, before, stats);
       if (how !== null) lost.push({ path, how });
       const kept = how === null ? { stats, isInUse } : before;
@@ -100,7 +100,7 @@ function lossOf(file: WatchedFile, before: Sighting | undefined, now: Stats | nu
 }
 
 /** null: there is no such file. */
-export function statOf(path: string): Promise<Stats | null> {
+export function statOrNull(path: string): Promise<Stats | null> {
   return stat(path).catch((error: unknown) => {
     if (isNotFoundError(error)) return null;
     throw error;

@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { failOnce, intercept, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import {
-  createZeroed,
+  createZeroedFile,
   makeFolder,
   readFully,
-  readInto,
+  readFileInto,
   removeDurably,
   replaceFile,
   replaceFileSync,
-  syncAncestors,
+  syncAncestorFolders,
   writeFully,
 } from './files.ts';
 
@@ -23,7 +23,7 @@ test('short reads and writes are continued, and a write without progress fails',
   await writeFully(handle, Buffer.from('abcde'), 1);
   const bytes = Buffer.alloc(9);
   expect(bytes.toString('utf8', 0, await readFully(handle, bytes, 2))).toBe('bcde');
-  expect([9, 3].map((size) => String(readInto(Buffer.alloc(size), path)))).toEqual(['\0abcde', '\0ab']);
+  expect([9, 3].map((size) => String(readFileInto(Buffer.alloc(size), path)))).toEqual(['\0abcde', '\0ab']);
   intercept('writeBuffer', path, async () => 0);
   await expect(writeFully(handle, bytes, 7)).rejects.toThrow('offset 7');
   await handle.close();
@@ -42,7 +42,7 @@ test.for<(...args: Parameters<typeof replaceFileSync>) => unknown>([replaceFile,
 test('a zeroed file has exactly its size, and removing it twice is no error', async () => {
   const root = temporaryDisk();
   const path = join(root, 'file');
-  await createZeroed(path, 1_100_000);
+  await createZeroedFile(path, 1_100_000);
   expect(statSync(path).size).toBe(1_100_000);
   await removeDurably([path, path]);
   expect(readdirSync(root)).toEqual([]);
@@ -54,7 +54,7 @@ test('a new directory is private, and needs its parent but no permission to read
   await expect(makeFolder(join(path, 'below'))).rejects.toThrow('ENOENT');
   await makeFolder(path);
   expect(statSync(path).mode & 0o777).toBe(0o700);
-  await Promise.all([failOnce('openFileHandle', root, 'EACCES'), syncAncestors(path)]);
+  await Promise.all([failOnce('openFileHandle', root, 'EACCES'), syncAncestorFolders(path)]);
   void failOnce('fsync', root, 'EIO');
-  await expect(syncAncestors(path)).rejects.toThrow('EIO');
+  await expect(syncAncestorFolders(path)).rejects.toThrow('EIO');
 });

@@ -24,7 +24,7 @@ export function syncFolderSync(path: string): void {
 }
 
 /** Makes the path to a new folder durable. Skips ancestors that this user cannot read, or that do not support syncs. */
-export async function syncAncestors(path: string): Promise<void> {
+export async function syncAncestorFolders(path: string): Promise<void> {
   for (let child = path; dirname(child) !== child; child = dirname(child))
     await syncFolder(dirname(child)).catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'EIO') throw error;
@@ -114,7 +114,7 @@ export async function readFully(handle: FileHandle, bytes: Buffer, position: num
 }
 
 /** Reads the file into `memory`, as far as it fits, and returns the filled part. */
-export function readInto(memory: Buffer, path: string): Buffer {
+export function readFileInto(memory: Buffer, path: string): Buffer {
   const file = openSync(path, 'r');
   try {
     let done = 0;
@@ -132,7 +132,7 @@ const ZEROS = Buffer.alloc(1024 * 1024);
  * Creates or overwrites `path` with `sizeBytes` zeros; contents and name are durable. On ENOSPC it removes the file and
  * throws.
  */
-export async function createZeroed(path: string, sizeBytes: number): Promise<void> {
+export async function createZeroedFile(path: string, sizeBytes: number): Promise<void> {
   const handle = await open(path, 'w', 0o600);
   try {
     for (let at = 0; at < sizeBytes; at += ZEROS.length) {

@@ -12,7 +12,7 @@ const firstStartRecordSchema = z.object({ nodeId: z.string(), incarnation: z.str
 export type FirstStartRecord = z.infer<typeof firstStartRecordSchema>;
 
 /** null for a node that never ran. Throws DataDamagedError when the note cannot be parsed. */
-export async function readFirstStart(path: string): Promise<FirstStartRecord | null> {
+export async function readFirstStartRecord(path: string): Promise<FirstStartRecord | null> {
   let text: string;
   try {
     text = await readFile(path, 'utf8');
@@ -32,7 +32,10 @@ export async function readFirstStart(path: string): Promise<FirstStartRecord | n
   }
 }
 
-export function writeFirstStart(path: string, { nodeId, incarnation, createdAtUnixMs }: Superblock): Promise<void> {
+export function writeFirstStartRecord(
+  path: string,
+  { nodeId, incarnation, createdAtUnixMs }: Superblock,
+): Promise<void> {
   const firstStart: FirstStartRecord = { nodeId, incarnation, bornAtUnixMs: createdAtUnixMs };
   return writeFileDurably(path, Buffer.from(`${JSON.stringify(firstStart)}\n`));
 }
@@ -41,7 +44,7 @@ export function writeFirstStart(path: string, { nodeId, incarnation, createdAtUn
  * Throws DataDamagedError when the data folder is not the one that the node first started with; `found` is its
  * superblock.
  */
-export function checkFirstStart(firstStart: FirstStartRecord, dataDir: string, found: Superblock | null): void {
+export function checkFirstStartRecord(firstStart: FirstStartRecord, dataDir: string, found: Superblock | null): void {
   if (found?.incarnation === firstStart.incarnation) return;
   const when = new Date(firstStart.bornAtUnixMs).toISOString();
   const what = found === null ? 'has no superblock' : 'holds data from a different incarnation';

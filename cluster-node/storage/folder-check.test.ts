@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { failOnce, intercept, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { checkDataFolder, checkFileType, checkFileTypes } from './folder-check.ts';
-import { segmentFile } from './log/commands.ts';
+import { logSegmentPath } from './log/commands.ts';
 
 let root: string;
 beforeEach(() => {
@@ -20,7 +20,7 @@ test.for([
   'synced.tmp',
   '../born.json',
   '../born.json.tmp',
-  segmentFile(1),
+  logSegmentPath(1),
   'snapshots/1.snapshot',
   'snapshots/1.incoming',
   'snapshots/writing.tmp',

@@ -5,16 +5,16 @@
 import { accessSync, constants, lstatSync, readdirSync, type Stats, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { DataMismatchError, isReadOnlyError } from './errors.ts';
-import { LOG_FOLDER, SYNC_MARK_FILE, parseSegmentNumber } from './log/commands.ts';
-import { KNOWN_DISKS_FILE } from '../shared/contract/host/host-layout.ts';
+import { LOG_FOLDER, SYNC_MARK_FILE, parseLogSegmentNumber } from './log/commands.ts';
+import { PEER_DISKS_FILE } from '../shared/contract/host/host-layout.ts';
 import {
-  CHECKSUMS_FILE,
+  LOG_CHECKSUMS_FILE,
   DIVERGED_PEERS_FILE,
-  LARGE_WRITES_FILE,
-  LATEST_DISKS_FILE,
+  LARGE_WRITE_MARKER_FILE,
+  LATEST_PEER_DISKS_FILE,
   DIVERGED_SLOT_FILE,
   QUARANTINE_FILE,
-  WATCHED_PORTS_FILE,
+  REACHED_CLIENT_PORTS_FILE,
 } from './notes.ts';
 import { isPermissionDenied, systemErrorOf } from '../shared/contract/common/system-error.ts';
 
@@ -25,14 +25,14 @@ const FILES = new Set([
   'disk-failed',
   'lock',
   'lock-owner',
-  CHECKSUMS_FILE,
-  KNOWN_DISKS_FILE,
-  LARGE_WRITES_FILE,
-  LATEST_DISKS_FILE,
+  LOG_CHECKSUMS_FILE,
+  PEER_DISKS_FILE,
+  LARGE_WRITE_MARKER_FILE,
+  LATEST_PEER_DISKS_FILE,
   DIVERGED_PEERS_FILE,
   DIVERGED_SLOT_FILE,
   QUARANTINE_FILE,
-  WATCHED_PORTS_FILE,
+  REACHED_CLIENT_PORTS_FILE,
 ]);
 /** Size limit for these files, which are read whole; a node writes far less into any of them. */
 const MAX_FILE_BYTES = 1 << 20;
@@ -61,7 +61,7 @@ export function checkFileTypes(dataDir: string, check: Check = checkFileType): v
     }
   }
   for (const name of namesIn(join(dataDir, LOG_FOLDER)))
-    if (parseSegmentNumber(name) !== null) check(join(dataDir, LOG_FOLDER, name), 'file');
+    if (parseLogSegmentNumber(name) !== null) check(join(dataDir, LOG_FOLDER, name), 'file');
   for (const name of namesIn(join(dataDir, 'snapshots')))
     if (SNAPSHOT_NAME.test(name)) check(join(dataDir, 'snapshots', name), 'file');
 }

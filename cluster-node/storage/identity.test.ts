@@ -2,18 +2,18 @@ import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { failOnce, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
-import { readFirstStart } from './first-start.ts';
-import { noteDiskFailure } from './disk-failures.ts';
+import { readFirstStartRecord } from './first-start.ts';
+import { recordDiskFailure } from './disk-failures.ts';
 import { DataDamagedError } from './errors.ts';
 import { takeFileLock } from './file-lock.ts';
 import { lockDataFolder } from './lock.ts';
-import { segmentFile } from './log/commands.ts';
-import { encodeKnownDisks, encodeQuarantine, parseKnownDisks, parseQuarantine } from './notes.ts';
-import { segmentsIn } from './open-log.ts';
+import { logSegmentPath } from './log/commands.ts';
+import { encodePeerDisks, encodeQuarantine, parsePeerDisks, parseQuarantine } from './notes.ts';
+import { listLogSegmentNumbers } from './open-log.ts';
 import { accepted, open, openSmall, segmentPaths } from './storage-under-test.ts';
 import { superblockCopies } from '../shared/formats/superblock-format.ts';
 import { readSuperblock, type Superblock, writeSuperblock } from './superblock.ts';
-import { checkSupersededMarker, refuseSuperseded } from './superseded.ts';
+import { checkSupersededMarker, checkDataNotSuperseded } from './superseded.ts';
 
 let root: string;
 beforeEach(() => {
@@ -68,10 +68,10 @@ test("a start refuses another node's data, and records without a superblock", as
     );
   for (const path of [at('superblock'), `${root}-born.json`]) rmSync(path);
   await expect(openSmall(root)).rejects.toThrow('has records but the superblock is gone');
-  for (const segment of [1, 7]) writeFileSync(at(segmentFile(segment)), Buffer.alloc(100));
+  for (const segment of [1, 7]) writeFileSync(at(logSegmentPath(segment)), Buffer.alloc(100));
   writeFileSync(at('log/other'), 'text');
   await (await openSmall(root)).storage.close();
-  expect(segmentPaths(root)).toEqual([at(segmentFile(1))]);
+  expect(segmentPaths(root)).toEqual([at(logSegmentPath(1))]);
 });
 
 test('a file that cannot be read is never taken for a missing one', async () => {
@@ -86,9 +86,9 @@ test('a file that cannot be read is never taken for a missing one', async () => 
     await expect(openSmall(root)).rejects.toThrow(/^EIO/);
   }
   void failOnce('openFileHandle', 'superseded', 'EIO');
-  await expect(refuseSuperseded(root, 'c')).rejects.toThrow('EIO');
+  await expect(checkDataNotSuperseded(root, 'c')).rejects.toThrow('EIO');
   void failOnce('readdir', 'log', 'EIO');
-  await expect(segmentsIn(root)).rejects.toThrow('EIO');
+  await expect(listLogSegmentNumbers(root)).rejects.toThrow('EIO');
   rmSync(at('log'), { recursive: true });
   await expect(openSmall(root)).rejects.toThrow('promises: the log is gone. The node');
   rmSync(at('synced'));
@@ -101,12 +101,12 @@ test('a file in the place of the data directory, and a damaged birth note, are r
   writeFileSync(at('file'), '{}');
   for (const name of ['file', 'file/data'])
     await expect(openSmall(at(name))).rejects.toThrow(caused('DataMismatchError'));
-  await expect(readFirstStart(at('file'))).rejects.toThrow(caused('DataDamagedError'));
+  await expect(readFirstStartRecord(at('file'))).rejects.toThrow(caused('DataDamagedError'));
 });
 
 test('only the owner can read the data', async () => {
   await (await openSmall(at('data'))).storage.close();
-  for (const name of ['.', 'log', 'superblock', 'lock-owner', segmentFile(1)])
+  for (const name of ['.', 'log', 'superblock', 'lock-owner', logSegmentPath(1)])
     expect(statSync(at(`data/${name}`)).mode & 0o77).toBe(0);
 });
 
@@ -141,14 +141,14 @@ test.for([
   [3_600_000, true],
   [3_600_001, false],
 ] as const)('a second disk failure after %i ms is final: %s', ([afterMs, isFinal]) => {
-  expect([noteDiskFailure(root, 1000), noteDiskFailure(root, 1000 + afterMs)]).toEqual([false, isFinal]);
+  expect([recordDiskFailure(root, 1000), recordDiskFailure(root, 1000 + afterMs)]).toEqual([false, isFinal]);
 });
 
 test('notes read back, and damaged notes are refused', () => {
   const disks = { 2: { incarnation: 'a', syncedUpTo: 77 } };
-  const text = String(encodeKnownDisks(disks));
-  expect(parseKnownDisks(text)).toEqual(disks);
-  expect(() => parseKnownDisks(text.replace('77', '76'))).toThrow('checksum');
+  const text = String(encodePeerDisks(disks));
+  expect(parsePeerDisks(text)).toEqual(disks);
+  expect(() => parsePeerDisks(text.replace('77', '76'))).toThrow('checksum');
   const quarantine = { trustedUpTo: 5, reason: 'r', atUnixMs: 1, count: 2, isOver: true };
   expect(parseQuarantine(String(encodeQuarantine(quarantine)))).toEqual(quarantine);
 });

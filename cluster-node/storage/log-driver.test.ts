@@ -5,10 +5,10 @@ import { expect, onTestFinished, test } from 'vitest';
 import { failOnce, intercept, systemError, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { InjectedDiskError } from './disk-gate.ts';
 import { LogClosedError } from './errors.ts';
-import { SYNC_MARK_FILE, segmentFile } from './log/commands.ts';
-import { EntryIndex } from './log/entry-index.ts';
+import { SYNC_MARK_FILE, logSegmentPath } from './log/commands.ts';
+import { LogEntryIndex } from './log/entry-index.ts';
 import { decodeSyncMark, newSyncMark } from './log/mark.ts';
-import { emptyPosition } from './log/position.ts';
+import { emptyLogPosition } from './log/position.ts';
 import { LogDriver } from './log-driver.ts';
 import { accepted, smallSizes } from './storage-under-test.ts';
 
@@ -19,15 +19,15 @@ function start() {
   const dataDir = temporaryDisk();
   const at = (file: string) => join(dataDir, file);
   mkdirSync(at('log'));
-  writeFileSync(at(segmentFile(1)), Buffer.alloc(smallSizes.segmentBytes));
+  writeFileSync(at(logSegmentPath(1)), Buffer.alloc(smallSizes.segmentBytes));
   writeFileSync(at(SYNC_MARK_FILE), newSyncMark(0));
   const events: string[] = [];
   const durations: number[] = [];
   const driver = new LogDriver({
     dataDir,
     ...smallSizes,
-    position: emptyPosition(0),
-    index: new EntryIndex(),
+    position: emptyLogPosition(0),
+    index: new LogEntryIndex(),
     events: {
       onDurable: (upTo, tookMs) => {
         events.push(`durable ${upTo}`);
@@ -68,7 +68,7 @@ test('a write is reported once, and a head and the mark follow by themselves', a
   write(1);
   isPending(sinceMs);
   await expect.poll(() => mark() === 3 && !driver.planner.needsVouching).toBe(true);
-  expect([events, driver.lastWrite?.file, isPending(sinceMs)]).toEqual([['durable 1'], segmentFile(1), false]);
+  expect([events, driver.lastWrite?.file, isPending(sinceMs)]).toEqual([['durable 1'], logSegmentPath(1), false]);
   expect(durations[0]).toBeGreaterThan(0);
   writeFileSync(at(SYNC_MARK_FILE), newSyncMark(0));
   driver.onMarkReplaced(0);
@@ -95,7 +95,7 @@ test.for(['attend', 'flush'] as const)(
     driver.flush(false);
     await expect.poll(() => driver.writingForMs(performance.now() + 1)).toBe(0);
     await nextTurn();
-    expect([events, readFileSync(at(segmentFile(1))).includes('SYNR')]).toEqual([[], true]);
+    expect([events, readFileSync(at(logSegmentPath(1))).includes('SYNR')]).toEqual([[], true]);
     driver[call]();
     await seen('durable 2');
   },
@@ -134,7 +134,7 @@ test('a write that lacks space or a descriptor is retried, and each cause is rep
   expect(isPending(sinceMs) || events.includes('durable 1')).toBe(true);
   await seen('durable 1');
   expect(events).toEqual(['stalled ENOSPC', 'resumed', 'stalled EMFILE', 'resumed', 'durable 1']);
-  expect(readFileSync(at(segmentFile(1))).includes('SYNR')).toBe(true);
+  expect(readFileSync(at(logSegmentPath(1))).includes('SYNR')).toBe(true);
 });
 
 test('a failed write is never retried or reported as durable', async () => {
@@ -150,19 +150,19 @@ test('a failed write is never retried or reported as durable', async () => {
 
 test('a failed sync of the next segment stops the writes to the current one too', async () => {
   const { driver, write, events, seen, at } = start();
-  void failOnce('fsync', segmentFile(2), 'EIO');
+  void failOnce('fsync', logSegmentPath(2), 'EIO');
   write(1, 1500);
   await seen('fatal EIO');
   write(2);
   await driver.close();
-  expect([events, existsSync(at(segmentFile(2)))]).toEqual([['durable 1', 'fatal EIO'], false]);
+  expect([events, existsSync(at(logSegmentPath(2)))]).toEqual([['durable 1', 'fatal EIO'], false]);
 });
 
 test('a segment that does not fit stalls the log only once a write needs it', async () => {
   const { write, events, seen, isPending } = start();
   const sinceMs = performance.now();
   let attempts = 0;
-  const free = intercept('writeBuffer', segmentFile(2), () => {
+  const free = intercept('writeBuffer', logSegmentPath(2), () => {
     attempts++;
     return Promise.reject(systemError('ENOSPC'));
   });
@@ -188,7 +188,7 @@ test('closing gives up on a full disk, and tells those who wait', async () => {
 
 test('a missing segment is created and reported once, but a missing mark is left alone', async () => {
   const { driver, write, seen, at } = start();
-  for (const file of [segmentFile(1), SYNC_MARK_FILE]) rmSync(at(file));
+  for (const file of [logSegmentPath(1), SYNC_MARK_FILE]) rmSync(at(file));
   let attempts = 0;
   intercept('openFileHandle', SYNC_MARK_FILE, (real, args) => {
     attempts++;
@@ -198,7 +198,7 @@ test('a missing segment is created and reported once, but a missing mark is left
   await seen('durable 1');
   await expect.poll(() => attempts).toBeGreaterThan(1);
   expect([driver.takeMissed(), driver.takeMissed(), existsSync(at(SYNC_MARK_FILE))]).toEqual([
-    [segmentFile(1)],
+    [logSegmentPath(1)],
     [],
     false,
   ]);

@@ -12,11 +12,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DiskFaultGate } from './disk-gate.ts';
 import { DiskThread } from './disk-thread.ts';
-import { isNotFoundError, isNoSpace, isOutOfDescriptors, LogClosedError } from './errors.ts';
-import { createZeroed, removeDurably, writeFully } from './files.ts';
-import type { DiskCommand, LogLane } from './log/commands.ts';
-import type { EntryIndex } from './log/entry-index.ts';
-import { type AppendedRecord, LogPlanner } from './log/planner.ts';
+import { isNotFoundError, isNoSpaceError, isOutOfDescriptorsError, LogClosedError } from './errors.ts';
+import { createZeroedFile, removeDurably, writeFully } from './files.ts';
+import type { DiskCommand, DiskCommandLane } from './log/commands.ts';
+import type { LogEntryIndex } from './log/entry-index.ts';
+import { type AppendedLogRecord, LogWritePlanner } from './log/planner.ts';
 import type { LogPosition, LogSizes } from './log/position.ts';
 
 const RETRY_MS = 500;
@@ -36,7 +36,7 @@ export interface LogEvents {
 export interface LogDriverOptions extends LogSizes {
   readonly dataDir: string;
   readonly position: LogPosition;
-  readonly index: EntryIndex;
+  readonly index: LogEntryIndex;
   readonly events: LogEvents;
 }
 
@@ -47,7 +47,7 @@ interface Waiter {
 }
 
 export class LogDriver {
-  readonly planner: LogPlanner;
+  readonly planner: LogWritePlanner;
   readonly gate = new DiskFaultGate();
   /** Where the last batch that is on disk begins. */
   lastWrite: { readonly file: string; readonly offset: number } | null = null;
@@ -57,13 +57,13 @@ export class LogDriver {
   readonly #events: LogEvents;
   readonly #thread: DiskThread;
   readonly #busy = { log: false, side: false };
-  #running: Record<LogLane, Promise<void>> = { log: Promise.resolve(), side: Promise.resolve() };
+  #running: Record<DiskCommandLane, Promise<void>> = { log: Promise.resolve(), side: Promise.resolve() };
   #vouchTimer: NodeJS.Timeout | null = null;
   #isAwaited = true;
   /** When creation of the latest segment file began. */
   #createdFromMs = 0;
   /** When each lane began to wait at the gate. */
-  readonly #gatedFromMs: Record<LogLane, number | null> = { log: null, side: null };
+  readonly #gatedFromMs: Record<DiskCommandLane, number | null> = { log: null, side: null };
   /** The error that blocks all writes, and when it began. */
   #stalled: { readonly error: unknown; readonly fromMs: number } | null = null;
   /** While closing, a command that fails is not retried. */
@@ -79,11 +79,11 @@ export class LogDriver {
     this.#thread = new DiskThread({ folder: dataDir, flags: WRITE_FLAGS });
     this.#events = events;
     const allocate = (bytes: number) => new Uint8Array(new SharedArrayBuffer(bytes));
-    this.planner = new LogPlanner({ ...options, allocate });
+    this.planner = new LogWritePlanner({ ...options, allocate });
     this.#vouchLater();
   }
 
-  append(records: readonly AppendedRecord[]): void {
+  append(records: readonly AppendedLogRecord[]): void {
     this.planner.append(records);
   }
 
@@ -108,11 +108,11 @@ export class LogDriver {
     const gated = this.#gatedFromMs;
     const creatingMs = this.planner.waitsForSegment ? nowMs - (gated.side ?? this.#createdFromMs) : 0;
     // A full disk is reported to peers separately.
-    const stalledMs = this.#stalled === null || isNoSpace(this.#stalled.error) ? 0 : nowMs - this.#stalled.fromMs;
+    const stalledMs = this.#stalled === null || isNoSpaceError(this.#stalled.error) ? 0 : nowMs - this.#stalled.fromMs;
     return Math.max(creatingMs, stalledMs, nowMs - (gated.log ?? nowMs), this.#thread.writingForMs(nowMs));
   }
 
-  /** See LogPlanner. */
+  /** See LogWritePlanner. */
   onMarkReplaced(upTo: number): void {
     this.planner.onMarkReplaced(upTo);
     this.#vouchLater();
@@ -138,7 +138,7 @@ export class LogDriver {
     return reached;
   }
 
-  /** Writes the remaining records as far as they fit, vouches for them (`LogPlanner.vouch`), and closes the files. */
+  /** Writes the remaining records as far as they fit, vouches for them (`LogWritePlanner.vouch`), and closes the files. */
   async close(): Promise<void> {
     this.#isClosing = true;
     if (this.#vouchTimer !== null) clearTimeout(this.#vouchTimer);
@@ -160,7 +160,7 @@ export class LogDriver {
     while (this.#busy.log || this.#busy.side) await Promise.all([this.#running.log, this.#running.side]);
   }
 
-  #pump(lane: LogLane): void {
+  #pump(lane: DiskCommandLane): void {
     if (this.#busy[lane] || this.#isClosed || this.#hasFailed) return;
     const command = this.planner.next(lane);
     if (command === null) return;
@@ -207,7 +207,7 @@ export class LogDriver {
         if (command.lane === 'log' || command.kind === 'create') this.#resume();
         return tookMs ?? performance.now() - startedMs;
       } catch (error) {
-        if (!isNotFoundError(error) && !isNoSpace(error) && !isOutOfDescriptors(error)) throw error;
+        if (!isNotFoundError(error) && !isNoSpaceError(error) && !isOutOfDescriptorsError(error)) throw error;
         if (this.#isClosing) throw GIVEN_UP;
         if (isNotFoundError(error)) await this.#onMissing(command);
         else if (command.lane === 'log' || this.planner.waitsForSegment) this.#stall(error);
@@ -224,7 +224,7 @@ export class LogDriver {
     if (command.kind !== 'write' || command.lane === 'side') return;
     this.#missed.add(command.file);
     // If this fails, the write fails again and says why.
-    await createZeroed(join(this.#dataDir, command.file), this.planner.segmentBytes).catch(() => undefined);
+    await createZeroedFile(join(this.#dataDir, command.file), this.planner.segmentBytes).catch(() => undefined);
   }
 
   /** Returns no duration, so that the caller counts the wait as part of the write. */
@@ -251,7 +251,7 @@ export class LogDriver {
     const path = join(this.#dataDir, command.file);
     if (command.kind === 'create') {
       this.#createdFromMs = performance.now();
-      await createZeroed(path, command.sizeBytes);
+      await createZeroedFile(path, command.sizeBytes);
       return undefined;
     }
     const { offset, bytes } = command;
@@ -265,7 +265,7 @@ export class LogDriver {
   }
 
   #stall(error: unknown): void {
-    if (this.#stalled !== null && isNoSpace(this.#stalled.error) === isNoSpace(error)) return;
+    if (this.#stalled !== null && isNoSpaceError(this.#stalled.error) === isNoSpaceError(error)) return;
     this.#resume();
     this.#stalled = { error, fromMs: performance.now() };
     this.#events.onStalled(true, error);

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { EntryDamagedError, LogTrimmedError } from './errors.ts';
-import { segmentFile } from './log/commands.ts';
-import { EntryIndex } from './log/entry-index.ts';
+import { logSegmentPath } from './log/commands.ts';
+import { LogEntryIndex } from './log/entry-index.ts';
 import { LogReader } from './log-reader.ts';
 
 let dataDir: string;
@@ -14,15 +14,15 @@ beforeEach(() => {
 afterEach(() => rmSync(dataDir, { recursive: true, force: true }));
 
 /** The index places slots 1 to 9 in the first segment, which does not exist. */
-function readerOfNothing(): { reader: LogReader; index: EntryIndex } {
-  const index = new EntryIndex();
+function readerOfNothing(): { reader: LogReader; index: LogEntryIndex } {
+  const index = new LogEntryIndex();
   for (let slot = 1; slot <= 9; slot++) index.accepted(slot, 1025, { segment: 1, offset: slot * 64 });
   index.decided(9);
   return { reader: new LogReader({ dataDir, index, salt: 7 }), index };
 }
 
 /** Reads slot 1, and has the log trimmed once the reader has found the slot's place. */
-function readWhileTrimmed(reader: LogReader, index: EntryIndex): Promise<unknown> {
+function readWhileTrimmed(reader: LogReader, index: LogEntryIndex): Promise<unknown> {
   const reading = reader.readEntries(1, 1000);
   queueMicrotask(() => queueMicrotask(() => index.trimBelow(6)));
   return reading;
@@ -36,7 +36,7 @@ test('a segment that is removed while it is read was trimmed, not damaged', asyn
 });
 
 test('what does not check is damage only while the log still begins before it', async () => {
-  const path = join(dataDir, segmentFile(1));
+  const path = join(dataDir, logSegmentPath(1));
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, Buffer.alloc(4096));
   const { reader, index } = readerOfNothing();

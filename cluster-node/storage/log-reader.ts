@@ -3,27 +3,27 @@ import { join } from 'node:path';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { PaxosEntry } from '../shared/contract/cluster/peer.ts';
 import { EntryDamagedError, LogTrimmedError } from './errors.ts';
-import { segmentFile } from './log/commands.ts';
-import type { EntryIndex } from './log/entry-index.ts';
-import { isPayloadIntact, RECORD_HEADER_BYTES, recordBytes } from './log/record.ts';
-import { acceptedHeaderAt, SegmentReader } from './segment-reader.ts';
+import { logSegmentPath } from './log/commands.ts';
+import type { LogEntryIndex } from './log/entry-index.ts';
+import { isLogPayloadIntact, LOG_RECORD_HEADER_BYTES, logRecordBytes } from './log/record.ts';
+import { acceptedRecordHeaderAt, LogSegmentReader } from './segment-reader.ts';
 
 /** Consecutive entries are usually adjacent on disk, so one read serves many. */
 const WINDOW_BYTES = 256 * 1024;
 
 export class LogReader {
   readonly #dataDir: string;
-  readonly #index: EntryIndex;
+  readonly #index: LogEntryIndex;
   readonly #salt: number;
-  readonly #segments: SegmentReader;
+  readonly #segments: LogSegmentReader;
   /** Reads share one window, so they run one after another. */
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(options: { readonly dataDir: string; readonly index: EntryIndex; readonly salt: number }) {
+  constructor(options: { readonly dataDir: string; readonly index: LogEntryIndex; readonly salt: number }) {
     this.#dataDir = options.dataDir;
     this.#index = options.index;
     this.#salt = options.salt;
-    this.#segments = new SegmentReader({ ...options, windowBytes: WINDOW_BYTES });
+    this.#segments = new LogSegmentReader({ ...options, windowBytes: WINDOW_BYTES });
   }
 
   /**
@@ -69,7 +69,7 @@ export class LogReader {
     const place = this.#index.find(slot);
     return place === null
       ? this.#dataDir
-      : `${join(this.#dataDir, segmentFile(place.segment))}, offset ${place.offset}`;
+      : `${join(this.#dataDir, logSegmentPath(place.segment))}, offset ${place.offset}`;
   }
 
   /** The slot's segment may be removed during the read; the error is then meaningless. */
@@ -89,9 +89,9 @@ export class LogReader {
     if (place === null || window === null || window.segment !== place.segment || window.start > place.offset)
       return null;
     const at = place.offset - window.start;
-    const header = acceptedHeaderAt(window.frame, at, { slot, place, salt: this.#salt });
-    if (header === null || !isPayloadIntact(window.frame, at, header)) return null;
-    const start = at + RECORD_HEADER_BYTES;
+    const header = acceptedRecordHeaderAt(window.frame, at, { slot, place, salt: this.#salt });
+    if (header === null || !isLogPayloadIntact(window.frame, at, header)) return null;
+    const start = at + LOG_RECORD_HEADER_BYTES;
     const value = window.frame.bytes.subarray(start, start + header.payloadBytes);
     return { slot, ballot: header.ballot, digest: header.digest, value };
   }
@@ -100,10 +100,10 @@ export class LogReader {
   async #read(slot: Slot, memory?: Buffer): Promise<PaxosEntry | null> {
     const place = this.#index.find(slot);
     if (place === null) return null;
-    if (memory !== undefined) await this.#segments.bytes(place, RECORD_HEADER_BYTES, memory);
+    if (memory !== undefined) await this.#segments.bytes(place, LOG_RECORD_HEADER_BYTES, memory);
     const header = await this.#segments.header(slot, place);
     if (header === null) return null;
-    await this.#segments.bytes(place, recordBytes(header.payloadBytes));
+    await this.#segments.bytes(place, logRecordBytes(header.payloadBytes));
     return this.#known(slot);
   }
 }

@@ -3,18 +3,18 @@ import { crc32 } from 'node:zlib';
 import * as z from 'zod';
 
 /** Names the client ports that this node has reached. */
-export const WATCHED_PORTS_FILE = 'watched.json';
+export const REACHED_CLIENT_PORTS_FILE = 'watched.json';
 /** The revoked certificates. Written once a peer reports a revocation that the node's own files lack. */
-export const REVOKED_FILE = 'revoked.json';
+export const REVOKED_CERTIFICATES_FILE = 'revoked.json';
 /** An empty marker file, which exists once the node has executed a large write. */
-export const LARGE_WRITES_FILE = 'large-writes';
+export const LARGE_WRITE_MARKER_FILE = 'large-writes';
 /** Who granted the leases of the newest snapshot. */
 export const LEASE_GRANTORS_FILE = 'lease-grantors';
 export const QUARANTINE_FILE = 'quarantine.json';
 /** A newer copy of the record of the other members' disks. It is not synced, so it may be damaged. */
-export const LATEST_DISKS_FILE = 'known-disks.latest';
+export const LATEST_PEER_DISKS_FILE = 'known-disks.latest';
 /** The running checksums of the slots before the newest snapshot. */
-export const CHECKSUMS_FILE = 'checksums';
+export const LOG_CHECKSUMS_FILE = 'checksums';
 /** The slot at which this node's log was found to differ from the majority's. */
 export const DIVERGED_SLOT_FILE = 'differs-at';
 /** The members whose logs were found to differ from this node's: a line "MEMBER SLOT" for each. */
@@ -26,28 +26,28 @@ const knownDiskSchema = z.object({
   /** A lower bound on the number of records in the member's log. */
   syncedUpTo: z.number().int().min(0),
 });
-export type KnownDisk = z.infer<typeof knownDiskSchema>;
+export type KnownPeerDisk = z.infer<typeof knownDiskSchema>;
 const knownDisksSchema = z.object({ disks: z.record(z.string(), knownDiskSchema), crc: z.number() });
 
 /** The disks of the other members, by member slot. */
-export type DisksByMember = Readonly<Record<string, KnownDisk>>;
+export type DisksByMember = Readonly<Record<string, KnownPeerDisk>>;
 
-export function encodeKnownDisks(disks: DisksByMember): Buffer {
+export function encodePeerDisks(disks: DisksByMember): Buffer {
   return Buffer.from(`${JSON.stringify({ disks, crc: crc32(JSON.stringify(disks)) })}\n`);
 }
 
 /** Throws if the text is damaged. */
-export function parseKnownDisks(text: string): DisksByMember {
+export function parsePeerDisks(text: string): DisksByMember {
   const { disks, crc } = knownDisksSchema.parse(JSON.parse(text));
   if (crc32(JSON.stringify(disks)) !== crc) throw new Error('its checksum does not match');
   return disks;
 }
 
-/** Adds the newer figures in the text of `LATEST_DISKS_FILE`. That copy is not synced, so it may be damaged. */
-export function withLatestDisks(disks: DisksByMember, copy: string): DisksByMember {
+/** Adds the newer figures in the text of `LATEST_PEER_DISKS_FILE`. That copy is not synced, so it may be damaged. */
+export function withLatestPeerDisks(disks: DisksByMember, copy: string): DisksByMember {
   let latest: DisksByMember;
   try {
-    latest = parseKnownDisks(copy.slice(0, copy.indexOf('\n')));
+    latest = parsePeerDisks(copy.slice(0, copy.indexOf('\n')));
   } catch {
     return disks;
   }

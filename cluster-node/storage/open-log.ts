@@ -3,11 +3,11 @@ import { open, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { DataDamagedError, REPLACE_NODE_NOTE } from './errors.ts';
-import { readInto, removeDurably, syncFolder, writeFully } from './files.ts';
-import { LOG_FOLDER, SYNC_MARK_FILE, segmentFile, parseSegmentNumber } from './log/commands.ts';
+import { readFileInto, removeDurably, syncFolder, writeFully } from './files.ts';
+import { LOG_FOLDER, SYNC_MARK_FILE, logSegmentPath, parseLogSegmentNumber } from './log/commands.ts';
 import { decodeSyncMark, type SyncMark } from './log/mark.ts';
 import { type RecoveredLog, recoverLog, type LogRepair } from './log/scan.ts';
-import { recoverUnsealed, type SealedSegments, type SealedFiles } from './log/sealed.ts';
+import { recoverUnsealedLog, type SealedSegments, type SealedLogFiles } from './log/sealed.ts';
 
 export interface OpenedLog {
   readonly log: RecoveredLog;
@@ -23,13 +23,13 @@ export async function openLog(
   const options = { salt, mark: await readMark(dataDir, salt), segmentBytes };
   // One buffer for all segments: touching new pages costs as much as reading the log.
   const memory = Buffer.allocUnsafeSlow(options.segmentBytes + 1);
-  const pathOf = (segment: number) => join(dataDir, segmentFile(segment));
-  const files: SealedFiles = {
-    segments: await segmentsIn(dataDir),
-    read: (segment) => readInto(memory, pathOf(segment)),
-    readStart: (segment, bytes) => readInto(Buffer.alloc(bytes), pathOf(segment)),
+  const pathOf = (segment: number) => join(dataDir, logSegmentPath(segment));
+  const files: SealedLogFiles = {
+    segments: await listLogSegmentNumbers(dataDir),
+    read: (segment) => readFileInto(memory, pathOf(segment)),
+    readStart: (segment, bytes) => readFileInto(Buffer.alloc(bytes), pathOf(segment)),
   };
-  const opened = recoverUnsealed(files, options, snapshotSlot) ?? { log: recoverLog(files, options), sealed: null };
+  const opened = recoverUnsealedLog(files, options, snapshotSlot) ?? { log: recoverLog(files, options), sealed: null };
   if (opened.log.amnesia !== null) throw amnesiac(dataDir, opened.log);
   await settle(dataDir, opened.log);
   return opened;
@@ -49,12 +49,12 @@ async function readMark(dataDir: string, salt: number): Promise<SyncMark> {
   );
 }
 
-export async function segmentsIn(dataDir: string): Promise<number[]> {
+export async function listLogSegmentNumbers(dataDir: string): Promise<number[]> {
   const names = await readdir(join(dataDir, LOG_FOLDER)).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [];
     throw error;
   });
-  return names.map(parseSegmentNumber).filter((segment) => segment !== null);
+  return names.map(parseLogSegmentNumber).filter((segment) => segment !== null);
 }
 
 function amnesiac(dataDir: string, { amnesia, damages }: RecoveredLog): DataDamagedError {
@@ -74,7 +74,7 @@ async function settle(dataDir: string, log: RecoveredLog): Promise<void> {
   const { segment, readySegment } = log.position;
   await settleSegment(dataDir, log.settle);
   if (readySegment > segment)
-    await settleSegment(dataDir, { ...log.settle, file: segmentFile(readySegment), zeroBytes: 0 });
+    await settleSegment(dataDir, { ...log.settle, file: logSegmentPath(readySegment), zeroBytes: 0 });
   await syncFolder(join(dataDir, LOG_FOLDER));
   await removeDurably(log.settle.remove.map((file) => join(dataDir, file)));
 }

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { record } from '../../test/fixtures/power-cut/recording.ts';
 import { temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
-import { checkFirstStart, readFirstStart } from './first-start.ts';
-import { createZeroed } from './files.ts';
-import { segmentFile } from './log/commands.ts';
-import { damageAlarms } from './log/damage.ts';
-import { saltOf } from './log/record.ts';
+import { checkFirstStartRecord, readFirstStartRecord } from './first-start.ts';
+import { createZeroedFile } from './files.ts';
+import { logSegmentPath } from './log/commands.ts';
+import { logDamageAlarms } from './log/damage.ts';
+import { logChecksumSaltOf } from './log/record.ts';
 import { readLogEntry } from './log/scan.ts';
 import { openLog } from './open-log.ts';
 import { accepted, entry, open, smallSizes } from './storage-under-test.ts';
@@ -32,10 +32,11 @@ const vote = (slot: number) => accepted(slot, 1024 + slot, textOf(slot));
 /** What a start reads, without the cost of a thread. null: it would be a first start. Throws if it would be refused. */
 async function recover() {
   const superblock = await readSuperblock(join(dataDir, 'superblock'));
-  const firstStart = await readFirstStart(firstStartPath);
-  if (firstStart !== null) checkFirstStart(firstStart, dataDir, superblock);
+  const firstStart = await readFirstStartRecord(firstStartPath);
+  if (firstStart !== null) checkFirstStartRecord(firstStart, dataDir, superblock);
   if (superblock === null) return null;
-  return (await openLog(dataDir, { salt: saltOf(superblock.incarnation), snapshotSlot: 0, ...smallSizes })).log;
+  return (await openLog(dataDir, { salt: logChecksumSaltOf(superblock.incarnation), snapshotSlot: 0, ...smallSizes }))
+    .log;
 }
 
 interface Acknowledged {
@@ -48,14 +49,15 @@ interface Acknowledged {
 async function expectVotes({ upTo, baseSlot = 0, mark = 0 }: Acknowledged): Promise<void> {
   const log = await recover();
   if (log === null) throw new Error('the data directory is empty');
-  expect([...damageAlarms(log.damages), ...log.faulty]).toEqual([]);
+  expect([...logDamageAlarms(log.damages), ...log.faulty]).toEqual([]);
   expect(log.promised).toBeGreaterThanOrEqual(upTo && 1024 + upTo);
   expect(log.baseSlot).toBeGreaterThanOrEqual(baseSlot);
   expect(log.position.mark.upTo).toBeGreaterThanOrEqual(mark);
   for (let slot = log.baseSlot + 1; slot <= upTo; slot++) {
     const place = log.index.find(slot);
     const found =
-      place && readLogEntry(readFileSync(join(dataDir, segmentFile(place.segment))), place.offset, log.position.salt);
+      place &&
+      readLogEntry(readFileSync(join(dataDir, logSegmentPath(place.segment))), place.offset, log.position.salt);
     expect(found?.digest, `slot ${slot}`).toBe(entry(slot, 0, textOf(slot)).digest);
   }
 }
@@ -79,7 +81,7 @@ test('a first start either leaves a complete identity, or counts as not having h
   const run = await record(root, { upTo: 0 }, firstStart);
   await run.cutEverywhere(recover);
   await run.cutAtEnd(expectVotes);
-  await run.cutAtEnd(async () => expect(await readFirstStart(firstStartPath)).not.toBeNull());
+  await run.cutAtEnd(async () => expect(await readFirstStartRecord(firstStartPath)).not.toBeNull());
 });
 
 test('a first start that was killed can be repeated, and then survives a power cut', async () => {
@@ -93,7 +95,7 @@ test('a first start that was killed can be repeated, and then survives a power c
 test('acknowledged votes and the mark survive, across new segments', async () => {
   await writeSlots(0);
   const run = await record<Acknowledged>(root, { upTo: 0 }, (acknowledge) => writeSlots(5, acknowledge));
-  expect(existsSync(join(dataDir, segmentFile(3)))).toBe(true);
+  expect(existsSync(join(dataDir, logSegmentPath(3)))).toBe(true);
   await run.cutEverywhere(expectVotes);
 });
 
@@ -112,7 +114,7 @@ test('deleting segments leaves no gap, even if the next start has to finish it',
     acknowledge({ upTo: 9, baseSlot: 7 });
     await storage.close();
   });
-  expect([3, 4].map((segment) => existsSync(join(dataDir, segmentFile(segment))))).toEqual([false, true]);
+  expect([3, 4].map((segment) => existsSync(join(dataDir, logSegmentPath(segment))))).toEqual([false, true]);
   await run.cutEverywhere(expectVotes);
   for await (const restart of run.restarts(recover)) await restart.cutEverywhere(expectVotes);
 });
@@ -139,6 +141,6 @@ test('a data directory that was deleted under a running node is durable once it 
 });
 
 test('a new segment is synced in steps, so that it does not delay the log', async () => {
-  const run = await record(root, null, () => createZeroed(join(root, 'segment'), 3 << 20));
+  const run = await record(root, null, () => createZeroedFile(join(root, 'segment'), 3 << 20));
   expect(run.maxUnsyncedBytes).toBe(1 << 20);
 });

@@ -3,30 +3,30 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { record } from '../../test/fixtures/power-cut/recording.ts';
 import { temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
-import { SUPERSEDED_FILE } from '../shared/contract/cluster/salvage.ts';
-import { noteDiskFailure } from './disk-failures.ts';
+import { SUPERSEDED_MARKER_FILE } from '../shared/contract/cluster/salvage.ts';
+import { recordDiskFailure } from './disk-failures.ts';
 import { replaceFile, replaceFileSync } from './files.ts';
-import { markSuperseded, refuseSuperseded, SupersededError } from './superseded.ts';
+import { markDataSuperseded, checkDataNotSuperseded, SupersededError } from './superseded.ts';
 
 test('a node that was fenced stays fenced', async () => {
   const root = temporaryDisk();
   const later = 'c-test0001/2/1000';
   const run = await record(root, false, async (acknowledge) => {
-    await markSuperseded(root, later);
+    await markDataSuperseded(root, later);
     acknowledge(true);
-    await markSuperseded(root, later);
+    await markDataSuperseded(root, later);
   });
   await run.cutEverywhere(async (isFenced) => {
-    await refuseSuperseded(root, later);
-    if (!isFenced && !existsSync(join(root, SUPERSEDED_FILE))) return;
-    await expect(refuseSuperseded(root, 'c-test0001')).rejects.toThrow(SupersededError);
+    await checkDataNotSuperseded(root, later);
+    if (!isFenced && !existsSync(join(root, SUPERSEDED_MARKER_FILE))) return;
+    await expect(checkDataNotSuperseded(root, 'c-test0001')).rejects.toThrow(SupersededError);
   });
 });
 
 test('a disk failure still counts after a reset of the host', async () => {
   const root = temporaryDisk();
-  const run = await record(root, null, () => noteDiskFailure(root, 1e12));
-  await run.cutAtEnd(() => expect(noteDiskFailure(root, 1e12 + 1)).toBe(true));
+  const run = await record(root, null, () => recordDiskFailure(root, 1e12));
+  await run.cutAtEnd(() => expect(recordDiskFailure(root, 1e12 + 1)).toBe(true));
 });
 
 test.for<(...args: Parameters<typeof replaceFileSync>) => unknown>([replaceFile, replaceFileSync])(

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { failOnce, intercept, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { LogClosedError } from './errors.ts';
-import { segmentFile } from './log/commands.ts';
-import type { Storage } from './storage.ts';
+import { logSegmentPath } from './log/commands.ts';
+import type { NodeStorage } from './storage.ts';
 import { accepted, entry, openSmall } from './storage-under-test.ts';
 
 const SLOTS = [1, 2, 3, 4, 5, 6, 7, 8];
@@ -14,7 +14,7 @@ const textOf = (slot: number) => `value ${slot}`.padEnd(1400);
 const entries = (...slots: number[]) => slots.map((slot) => entry(slot, 10, textOf(slot)));
 
 let root: string;
-const pathOf = (segment: number) => join(root, segmentFile(segment));
+const pathOf = (segment: number) => join(root, logSegmentPath(segment));
 
 // Each of four segments holds two slots.
 beforeEach(async () => {
@@ -92,7 +92,7 @@ test('a slot that is trimmed while it is shown is left out', async () => {
   }
 });
 
-test.for<[string, (storage: Storage, slot: number) => Promise<unknown>]>([
+test.for<[string, (storage: NodeStorage, slot: number) => Promise<unknown>]>([
   ['a page', async (storage, slot) => (await storage.readEntries(slot, 1))[0]],
   ['an entry', (storage, slot) => storage.held.entry(slot)],
   ['a window', async (storage, slot) => (await storage.held.window({ fromSlot: slot, upToSlot: slot }))[0]],
@@ -111,7 +111,7 @@ test('the check of skipped segments waits for a descriptor, and reports a missin
   rmSync(pathOf(1));
   void failOnce('openFileHandle', pathOf(2), 'EMFILE');
   await storage.sealed.run();
-  expect(storage.damages).toMatchObject([{ kind: 'missingSegment', file: segmentFile(1) }]);
+  expect(storage.damages).toMatchObject([{ kind: 'missingSegment', file: logSegmentPath(1) }]);
   expect(await storage.readEntries(3, 1)).toEqual(entries(3));
   await expect(storage.readEntries(1, 1)).rejects.toThrow(`${root}: the entry of slot 1 is damaged`);
 });

@@ -5,23 +5,29 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { readFully } from './files.ts';
-import { segmentFile } from './log/commands.ts';
-import type { EntryLocation } from './log/entry-index.ts';
-import { type ByteView, byteViewOf, readRecordHeader, RECORD_HEADER_BYTES, type RecordHeader } from './log/record.ts';
+import { logSegmentPath } from './log/commands.ts';
+import type { LogEntryLocation } from './log/entry-index.ts';
+import {
+  type ByteView,
+  byteViewOf,
+  readLogRecordHeader,
+  LOG_RECORD_HEADER_BYTES,
+  type LogRecordHeader,
+} from './log/record.ts';
 
 /** The bytes of the last read, from offset `start` in the segment. */
-export interface ReadWindow {
+export interface SegmentReadWindow {
   readonly segment: number;
   readonly start: number;
   readonly frame: ByteView;
 }
 
-export class SegmentReader {
+export class LogSegmentReader {
   readonly #dataDir: string;
   readonly #salt: number;
   readonly #windowBytes: number;
   #open: { readonly segment: number; readonly handle: FileHandle } | null = null;
-  #window: ReadWindow | null = null;
+  #window: SegmentReadWindow | null = null;
 
   /** Each read fetches `windowBytes`, or the requested length if that is more. */
   constructor(options: { readonly dataDir: string; readonly salt: number; readonly windowBytes: number }) {
@@ -30,7 +36,7 @@ export class SegmentReader {
     this.#windowBytes = options.windowBytes;
   }
 
-  get window(): ReadWindow | null {
+  get window(): SegmentReadWindow | null {
     return this.#window;
   }
 
@@ -38,7 +44,7 @@ export class SegmentReader {
    * null past the end of the file. The bytes may come from an earlier read, and so miss anything written since the last
    * `forget`. A read fills `memory` if that is large enough, and else a new buffer.
    */
-  async bytes({ segment, offset }: EntryLocation, length: number, memory?: Buffer): Promise<Uint8Array | null> {
+  async bytes({ segment, offset }: LogEntryLocation, length: number, memory?: Buffer): Promise<Uint8Array | null> {
     const known = this.#window;
     if (
       known?.segment === segment &&
@@ -53,9 +59,9 @@ export class SegmentReader {
   }
 
   /** Header of the accepted record of this slot; null when it is missing or damaged. */
-  async header(slot: Slot, place: EntryLocation): Promise<RecordHeader | null> {
-    const bytes = await this.bytes(place, RECORD_HEADER_BYTES);
-    return bytes && acceptedHeaderAt(byteViewOf(bytes), 0, { slot, place, salt: this.#salt });
+  async header(slot: Slot, place: LogEntryLocation): Promise<LogRecordHeader | null> {
+    const bytes = await this.bytes(place, LOG_RECORD_HEADER_BYTES);
+    return bytes && acceptedRecordHeaderAt(byteViewOf(bytes), 0, { slot, place, salt: this.#salt });
   }
 
   /**
@@ -76,19 +82,19 @@ export class SegmentReader {
     if (this.#open?.segment === segment) return this.#open.handle;
     await this.#open?.handle.close();
     this.#open = null;
-    const handle = await open(join(this.#dataDir, segmentFile(segment)), 'r');
+    const handle = await open(join(this.#dataDir, logSegmentPath(segment)), 'r');
     this.#open = { segment, handle };
     return handle;
   }
 }
 
 /** The header at `at`, if it belongs to the accepted record that the index refers to. */
-export function acceptedHeaderAt(
+export function acceptedRecordHeaderAt(
   frame: ByteView,
   at: number,
-  { slot, place, salt }: { readonly slot: Slot; readonly place: EntryLocation; readonly salt: number },
-): RecordHeader | null {
-  const header = readRecordHeader(frame, at, salt);
+  { slot, place, salt }: { readonly slot: Slot; readonly place: LogEntryLocation; readonly salt: number },
+): LogRecordHeader | null {
+  const header = readLogRecordHeader(frame, at, salt);
   if (header?.kind !== 'accepted' || header.slot !== slot) return null;
   return header.segment === place.segment && header.offset === place.offset ? header : null;
 }

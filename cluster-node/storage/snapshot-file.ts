@@ -133,7 +133,7 @@ export class SnapshotEncoder {
   }
 }
 
-export interface ReadOptions {
+export interface SnapshotReadOptions {
   /** A chunk is valid only until the next is requested. */
   readonly reusesMemory?: boolean;
   /** Skips checking the content, because the reader checks the CRC that ends the machine's stream. */
@@ -148,7 +148,7 @@ export interface ReadOptions {
  */
 export async function* readSnapshotFile(
   path: string,
-  options: ReadOptions = {},
+  options: SnapshotReadOptions = {},
 ): AsyncGenerator<Uint8Array, SnapshotInfo, void> {
   await options.arrived?.(PREAMBLE_BYTES + MAX_HEADER_BYTES);
   const handle = await open(path, 'r');
@@ -184,11 +184,11 @@ export async function* readSnapshotFile(
 /** Reads the file in large blocks, and prefetches the next block while the current block is processed. */
 class ReadAhead {
   readonly #handle: FileHandle;
-  readonly #options: ReadOptions;
+  readonly #options: SnapshotReadOptions;
   #chunk: { start: number; bytes: Buffer; isLast: boolean } = { start: 0, bytes: Buffer.alloc(0), isLast: false };
   #next: { readonly start: number; readonly bytes: Promise<Buffer> };
 
-  constructor(handle: FileHandle, start: number, options: ReadOptions) {
+  constructor(handle: FileHandle, start: number, options: SnapshotReadOptions) {
     this.#options = options;
     this.#handle = handle;
     this.#next = this.#read(start);
@@ -237,7 +237,7 @@ export async function verifySnapshotFile(path: string): Promise<SnapshotInfo> {
  */
 export type BuildFromSnapshot<T> = (stream: AsyncIterable<Uint8Array>, whole: () => SnapshotInfo) => Promise<T>;
 
-export interface BuiltSnapshot<T> {
+export interface SnapshotBuildResult<T> {
   readonly info: SnapshotInfo;
   readonly built: T;
 }
@@ -246,8 +246,8 @@ export interface BuiltSnapshot<T> {
 export async function buildFromSnapshotFile<T>(
   path: string,
   build: BuildFromSnapshot<T>,
-  options: ReadOptions,
-): Promise<BuiltSnapshot<T>> {
+  options: SnapshotReadOptions,
+): Promise<SnapshotBuildResult<T>> {
   let found: SnapshotInfo | null = null;
   async function* read(): AsyncGenerator<Uint8Array, void, void> {
     found = yield* readSnapshotFile(path, { ...options, reusesMemory: true });

@@ -1,9 +1,9 @@
 /** A snapshot that is being fetched from a peer. Its file survives a restart, so the fetch resumes where it stopped. */
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
-import { DataDamagedError, isNoSpace, SnapshotFailedError } from './errors.ts';
+import { DataDamagedError, isNoSpaceError, SnapshotFailedError } from './errors.ts';
 import { renameDurably, writeFully } from './files.ts';
-import { type BuildFromSnapshot, type BuiltSnapshot, buildFromSnapshotFile } from './snapshot-file.ts';
+import { type BuildFromSnapshot, type SnapshotBuildResult, buildFromSnapshotFile } from './snapshot-file.ts';
 
 /** The snapshot that a peer offers. */
 export interface OfferedSnapshot {
@@ -92,7 +92,7 @@ export class IncomingSnapshot {
         this.#unsyncedBytes = 0;
       }
     } catch (cause) {
-      if (this.#givenUpBecause === null && isNoSpace(cause)) await this.abandon(LOG_NEEDS_ROOM_MESSAGE);
+      if (this.#givenUpBecause === null && isNoSpaceError(cause)) await this.abandon(LOG_NEEDS_ROOM_MESSAGE);
       // Undo a partial write, since the file is append-only.
       else await this.#handle.truncate(offset).catch(() => undefined);
       const text = `a snapshot from a peer cannot be written to ${this.#partial}, ${this.#availability()}`;
@@ -105,7 +105,7 @@ export class IncomingSnapshot {
   }
 
   /** Verifies the snapshot and builds from it while its bytes arrive. Pass the result to `finish`. */
-  follow<T>(build: BuildFromSnapshot<T>): Promise<BuiltSnapshot<T>> {
+  follow<T>(build: BuildFromSnapshot<T>): Promise<SnapshotBuildResult<T>> {
     const arrived = async (bytes: number) => {
       while (this.#offset < bytes && !this.isComplete && !this.#isClosed) await this.#change.promise;
       if (this.#isClosed) throw new Error('the transfer has ended');
@@ -121,7 +121,7 @@ export class IncomingSnapshot {
    * removes the file if it is not what was offered or cannot be built; throws SnapshotFailedError on a disk error. Either
    * way this object cannot be used again.
    */
-  async finish<T>(building: Promise<BuiltSnapshot<T>>): Promise<BuiltSnapshot<T>> {
+  async finish<T>(building: Promise<SnapshotBuildResult<T>>): Promise<SnapshotBuildResult<T>> {
     let isSynced = false;
     try {
       await this.#syncing;
@@ -144,7 +144,7 @@ export class IncomingSnapshot {
       await this.#end().catch(() => undefined);
       const isGivenUp = this.#givenUpBecause !== null;
       // After a failed sync the next one succeeds, and the page cache would pass the check for bytes that the disk lacks.
-      if (!isGivenUp && (!isSynced || cause instanceof DataDamagedError || isNoSpace(cause)))
+      if (!isGivenUp && (!isSynced || cause instanceof DataDamagedError || isNoSpaceError(cause)))
         await rm(this.#partial, { force: true });
       if (!isGivenUp && cause instanceof DataDamagedError) throw cause;
       const text = `the snapshot in ${this.#partial} cannot be finished, ${this.#availability()}`;

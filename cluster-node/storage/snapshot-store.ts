@@ -16,7 +16,7 @@ import { DataDamagedError, SnapshotFailedError } from './errors.ts';
 import { readFully, renameDurably, syncFolder, writeFully } from './files.ts';
 import {
   type BuildFromSnapshot,
-  type BuiltSnapshot,
+  type SnapshotBuildResult,
   buildFromSnapshotFile,
   readSnapshotFile,
   SnapshotEncoder,
@@ -38,7 +38,7 @@ const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
 /** An urgent snapshot occupies the event loop for this long at a time. */
 const HURRIED_STEP_MS = 4;
 /** Size limit of one read for a peer. */
-export const MAX_READ_BYTES = 1024 * 1024;
+export const MAX_SNAPSHOT_READ_BYTES = 1024 * 1024;
 
 export interface SnapshotStoreOptions {
   readonly dataDir: string;
@@ -138,7 +138,7 @@ export class SnapshotStore {
 
   /**
    * Writes a snapshot durably and removes all but the newest two. Throws SnapshotFailedError, whose cause is the system's
-   * error (see `isNoSpace`) or the signal's reason; nothing is left of the attempt then.
+   * error (see `isNoSpaceError`) or the signal's reason; nothing is left of the attempt then.
    */
   async write(wanted: SnapshotToWrite): Promise<SnapshotInfo> {
     const { slot, configuration, afterBytes = 0, neededBytes, signal } = wanted;
@@ -230,7 +230,7 @@ export class SnapshotStore {
     if (checked === null || checked instanceof DataDamagedError) return null;
     const handle = await open(this.pathOf(slot), 'r');
     const { sha256, fileBytes } = checked;
-    const memory = Buffer.allocUnsafeSlow(MAX_READ_BYTES);
+    const memory = Buffer.allocUnsafeSlow(MAX_SNAPSHOT_READ_BYTES);
     return {
       slot,
       sha256,
@@ -280,7 +280,10 @@ export class SnapshotStore {
   }
 
   /** Adds a fetched snapshot to this node's snapshots; see IncomingSnapshot.finish. */
-  async accept<T>(incoming: IncomingSnapshot, building: Promise<BuiltSnapshot<T>>): Promise<BuiltSnapshot<T>> {
+  async accept<T>(
+    incoming: IncomingSnapshot,
+    building: Promise<SnapshotBuildResult<T>>,
+  ): Promise<SnapshotBuildResult<T>> {
     const finished = await incoming.finish(building).finally(() => {
       if (this.#incoming === incoming) this.#incoming = null;
     });

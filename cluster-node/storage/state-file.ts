@@ -9,22 +9,22 @@ import type * as z from 'zod';
 import { tryParseJson } from '../shared/contract/common/parse-json.ts';
 import { writeFileDurably } from './files.ts';
 
-export interface StateCodec<T> {
+export interface StateFileCodec<T> {
   /** Returns null if the bytes are damaged. */
   decode(bytes: Buffer): T | null;
   encode(value: T): Buffer | string;
 }
 
-export const rawCodec: StateCodec<Buffer> = { decode: (bytes) => bytes, encode: (bytes) => bytes };
+export const rawCodec: StateFileCodec<Buffer> = { decode: (bytes) => bytes, encode: (bytes) => bytes };
 
-export const jsonCodec = <T>(schema: z.ZodType<T>): StateCodec<T> => ({
+export const jsonCodec = <T>(schema: z.ZodType<T>): StateFileCodec<T> => ({
   decode: (bytes) => tryParseJson(schema, bytes.toString()),
   encode: (value) => JSON.stringify(value),
 });
 
 export class StateFile<T> {
   readonly #path: string;
-  readonly #codec: StateCodec<T>;
+  readonly #codec: StateFileCodec<T>;
   readonly #logger: Pick<Logger, 'warn'> | undefined;
   #latest: Buffer | null = null;
   /** The write that has not started yet. */
@@ -32,7 +32,7 @@ export class StateFile<T> {
   #settled: Promise<void> = Promise.resolve();
 
   /** `logger` reports failed writes. */
-  constructor(path: string, codec: StateCodec<T>, logger?: Pick<Logger, 'warn'>) {
+  constructor(path: string, codec: StateFileCodec<T>, logger?: Pick<Logger, 'warn'>) {
     this.#path = path;
     this.#codec = codec;
     this.#logger = logger;

@@ -3,21 +3,21 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { PaxosEntry } from '../shared/contract/cluster/peer.ts';
-import type { DurableRecord } from '../paxos/interface.ts';
-import { parseSegmentNumber } from './log/commands.ts';
-import { openStorage, type Storage, type StorageOptions } from './storage.ts';
+import type { DurablePaxosRecord } from '../paxos/interface.ts';
+import { parseLogSegmentNumber } from './log/commands.ts';
+import { openNodeStorage, type NodeStorage, type NodeStorageOptions } from './storage.ts';
 
 const identity = { clusterId: 'c-test0001', nodeId: 'n-test0001', memberSlot: 1 };
 
 export const smallSizes = { segmentBytes: 4096, batchBytes: 1024 };
 
 /** A storage that reports when a sequence is durable. */
-export async function open(dataDir: string, snapshotSlot = 0, options: Partial<StorageOptions> = {}) {
+export async function open(dataDir: string, snapshotSlot = 0, options: Partial<NodeStorageOptions> = {}) {
   let durableUpTo = 0;
   let waiting: { sequence: number; resolve: () => void }[] = [];
   const stalls: boolean[] = [];
   let sequence = 0;
-  const storage = await openStorage({
+  const storage = await openNodeStorage({
     dataDir,
     firstStartPath: `${dataDir}-born.json`,
     identity,
@@ -35,7 +35,7 @@ export async function open(dataDir: string, snapshotSlot = 0, options: Partial<S
     },
     ...options,
   });
-  const write = (...records: DurableRecord[]): Promise<void> => {
+  const write = (...records: DurablePaxosRecord[]): Promise<void> => {
     storage.append(records.map((record) => ({ sequence: ++sequence, record })));
     storage.flush();
     const last = sequence;
@@ -52,12 +52,12 @@ export function entry(slot: number, ballot: number, text: string): PaxosEntry {
   const value = new Uint8Array(Buffer.from(text));
   return { slot, ballot, value, digest: crc32(value) };
 }
-export const accepted = (slot: number, ballot: number, text: string): DurableRecord => ({
+export const accepted = (slot: number, ballot: number, text: string): DurablePaxosRecord => ({
   kind: 'accepted',
   entry: entry(slot, ballot, text),
 });
 
-export async function readAll(storage: Storage, maxBytes: number): Promise<PaxosEntry[]> {
+export async function readAll(storage: NodeStorage, maxBytes: number): Promise<PaxosEntry[]> {
   const entries: PaxosEntry[] = [];
   for (;;) {
     const page = await storage.readEntries(entries.length + 1, maxBytes);
@@ -80,7 +80,7 @@ export function endOfLog(dataDir: string): number {
 export function segmentPaths(dataDir: string): string[] {
   const logDir = join(dataDir, 'log');
   return readdirSync(logDir)
-    .filter((name) => parseSegmentNumber(name) !== null)
+    .filter((name) => parseLogSegmentNumber(name) !== null)
     .sort()
     .map((name) => join(logDir, name));
 }

@@ -14,36 +14,42 @@ import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { PaxosEntry } from '../shared/contract/cluster/peer.ts';
-import type { RecoveredState } from '../paxos/interface.ts';
-import { checkFirstStart, readFirstStart, writeFirstStart } from './first-start.ts';
-import { DataFiles } from './data-files.ts';
+import type { RecoveredPaxosState } from '../paxos/interface.ts';
+import { checkFirstStartRecord, readFirstStartRecord, writeFirstStartRecord } from './first-start.ts';
+import { EssentialDataFiles } from './data-files.ts';
 import { DataDamagedError, DataMismatchError, REPLACE_NODE_NOTE } from './errors.ts';
 import { checkDataFolder } from './folder-check.ts';
-import { createZeroed, syncAncestors, syncFolder, writeFileDurably } from './files.ts';
+import { createZeroedFile, syncAncestorFolders, syncFolder, writeFileDurably } from './files.ts';
 import { StoredSlotReader } from './stored-slot-reader.ts';
 import { lockDataFolder } from './lock.ts';
-import { LOG_FOLDER, SYNC_MARK_FILE, segmentFile } from './log/commands.ts';
+import { LOG_FOLDER, SYNC_MARK_FILE, logSegmentPath } from './log/commands.ts';
 import type { LogDamage } from './log/damage.ts';
 import { newSyncMark } from './log/mark.ts';
-import type { AppendedRecord } from './log/planner.ts';
+import type { AppendedLogRecord } from './log/planner.ts';
 import type { LogSizes } from './log/position.ts';
-import { saltOf } from './log/record.ts';
+import { logChecksumSaltOf } from './log/record.ts';
 import type { RecoveredLog } from './log/scan.ts';
 import { endOfUsedBytes } from './log/segment-scan.ts';
 import { LogDriver, type LogEvents } from './log-driver.ts';
 import { LogReader } from './log-reader.ts';
-import { type OpenedLog, openLog, segmentsIn } from './open-log.ts';
+import { type OpenedLog, openLog, listLogSegmentNumbers } from './open-log.ts';
 import { SealedSegmentCheck } from './sealed-check.ts';
 import { productionLogSizes } from './sizes.ts';
-import { checkIdentity, readSuperblock, STORAGE_FORMAT, type Superblock, writeSuperblock } from './superblock.ts';
+import {
+  checkSuperblockIdentity,
+  readSuperblock,
+  STORAGE_FORMAT,
+  type Superblock,
+  writeSuperblock,
+} from './superblock.ts';
 
-export interface StorageOptions {
+export interface NodeStorageOptions {
   readonly dataDir: string;
   /** The file that records that this node has run, outside `dataDir`. */
   readonly firstStartPath: string;
   readonly identity: Pick<Superblock, 'clusterId' | 'nodeId' | 'memberSlot'>;
   readonly events: LogEvents;
-  /** Segments that a snapshot of this slot covers are left to `Storage.sealed`. */
+  /** Segments that a snapshot of this slot covers are left to `NodeStorage.sealed`. */
   readonly snapshotSlot?: Slot;
   /** Default: `productionLogSizes`. A log must always be opened with the same segment size. */
   readonly sizes?: LogSizes;
@@ -53,7 +59,7 @@ export interface StorageOptions {
  * Opens the data folder, making it at the first start. Throws DataLockedError, DataMismatchError, DataDamagedError, or the
  * system's error (ENOSPC, EACCES, EIO).
  */
-export async function openStorage(options: StorageOptions): Promise<Storage> {
+export async function openNodeStorage(options: NodeStorageOptions): Promise<NodeStorage> {
   const { dataDir, firstStartPath, events, snapshotSlot = 0, sizes = productionLogSizes } = options;
   await mkdir(dataDir, { recursive: true, mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST' && error.code !== 'ENOTDIR') throw error;
@@ -67,27 +73,31 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   const lock = lockDataFolder(dataDir);
   try {
     const superblock = await openIdentity(options, sizes);
-    const { log, sealed } = await openLog(dataDir, { salt: saltOf(superblock.incarnation), snapshotSlot, ...sizes });
+    const { log, sealed } = await openLog(dataDir, {
+      salt: logChecksumSaltOf(superblock.incarnation),
+      snapshotSlot,
+      ...sizes,
+    });
     const { position, index } = log;
     const driver = new LogDriver({ dataDir, events, position, index, ...sizes });
-    const files = await DataFiles.open({ dataDir, firstStartPath, superblock, driver, lock });
-    return new Storage({ dataDir, superblock, files, driver, log, sealed });
+    const files = await EssentialDataFiles.open({ dataDir, firstStartPath, superblock, driver, lock });
+    return new NodeStorage({ dataDir, superblock, files, driver, log, sealed });
   } catch (error) {
     lock.release();
     throw error;
   }
 }
 
-export class Storage {
+export class NodeStorage {
   readonly superblock: Superblock;
-  readonly recovered: RecoveredState;
+  readonly recovered: RecoveredPaxosState;
   readonly sealed: SealedSegmentCheck;
   readonly #damagesAtStart: readonly LogDamage[];
   /** Size of the torn tail found at start; it had never been synced. */
   readonly droppedBytes: number;
   /** Number of the last record found at start. */
   readonly foundUpTo: number;
-  readonly files: DataFiles;
+  readonly files: EssentialDataFiles;
   readonly #driver: LogDriver;
   readonly #reader: LogReader;
   /** Reads the log for display. */
@@ -103,7 +113,7 @@ export class Storage {
     parts: OpenedLog & {
       dataDir: string;
       superblock: Superblock;
-      files: DataFiles;
+      files: EssentialDataFiles;
       driver: LogDriver;
     },
   ) {
@@ -193,7 +203,7 @@ export class Storage {
     return found === undefined ? null : { segment: found.segment, offset: 0 };
   }
 
-  append(records: readonly AppendedRecord[]): void {
+  append(records: readonly AppendedLogRecord[]): void {
     const vote = records.findLast(({ record }) => record.kind !== 'decided');
     this.#lastVote = Math.max(this.#lastVote, vote?.sequence ?? 0);
     this.#driver.append(records);
@@ -282,28 +292,28 @@ export class Storage {
  * logged there.
  */
 async function openIdentity(
-  { dataDir, firstStartPath, identity }: StorageOptions,
+  { dataDir, firstStartPath, identity }: NodeStorageOptions,
   sizes: LogSizes,
 ): Promise<Superblock> {
   const path = join(dataDir, 'superblock');
   const logDir = join(dataDir, LOG_FOLDER);
   const found = await readSuperblock(path);
-  if (found !== null) checkIdentity(path, found, identity);
-  const firstStart = await readFirstStart(firstStartPath);
-  if (firstStart !== null) checkFirstStart(firstStart, dataDir, found);
+  if (found !== null) checkSuperblockIdentity(path, found, identity);
+  const firstStart = await readFirstStartRecord(firstStartPath);
+  if (firstStart !== null) checkFirstStartRecord(firstStart, dataDir, found);
   if (found !== null) {
     if (firstStart !== null) return found;
     // The first start ended before its record was written, and perhaps before the superblock's name was durable.
     await syncFolder(dataDir);
-    await writeFirstStart(firstStartPath, found);
+    await writeFirstStartRecord(firstStartPath, found);
     return found;
   }
-  await syncAncestors(dataDir);
+  await syncAncestorFolders(dataDir);
   await mkdir(logDir, { recursive: true, mode: 0o700 });
   await discardUnfinishedStart(dataDir);
   const incarnation = randomBytes(8).toString('hex');
-  await createZeroed(join(dataDir, segmentFile(1)), sizes.segmentBytes);
-  await writeFileDurably(join(dataDir, SYNC_MARK_FILE), Buffer.from(newSyncMark(saltOf(incarnation))));
+  await createZeroedFile(join(dataDir, logSegmentPath(1)), sizes.segmentBytes);
+  await writeFileDurably(join(dataDir, SYNC_MARK_FILE), Buffer.from(newSyncMark(logChecksumSaltOf(incarnation))));
   const superblock: Superblock = {
     formatVersion: STORAGE_FORMAT,
     ...identity,
@@ -311,7 +321,7 @@ async function openIdentity(
     createdAtUnixMs: Date.now(),
   };
   await writeSuperblock(path, superblock);
-  await writeFirstStart(firstStartPath, superblock);
+  await writeFirstStartRecord(firstStartPath, superblock);
   return superblock;
 }
 
@@ -321,10 +331,10 @@ async function openIdentity(
  */
 async function discardUnfinishedStart(dataDir: string): Promise<void> {
   const logDir = join(dataDir, LOG_FOLDER);
-  for (const segment of await segmentsIn(dataDir))
-    if (endOfUsedBytes(await readFile(join(dataDir, segmentFile(segment))), 0) > 0)
+  for (const segment of await listLogSegmentNumbers(dataDir))
+    if (endOfUsedBytes(await readFile(join(dataDir, logSegmentPath(segment))), 0) > 0)
       throw new DataDamagedError(
         `${logDir} has records but the superblock is gone; this node must not vote. Replace it: ${REPLACE_NODE_NOTE}.`,
       );
-  for (const segment of await segmentsIn(dataDir)) await rm(join(dataDir, segmentFile(segment)));
+  for (const segment of await listLogSegmentNumbers(dataDir)) await rm(join(dataDir, logSegmentPath(segment)));
 }

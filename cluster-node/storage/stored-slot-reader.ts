@@ -4,12 +4,12 @@
  * reader that serves peers.
  */
 import type { Ballot, Slot } from '../shared/contract/cluster/ballot.ts';
-import { type StoredSlot, kindOfValue } from '../shared/contract/cluster/stored-slots.ts';
+import { type StoredSlot, slotValueKindOf } from '../shared/contract/cluster/stored-slots.ts';
 import type { PaxosEntry, FaultySlot } from '../shared/contract/cluster/peer.ts';
-import type { EntryIndex, EntryLocation } from './log/entry-index.ts';
-import { byteViewOf, isPayloadIntact, RECORD_HEADER_BYTES, recordBytes } from './log/record.ts';
+import type { LogEntryIndex, LogEntryLocation } from './log/entry-index.ts';
+import { byteViewOf, isLogPayloadIntact, LOG_RECORD_HEADER_BYTES, logRecordBytes } from './log/record.ts';
 import { readLogEntry } from './log/scan.ts';
-import { SegmentReader } from './segment-reader.ts';
+import { LogSegmentReader } from './segment-reader.ts';
 
 /** With MAX_WINDOW_SLOTS it bounds what one window reads. */
 const READ_BYTES = 16 * 1024;
@@ -19,9 +19,9 @@ const CHECKED_BYTES = 4 * 1024;
 type Faulty = Extract<StoredSlot, { state: 'faulty' }>;
 
 export class StoredSlotReader {
-  readonly #index: EntryIndex;
+  readonly #index: LogEntryIndex;
   readonly #salt: number;
-  readonly #segments: SegmentReader;
+  readonly #segments: LogSegmentReader;
   /** Slots that were lost at startup. Used only for slots that have no newer record. */
   readonly #lost: ReadonlyMap<Slot, Ballot | null>;
   readonly #reach: (slot: Slot) => Promise<void>;
@@ -30,7 +30,7 @@ export class StoredSlotReader {
 
   constructor(options: {
     readonly dataDir: string;
-    readonly index: EntryIndex;
+    readonly index: LogEntryIndex;
     readonly salt: number;
     readonly faulty: readonly FaultySlot[];
     /** Resolves when the index has all entries from this slot on. */
@@ -39,7 +39,7 @@ export class StoredSlotReader {
     this.#reach = options.reach;
     this.#index = options.index;
     this.#salt = options.salt;
-    this.#segments = new SegmentReader({ ...options, windowBytes: READ_BYTES });
+    this.#segments = new LogSegmentReader({ ...options, windowBytes: READ_BYTES });
     this.#lost = new Map(options.faulty.map(({ slot, ballot }) => [slot, ballot]));
   }
 
@@ -68,7 +68,7 @@ export class StoredSlotReader {
       if (place === null) return slot < this.#index.firstSlot ? null : this.#lostIn(slot);
       return this.#unlessTrimmed(slot, async () => {
         const header = await this.#segments.header(slot, place);
-        const record = header && (await this.#segments.bytes(place, recordBytes(header.payloadBytes)));
+        const record = header && (await this.#segments.bytes(place, logRecordBytes(header.payloadBytes)));
         return (record && readLogEntry(record, 0, this.#salt)) ?? faulty(slot, header?.ballot ?? null);
       });
     });
@@ -98,16 +98,16 @@ export class StoredSlotReader {
     return result;
   }
 
-  #poll(slot: Slot, place: EntryLocation): Promise<StoredSlot | null> {
+  #poll(slot: Slot, place: LogEntryLocation): Promise<StoredSlot | null> {
     return this.#unlessTrimmed(slot, async () => {
       const header = await this.#segments.header(slot, place);
       if (header === null) return faulty(slot, null);
       const { ballot, digest, payloadBytes } = header;
       const isChecked = payloadBytes <= CHECKED_BYTES;
-      const record = await this.#segments.bytes(place, RECORD_HEADER_BYTES + (isChecked ? payloadBytes : 1));
-      if (record === null || (isChecked && !isPayloadIntact(byteViewOf(record), 0, header)))
+      const record = await this.#segments.bytes(place, LOG_RECORD_HEADER_BYTES + (isChecked ? payloadBytes : 1));
+      if (record === null || (isChecked && !isLogPayloadIntact(byteViewOf(record), 0, header)))
         return faulty(slot, ballot);
-      const kind = kindOfValue(record.subarray(RECORD_HEADER_BYTES));
+      const kind = slotValueKindOf(record.subarray(LOG_RECORD_HEADER_BYTES));
       return { slot, state: 'value', ballot, digest, kind, valueBytes: payloadBytes };
     });
   }

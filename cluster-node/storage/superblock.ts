@@ -42,7 +42,7 @@ export function decodeSuperblock(path: string, file: Buffer): Superblock {
 }
 
 /** Throws DataMismatchError when the folder belongs to another node. */
-export function checkIdentity(
+export function checkSuperblockIdentity(
   path: string,
   found: Superblock,
   wanted: Pick<Superblock, 'clusterId' | 'nodeId' | 'memberSlot'>,

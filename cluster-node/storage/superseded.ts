@@ -6,7 +6,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseGenerationId, isLaterGeneration } from '../shared/contract/cluster/generation.ts';
-import { SUPERSEDED_FILE } from '../shared/contract/cluster/salvage.ts';
+import { SUPERSEDED_MARKER_FILE } from '../shared/contract/cluster/salvage.ts';
 import { writeFileDurably } from './files.ts';
 
 export class SupersededError extends Error {
@@ -21,13 +21,13 @@ export class SupersededError extends Error {
 }
 
 /** The marker file is durable when this resolves. */
-export function markSuperseded(dataDir: string, generationId: string): Promise<void> {
-  return writeFileDurably(join(dataDir, SUPERSEDED_FILE), Buffer.from(`${generationId}\n`));
+export function markDataSuperseded(dataDir: string, generationId: string): Promise<void> {
+  return writeFileDurably(join(dataDir, SUPERSEDED_MARKER_FILE), Buffer.from(`${generationId}\n`));
 }
 
 /** Throws SupersededError if the folder has the marker of a later generation than `own`. */
-export async function refuseSuperseded(dataDir: string, own: string): Promise<void> {
-  const text = await readFile(join(dataDir, SUPERSEDED_FILE), 'utf8').catch((error: NodeJS.ErrnoException) => {
+export async function checkDataNotSuperseded(dataDir: string, own: string): Promise<void> {
+  const text = await readFile(join(dataDir, SUPERSEDED_MARKER_FILE), 'utf8').catch((error: NodeJS.ErrnoException) => {
     // Other problems with the folder are detected and reported when it is opened.
     if (['ENOENT', 'ENOTDIR', 'EACCES'].includes(error.code ?? '')) return null;
     throw error;
@@ -35,7 +35,7 @@ export async function refuseSuperseded(dataDir: string, own: string): Promise<vo
   checkSupersededMarker(text, own);
 }
 
-/** Like `refuseSuperseded`, given the text of the marker file. null: the file does not exist. */
+/** Like `checkDataNotSuperseded`, given the text of the marker file. null: the file does not exist. */
 export function checkSupersededMarker(text: string | null, own: string): void {
   if (text !== null && isLaterGeneration(text.trim(), own)) throw new SupersededError(text.trim());
 }

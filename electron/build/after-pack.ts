@@ -6,10 +6,10 @@ import { chmodSync, copyFileSync, existsSync, mkdirSync, writeFileSync } from 'n
 import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type AfterPackContext, Arch } from 'electron-builder';
-import { runtimeResources } from '../cli/resources.ts';
+import { nodeJsRuntimeResources } from '../cli/resources.ts';
 import { HostRuntimes } from '../engine/changes/install/host/runtimes.ts';
 import { hostRuntimes } from '../engine/state/computer/host-runtime.ts';
-import { nodeTarget } from '../engine/state/computer/system.ts';
+import { currentPlatformArch } from '../engine/state/computer/system.ts';
 import { failureOf } from '../engine/state/failures/failure.ts';
 
 export default async function afterPack(context: AfterPackContext): Promise<void> {
@@ -20,15 +20,18 @@ export default async function afterPack(context: AfterPackContext): Promise<void
   const given = packager.config.electronDist;
   keepElectronLicences(platform === 'darwin' ? resources : appOutDir, typeof given === 'string' ? given : null);
   const distDir = join(resources, 'synod');
-  await addRuntimes(distDir, { platform, architecture });
+  await addNodeJsRuntimes(distDir, { platform, architecture });
   // For the launcher of the command line.
   writeFileSync(join(distDir, 'package.json'), JSON.stringify({ type: 'module', version: packager.appInfo.version }));
 }
 
 /** `distDir`: the folder in the application that has the command line. */
-export async function addRuntimes(distDir: string, target: { platform: string; architecture: string }): Promise<void> {
+export async function addNodeJsRuntimes(
+  distDir: string,
+  target: { platform: string; architecture: string },
+): Promise<void> {
   const { platform, architecture } = target;
-  const runtimes = new HostRuntimes(runtimeResources(join(import.meta.dirname, '../../dist')));
+  const runtimes = new HostRuntimes(nodeJsRuntimeResources(join(import.meta.dirname, '../../dist')));
   const ownNode = join(distDir, 'runtime/bin', platform === 'win32' ? 'node.exe' : 'node');
   const isHostsRuntime = platform === 'linux' && architecture in hostRuntimes;
   if (!isHostsRuntime) copyProgram(nodeOfThisBuild(`${platform}-${architecture}`), ownNode);
@@ -66,8 +69,8 @@ function copyProgram(from: string, to: string): void {
 
 /** For macOS and Windows the command line gets the Node that runs the build, which must therefore run there too. */
 function nodeOfThisBuild(target: string): string {
-  if (target !== nodeTarget)
-    throw new Error(`Build the package for ${target} on such a computer, not on ${nodeTarget}.`);
+  if (target !== currentPlatformArch)
+    throw new Error(`Build the package for ${target} on such a computer, not on ${currentPlatformArch}.`);
   const shared = Object.entries(process.config.variables).filter(
     ([name, is]) => name.startsWith('node_shared') && is === true,
   );

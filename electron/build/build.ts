@@ -18,25 +18,25 @@ import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } 
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build, type OutputFile } from 'esbuild';
-import { createProgram } from '../cli/program.ts';
+import { createCliProgram } from '../cli/program.ts';
 import { clusterFileJsonSchema } from '../contract/cluster-file-format.ts';
 import { replaceFileSync } from '../engine/state/computer/private-files.ts';
-import { NOTICES_FILE, NOTICES_MODULE } from '../shared/notices.ts';
+import { LICENCE_NOTICES_FILE, LICENCE_NOTICES_MODULE } from '../shared/notices.ts';
 import { lazyConstantsPlugin } from './lazy-constants.ts';
-import { bundledByEsbuild, bundledByVite } from './notices/bundled-files.ts';
-import { collectNotices, formatNotices } from './notices/notices.ts';
-import { plainFieldsPlugin } from './plain-fields.ts';
-import { refuseTestCode } from './refuse-test-code.ts';
+import { filesBundledByEsbuild, bundledFilesVitePlugin } from './notices/bundled-files.ts';
+import { collectLicenceNotices, formatLicenceNotices } from './notices/notices.ts';
+import { lowerPrivateFieldsPlugin } from './plain-fields.ts';
+import { refuseTestCodePlugin } from './refuse-test-code.ts';
 import { freshnessFile, sourcesDigest } from './sources.js';
 
 /** Stands for the end of a comment within the program. test/fixtures/warm-start.cjs undoes the wrapping too. */
 const ESCAPED_END = '*@/';
 
 const LOADER = `
-import { compileProgram } from './cluster-node/server/process/compiled-code.ts';
+import { compileWithCodeCache } from './cluster-node/server/process/compiled-code.ts';
 const text = String(program).slice('() => {/*'.length, -'*/}'.length).replaceAll('${ESCAPED_END}', '*/');
 const source = '(function (exports, require, module, __filename, __dirname) {' + text + '})';
-compileProgram(source, process.argv.slice(2), __filename).runInThisContext()(...moduleScope);
+compileWithCodeCache(source, process.argv.slice(2), __filename).runInThisContext()(...moduleScope);
 `;
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
@@ -60,7 +60,7 @@ const shared: BuildOptions = {
   legalComments: 'none',
   define: { __SYNOD_VERSION__: JSON.stringify(packageJson.version) },
   external: ['electron', 'cpu-features', '*.node'],
-  plugins: [refuseTestCode(root)],
+  plugins: [refuseTestCodePlugin(root)],
 };
 
 /** ssh2 is CommonJS and needs globals that ES modules do not have. */
@@ -85,7 +85,7 @@ const commandLine: BuildOptions = {
   entryPoints: { synod: 'electron/cli/main.ts', names: 'electron/cli/names.ts' },
   outdir: 'dist/cli',
   splitting: true,
-  plugins: [refuseTestCode(root), lazyConstantsPlugin(root)],
+  plugins: [refuseTestCodePlugin(root), lazyConstantsPlugin(root)],
 };
 
 const cjs = (entry: string, outfile: string): BuildOptions => ({
@@ -99,14 +99,14 @@ const cjs = (entry: string, outfile: string): BuildOptions => ({
 const nodeProgram: BuildOptions = {
   ...cjs('cluster-node/main/cli.ts', 'dist/node/synod-node.cjs'),
   banner: { js: "'use strict';\nconst { Buffer, performance } = globalThis;" },
-  plugins: [refuseTestCode(root), plainFieldsPlugin],
+  plugins: [refuseTestCodePlugin(root), lowerPrivateFieldsPlugin],
   // The loader runs it as a script, which has only `require`.
   supported: { 'dynamic-import': false },
 };
 
 async function bundle(options: BuildOptions): Promise<OutputFile[]> {
   const { metafile, outputFiles = [] } = await build({ ...options, metafile: true });
-  bundled.push(...bundledByEsbuild(metafile, root));
+  bundled.push(...filesBundledByEsbuild(metafile, root));
   return outputFiles;
 }
 
@@ -150,7 +150,7 @@ function writeCompletions(): void {
 /** `synod --help` for each width of a terminal from 80 columns, for the launcher to print. The last one wraps no line. */
 function writeHelp(): void {
   const page = { columns: 0, text: '' };
-  const program = createProgram(packageJson.version, {
+  const program = createCliProgram(packageJson.version, {
     writeOut: (text) => (page.text += text),
     getOutHelpWidth: () => page.columns,
   });
@@ -170,14 +170,15 @@ async function buildRenderer(): Promise<void> {
   // With any other value, such as a test runner's, Vite bundles the development build of React.
   process.env['NODE_ENV'] = 'production';
   const { build: viteBuild } = await import('vite');
-  const plugins = [bundledByVite((files) => bundled.push(...files))];
+  const plugins = [bundledFilesVitePlugin((files) => bundled.push(...files))];
   await viteBuild({ configFile: join(root, 'app/vite.config.ts'), logLevel: 'warn', plugins });
 }
 
 function writeNotices(): void {
-  const notices = collectNotices(bundled, root, packageJson.version);
-  writeFileSync(join(dist, NOTICES_FILE), formatNotices(notices));
-  if (hasRenderer) writeFileSync(join(dist, 'app', NOTICES_MODULE), `export default ${JSON.stringify(notices)};\n`);
+  const notices = collectLicenceNotices(bundled, root, packageJson.version);
+  writeFileSync(join(dist, LICENCE_NOTICES_FILE), formatLicenceNotices(notices));
+  if (hasRenderer)
+    writeFileSync(join(dist, 'app', LICENCE_NOTICES_MODULE), `export default ${JSON.stringify(notices)};\n`);
 }
 
 function recordBuild(): void {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withPlainFields } from './plain-fields.ts';
+import { lowerPrivateFields } from './plain-fields.ts';
 
 it('renames private members, but no text that looks like one', () => {
   const source = (sign: string) => `// 5 µs ≤ 🕐, see this.#count
@@ -8,7 +8,7 @@ it('renames private members, but no text that looks like one', () => {
       ${sign}label() { return 'this.#count' + /#count/.source + this.${sign}count++; }
       label(other?: Counter) { return other?.${sign}label(); }
     }`;
-  expect(withPlainFields(source('#'), 'counter.ts')).toBe(source('$'));
+  expect(lowerPrivateFields(source('#'), 'counter.ts')).toBe(source('$'));
 });
 
 it.each([
@@ -16,5 +16,5 @@ it.each([
   'const Refusal = class extends Error { #token = 1; };',
   'class Brand { #mark = 1; static is(value: object) { return #mark in value; } }',
 ])('leaves %s unchanged', (source) => {
-  expect(withPlainFields(source, 'kept.ts')).toBe(source);
+  expect(lowerPrivateFields(source, 'kept.ts')).toBe(source);
 });

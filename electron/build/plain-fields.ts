@@ -12,11 +12,11 @@ import { type ESTree, parseSync, Visitor } from 'vite';
 const REQUEST_PATH =
   /[\\/]cluster-node[\\/](paxos|kv|storage|shared[\\/]basics|server[\\/](api|clients|loop|peer|telemetry))[\\/].*\.ts$/;
 
-export const plainFieldsPlugin: Plugin = {
+export const lowerPrivateFieldsPlugin: Plugin = {
   name: 'plain-fields',
   setup(build) {
     build.onLoad({ filter: REQUEST_PATH }, async ({ path }) => ({
-      contents: withPlainFields(await readFile(path, 'utf8'), basename(path)),
+      contents: lowerPrivateFields(await readFile(path, 'utf8'), basename(path)),
       loader: 'ts',
     }));
   },
@@ -26,7 +26,7 @@ export const plainFieldsPlugin: Plugin = {
  * Replaces `#name` with `$name`. A file stays as it is if a subclass in it has private members, because they could repeat a
  * name of the base class, or be logged as part of an error. So does a file that tests `#name in object`.
  */
-export function withPlainFields(source: string, filename: string): string {
+export function lowerPrivateFields(source: string, filename: string): string {
   const offsets = new Set<number>();
   const obstacles: ESTree.Node[] = [];
   const checkClass = ({ superClass, body }: ESTree.Class) => {

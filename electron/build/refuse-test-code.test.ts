@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
 import { expect, it, onTestFinished } from 'vitest';
-import { refuseTestCode } from './refuse-test-code.ts';
+import { refuseTestCodePlugin } from './refuse-test-code.ts';
 
 async function bundleWith(file: string) {
   const root = await realpath(await mkdtemp(join(tmpdir(), 'synod-under-test-')));
@@ -11,7 +11,7 @@ async function bundleWith(file: string) {
   await mkdir(dirname(join(root, file)), { recursive: true });
   await writeFile(join(root, file), 'console.log(1);');
   const stdin = { contents: `import './${file}';`, resolveDir: root };
-  return await build({ stdin, bundle: true, write: false, logLevel: 'silent', plugins: [refuseTestCode(root)] });
+  return await build({ stdin, bundle: true, write: false, logLevel: 'silent', plugins: [refuseTestCodePlugin(root)] });
 }
 
 it.each(['test/world.ts', 'paxos/under-test/cluster.ts', 'storage/log-under-test.ts', 'paxos/core.test.ts'])(

@@ -2,7 +2,7 @@ import { relative, sep } from 'node:path';
 import type { Plugin } from 'esbuild';
 
 /** Fails the build of a bundle that would contain a test or a test's helper. */
-export function refuseTestCode(root: string): Plugin {
+export function refuseTestCodePlugin(root: string): Plugin {
   return {
     name: 'refuse-test-code',
     setup: (build) =>

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import type { Action } from '../contract/actions.ts';
-import { consequenceOf } from '../engine/changes/actions/consequence.ts';
+import { actionConsequenceOf } from '../engine/changes/actions/consequence.ts';
 import { type Example, nodeIdOf, observedExample } from '../engine/monitoring/status/observed-under-test.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { runActions } from './act.ts';
@@ -12,7 +12,7 @@ vi.mock('./follow.ts', () => ({ followOperation: async () => ({}) }));
 /** Pauses nodes 2 and 3, as a script without `--yes` does. */
 function pauseTwo(example: Example, given = {}) {
   const run = vi.fn(async () => ({ operationId: 'o-00000001' }));
-  const preview = async (action: Action) => consequenceOf(observedExample(example), action);
+  const preview = async (action: Action) => actionConsequenceOf(observedExample(example), action);
   const pauses = [2, 3].map(
     (slot): Action => ({ kind: 'pause', clusterId: 'c-00000001', nodeId: nodeIdOf(slot), ttlMs: 5000 }),
   );

@@ -1,7 +1,7 @@
 import type { Action, ActionConsequence } from '../contract/actions.ts';
 import type { Operation } from '../contract/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { requireConsent, checkRefusals, type ConsentOptions, printSteps } from './consent.ts';
+import { requireConsent, throwIfRefused, type ConsentOptions, printStepsBeforeConsent } from './consent.ts';
 import { printNote } from './context.ts';
 import { followOperation } from './follow.ts';
 
@@ -31,8 +31,8 @@ export async function runAction(
   given: ConsentOptions & { readonly shown?: ActionConsequence['consent']; readonly why?: string | undefined },
 ): Promise<Operation> {
   const consequence = await client.actions.preview(action);
-  checkRefusals(consequence);
-  printSteps(given, stepLinesOf(consequence));
+  throwIfRefused(consequence);
+  printStepsBeforeConsent(given, actionStepLines(consequence));
   for (const warning of consequence.warnings) printNote(`  note: ${warning}`);
   await agreeIfWritesStop(given, consequence, SCRIPTS_MAY.has(action.kind));
   const { operationId } = await client.actions.run({
@@ -43,7 +43,7 @@ export async function runAction(
   return followOperation(client, operationId);
 }
 
-export function stepLinesOf({ runs }: Pick<ActionConsequence, 'runs'>): string[] {
+export function actionStepLines({ runs }: Pick<ActionConsequence, 'runs'>): string[] {
   return runs.map(({ host, what }) => `${host}: ${what}`);
 }
 
@@ -60,7 +60,7 @@ export async function runActions(
   const [first, second] = pauses;
   let consent = given;
   if (first && second) {
-    for (const pause of pauses) checkRefusals(await client.actions.preview(pause));
+    for (const pause of pauses) throwIfRefused(await client.actions.preview(pause));
     // A pause takes one node. A kill takes several, and leaves the same quorum.
     const { clusterId, ttlMs } = first;
     const nodeIds = pauses.map(({ nodeId }) => nodeId);

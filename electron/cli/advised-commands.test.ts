@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { expect, it } from 'vitest';
-import { createProgram } from './program.ts';
+import { createCliProgram } from './program.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const COMMENT = /\/\*\*?[^]*?\*\/|(?<=^|\s)\/\/.*$/gm;
@@ -40,7 +40,7 @@ function problemOf(program: Command, line: string): string | null {
 }
 
 it('can be run', () => {
-  const program = createProgram('', {});
+  const program = createCliProgram('', {});
   const lines = advised();
   expect(lines.length).toBeGreaterThan(20);
   expect(lines.flatMap((line) => problemOf(program, line) ?? [])).toEqual([]);

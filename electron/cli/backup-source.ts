@@ -1,15 +1,15 @@
 /** The options that open a backup which is not a plain file on this computer: a login for S3, and a key of age. */
 import { existsSync } from 'node:fs';
-import { readBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
+import { parseBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
 import { type S3Login, s3LoginSchema } from '../contract/scheduled-backups.ts';
 import { isLocalPath } from '../shared/local-paths.ts';
 import type { OptionValues } from './command.ts';
 import { UsageError } from './context.ts';
 import { withWaitIndicator } from './follow.ts';
-import { localPath } from './local-path.ts';
+import { resolveLocalPath } from './local-path.ts';
 import { parseOrThrow } from './options.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
-import { readAuthorities, readSecretFile, secretFromStdin } from './text-input.ts';
+import { readCaCertificateFile, readSecretFile, secretFromStdin } from './text-input.ts';
 
 export const s3Options = {
   '--s3-access-key <id>': 'S3 access key ID',
@@ -18,7 +18,7 @@ export const s3Options = {
   '--s3-region <region>': 'region of the S3 bucket (default: detected from the URL or the server)',
   '--s3-ca <file>': 'CA certificate for an S3 endpoint that does not use a public CA',
 };
-export const sourceOptions = {
+export const backupSourceOptions = {
   '--identity <file>': 'file with the secret key that decrypts the backup, as created by age-keygen',
   ...s3Options,
 };
@@ -29,12 +29,12 @@ async function tokenIn(file: string): Promise<string> {
 }
 
 /** Only the parts that were given. */
-export async function s3PartsOf(given: OptionValues<typeof s3Options>): Promise<Partial<S3Login>> {
+export async function partialS3LoginOf(given: OptionValues<typeof s3Options>): Promise<Partial<S3Login>> {
   const { s3AccessKey, s3SecretStdin, s3SessionTokenFile, s3Region, s3Ca } = given;
   return {
     ...(s3AccessKey !== undefined && { accessKey: s3AccessKey }),
     ...(s3Region !== undefined && { region: s3Region }),
-    ...(s3Ca !== undefined && { ca: await readAuthorities(s3Ca) }),
+    ...(s3Ca !== undefined && { ca: await readCaCertificateFile(s3Ca) }),
     ...(s3SessionTokenFile !== undefined && { sessionToken: await tokenIn(s3SessionTokenFile) }),
     ...(s3SecretStdin && { secretKey: await secretFromStdin('--s3-secret-stdin', 'Secret key: ') }),
   };
@@ -42,7 +42,7 @@ export async function s3PartsOf(given: OptionValues<typeof s3Options>): Promise<
 
 /** undefined: none was given. Throws UsageError. */
 export async function s3LoginOf(given: OptionValues<typeof s3Options>): Promise<S3Login | undefined> {
-  const parts = await s3PartsOf(given);
+  const parts = await partialS3LoginOf(given);
   if (Object.keys(parts).length === 0) return undefined;
   if (parts.accessKey === undefined || parts.secretKey === undefined)
     throw new UsageError('S3 credentials require both --s3-access-key and --s3-secret-stdin');
@@ -53,21 +53,21 @@ export async function readAgeIdentity({ identity }: { readonly identity?: string
   return identity === undefined ? undefined : await readSecretFile(identity, '--identity');
 }
 
-export async function readBackupSecrets(given: OptionValues<typeof sourceOptions>) {
+export async function readBackupSecrets(given: OptionValues<typeof backupSourceOptions>) {
   return { identity: await readAgeIdentity(given), login: await s3LoginOf(given) };
 }
 
 /** Makes a local path absolute. An existing local file takes precedence over other readings of the text. */
 export function resolveBackupLocation(typed: string): string {
-  const isElsewhere = /^[a-z0-9-]+:\//.test(typed) || readBackupName(typed) !== null;
-  return isElsewhere && !existsSync(typed) ? typed : localPath(typed);
+  const isElsewhere = /^[a-z0-9-]+:\//.test(typed) || parseBackupName(typed) !== null;
+  return isElsewhere && !existsSync(typed) ? typed : resolveLocalPath(typed);
 }
 
 /** Returns the path of the backup as a plain file on this computer. */
 export async function openBackup(
   client: ReadOnlyClient,
   typed: string,
-  given: OptionValues<typeof sourceOptions>,
+  given: OptionValues<typeof backupSourceOptions>,
 ): Promise<string> {
   const from = resolveBackupLocation(typed);
   if (isLocalPath(from) && given.identity === undefined) return from;

@@ -19,7 +19,7 @@ export async function runBatches<T>(batches: AsyncIterable<T>, onBatch?: (result
 }
 
 /** Shows a line about the latest batch while the next one runs. */
-export async function* withProgress<T>(
+export async function* withBatchProgress<T>(
   batches: AsyncIterable<T>,
   describe: (last: T | null) => string | undefined,
 ): AsyncGenerator<T> {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { HostView } from '../contract/model.ts';
-import { type ClusterOptions, refuseDifferences, clusterRequestOf } from './cluster-options.ts';
+import { type NewClusterOptionValues, checkOptionsMatchCluster, clusterRequestOf } from './cluster-options.ts';
 import { UsageError } from './context.ts';
 
 const fleet = { hosts: ['a', 'b', 'c'].map((name) => ({ hostId: `h-${name}`, name }) as HostView) };
@@ -19,7 +19,7 @@ test('a folder that would not be used is refused', () => {
 });
 
 const ports = { peerPort: 2380, clientPort: 2379 };
-const orders: Parameters<typeof refuseDifferences>[1] = {
+const orders: Parameters<typeof checkOptionsMatchCluster>[1] = {
   name: 'orders',
   place: 'system',
   lifecycle: 'provisioned',
@@ -31,9 +31,9 @@ const orders: Parameters<typeof refuseDifferences>[1] = {
 };
 
 /** The commands that the refusal names. */
-function commandsFor(given: ClusterOptions, cluster = orders): string[] {
+function commandsFor(given: NewClusterOptionValues, cluster = orders): string[] {
   try {
-    refuseDifferences(fleet, cluster, given);
+    checkOptionsMatchCluster(fleet, cluster, given);
     return [];
   } catch (error) {
     if (!(error instanceof UsageError) || error.details.length === 0) throw error;
@@ -41,7 +41,7 @@ function commandsFor(given: ClusterOptions, cluster = orders): string[] {
   }
 }
 
-test.for<[ClusterOptions, ...string[]]>([
+test.for<[NewClusterOptionValues, ...string[]]>([
   [{}],
   [{ hosts: 'b,a', place: 'system', dataDir: ['a=/fast'], ...ports, quota: { quotaBytes: 2 ** 30 } }],
   [{ hosts: 'a,c' }, 'add-node orders c', 'remove-node orders node-2'],

@@ -2,14 +2,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { InvalidArgumentError, Option } from 'commander';
 import { formatList } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterRequest } from '../contract/clusters.ts';
+import type { NewClusterRequest } from '../contract/clusters.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import { type ClusterView, folderSchema, type HostView } from '../contract/model.ts';
 import {
   type ClusterSettings,
-  changedSettings,
+  applySettingsChange,
   newClusterSettings,
-  readSetting,
+  parseSetting,
   type SettingFlag,
   type SettingName,
   type SettingsChange,
@@ -18,10 +18,10 @@ import {
 } from '../contract/settings.ts';
 import { clientCasIn } from '../engine/state/certificates/client-trust.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { commandLine } from './rerun-command.ts';
+import { formatSynodCommand } from './rerun-command.ts';
 import type { OptionValues } from './command.ts';
-import { printNote, refuseEarlierEngine, UsageError } from './context.ts';
-import { findHost, parseName } from './find.ts';
+import { printNote, checkEngineSupportsOptions, UsageError } from './context.ts';
+import { findHost, parseNewName } from './find.ts';
 import { commaListOption, parseOrThrow, portOption, repeatedOption } from './options.ts';
 import { readCertificateFiles } from './text-input.ts';
 
@@ -30,17 +30,17 @@ function settingOption(name: SettingName) {
   const { meaning, forms, show, isList } = settingTexts[name];
   const parse = (text: string, before?: SettingsChange): SettingsChange => {
     // A list grows with each use of its option.
-    const change = readSetting(name, isList && before ? `${show(changedSettings({}, before))},${text}` : text);
+    const change = parseSetting(name, isList && before ? `${show(applySettingsChange({}, before))},${text}` : text);
     if (typeof change === 'string') throw new InvalidArgumentError(`${change}.`);
     return change;
   };
   return { about: `${meaning}: ${forms} (default for new clusters: ${show(newClusterSettings)})`, parse };
 }
 
-export const settingOptions = Object.fromEntries(
+export const clusterSettingOptions = Object.fromEntries(
   settingNames.map((name) => [settingTexts[name].flag, settingOption(name)]),
 ) as Record<SettingFlag, ReturnType<typeof settingOption>>;
-type SettingOptions = OptionValues<typeof settingOptions>;
+type SettingOptions = OptionValues<typeof clusterSettingOptions>;
 
 export function settingsChangeOf(given: SettingOptions): SettingsChange {
   const keys = Object.values(settingTexts).map(({ flag }) => new Option(flag).attributeName() as keyof SettingOptions);
@@ -49,7 +49,7 @@ export function settingsChangeOf(given: SettingOptions): SettingsChange {
 
 /** The settings that the options would change, as options: with their present values, and with the given ones. */
 function otherSettings(settings: ClusterSettings = {}, given: SettingOptions): Record<'now' | 'wanted', string[]> {
-  const wanted = changedSettings(settings, settingsChangeOf(given));
+  const wanted = applySettingsChange(settings, settingsChangeOf(given));
   const names = settingNames.filter((one) => !isDeepStrictEqual(wanted[one], settings[one]));
   const words = (values: ClusterSettings) =>
     names.flatMap((one) => [`--${new Option(settingTexts[one].flag).name()}`, settingTexts[one].show(values)]);
@@ -67,20 +67,24 @@ export const newClusterOptions = {
   '--client-port <port>': portOption('port for client connections'),
   '--ca <name>': 'intermediate CA (from "synod ca list") that signs the certificates that nodes present to clients',
   '--client-ca <file>': repeatedOption('also accept client certificates issued by this CA'),
-  ...settingOptions,
+  ...clusterSettingOptions,
 };
-export type ClusterOptions = OptionValues<typeof newClusterOptions>;
+export type NewClusterOptionValues = OptionValues<typeof newClusterOptions>;
 
 type Fleet = Pick<FleetSnapshot, 'hosts'>;
 
 /** The request for a new cluster. Throws UsageError. */
-export async function newClusterRequest(fleet: Fleet, name: string, given: ClusterOptions): Promise<ClusterRequest> {
+export async function loadClusterRequest(
+  fleet: Fleet,
+  name: string,
+  given: NewClusterOptionValues,
+): Promise<NewClusterRequest> {
   const request = clusterRequestOf(fleet, name, given);
   return given.clientCa ? { ...request, clientCas: await readCertificateFiles(given.clientCa) } : request;
 }
 
 /** Builds the request without reading the files that options name. Throws UsageError. */
-export function clusterRequestOf(fleet: Fleet, name: string, given: ClusterOptions): ClusterRequest {
+export function clusterRequestOf(fleet: Fleet, name: string, given: NewClusterOptionValues): NewClusterRequest {
   if (given.hosts === undefined)
     throw new UsageError(`there is no cluster ${name} yet. Select its hosts with --hosts a,b,c`);
   const hosts = given.hosts.split(',').map((host) => findHost(fleet, host.trim()));
@@ -89,7 +93,7 @@ export function clusterRequestOf(fleet: Fleet, name: string, given: ClusterOptio
   if (place !== 'home' && place !== 'system') throw new UsageError(`--place must be home or system, not "${place}"`);
   const hostIds = hosts.map(({ hostId }) => hostId);
   const dataFolders = foldersOf(fleet, hosts, given.dataDir ?? []);
-  const ca = given.ca !== undefined && { ca: parseName(given.ca) };
+  const ca = given.ca !== undefined && { ca: parseNewName(given.ca) };
   return { name, hostIds, peerPort, clientPort, place, dataFolders, settings: settingsChangeOf(given), ...ca };
 }
 
@@ -98,7 +102,7 @@ function foldersOf(fleet: Fleet, hosts: readonly HostView[], texts: readonly str
   const chosen = new Map<HostView | null, string>();
   for (const text of texts) {
     const at = text.indexOf('=');
-    const folder = parseFolder(text.slice(at + 1));
+    const folder = parseDataDirOption(text.slice(at + 1));
     const host = at === -1 ? null : findHost(fleet, text.slice(0, at));
     if (host !== null && !hosts.includes(host))
       throw new UsageError(`--data-dir ${text}: ${host.name} is not one of the cluster's hosts, ${namesOf(hosts)}`);
@@ -114,7 +118,8 @@ function foldersOf(fleet: Fleet, hosts: readonly HostView[], texts: readonly str
   );
 }
 
-export const parseFolder = (text: string) => parseOrThrow(folderSchema, text.replace(/\/+$/, ''), `--data-dir ${text}`);
+export const parseDataDirOption = (text: string) =>
+  parseOrThrow(folderSchema, text.replace(/\/+$/, ''), `--data-dir ${text}`);
 
 type Existing = Pick<ClusterView, 'name' | 'place' | 'lifecycle' | 'settings'> & {
   readonly nodes: readonly Pick<
@@ -124,11 +129,11 @@ type Existing = Pick<ClusterView, 'name' | 'place' | 'lifecycle' | 'settings'> &
 };
 
 /** Options that are not given match anything. Throws UsageError with each difference and the command that makes it. */
-export function refuseDifferences(fleet: Fleet, cluster: Existing, given: ClusterOptions): void {
+export function checkOptionsMatchCluster(fleet: Fleet, cluster: Existing, given: NewClusterOptionValues): void {
   const { name, nodes, place } = cluster;
   const hosts = nodes.map(({ hostId }) => findHost(fleet, hostId));
   const wanted = clusterRequestOf(fleet, name, { hosts: hosts.map((host) => host.name).join(), place, ...given });
-  const run = (verb: string, ...words: string[]) => commandLine(['cluster', verb, name, ...words]);
+  const run = (verb: string, ...words: string[]) => formatSynodCommand(['cluster', verb, name, ...words]);
   const added = wanted.hostIds.map((hostId) => findHost(fleet, hostId)).filter((host) => !hosts.includes(host));
   const differences = added.map(
     (host) => `The cluster has no node on ${host.name}. To add one: ${run('add-node', host.name)}`,
@@ -175,21 +180,21 @@ export function refuseDifferences(fleet: Fleet, cluster: Existing, given: Cluste
 const namesOf = (hosts: readonly HostView[]): string => formatList(hosts.map(({ name }) => name));
 
 /** An engine of an earlier release would create the cluster without the given CAs. Throws UsageError. */
-export function refuseIgnoredCas(client: EngineClient, given: ClusterOptions): void {
-  refuseEarlierEngine(client, { '--ca': given.ca, '--client-ca': given.clientCa });
+export function checkEngineSupportsCaOptions(client: EngineClient, given: NewClusterOptionValues): void {
+  checkEngineSupportsOptions(client, { '--ca': given.ca, '--client-ca': given.clientCa });
 }
 
-/** Like `refuseDifferences`, for the options that name CAs. */
-export async function refuseOtherCas(
+/** Like `checkOptionsMatchCluster`, for the options that name CAs. */
+export async function checkCaOptionsMatchCluster(
   client: EngineClient,
   { name, clusterId }: Pick<ClusterView, 'name' | 'clusterId'>,
-  given: ClusterOptions,
+  given: NewClusterOptionValues,
 ): Promise<void> {
   if (given.ca === undefined && given.clientCa === undefined) return;
   const { ca, clientCas } = await client.cas.ofCluster({ clusterId });
   const differences: string[] = [];
   if (given.ca !== undefined && given.ca !== ca?.name) {
-    const rotate = commandLine(['cluster', 'rotate-certificates', name, '--ca', given.ca]);
+    const rotate = formatSynodCommand(['cluster', 'rotate-certificates', name, '--ca', given.ca]);
     differences.push(
       `The cluster's certificates are signed by ${ca?.subject ?? 'its own CA'}. To change that: ${rotate}`,
     );
@@ -197,7 +202,7 @@ export async function refuseOtherCas(
   for (const file of given.clientCa ?? []) {
     const wanted = await clientCasIn(await readCertificateFiles([file]), Date.now());
     if (wanted.every((one) => clientCas.some(({ certificate }) => certificate === one))) continue;
-    const add = commandLine(['auth', 'client-ca', 'add', file, '--cluster', name]);
+    const add = formatSynodCommand(['auth', 'client-ca', 'add', file, '--cluster', name]);
     differences.push(`The cluster does not trust the CA in ${file}. To change that: ${add}`);
   }
   if (differences.length > 0)

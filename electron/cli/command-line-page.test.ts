@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Command, Help, type Option } from 'commander';
 import { expect, it } from 'vitest';
-import { createProgram } from './program.ts';
+import { createCliProgram } from './program.ts';
 import { helpTopics } from './topics.ts';
 
 const PAGE = join(import.meta.dirname, '../../docs/reference/command-line.md');
@@ -15,7 +15,7 @@ const GENERATED = '\n## Shared options\n';
 const COLUMNS = 110;
 
 let printed = '';
-const program = createProgram('', { writeOut: (text) => (printed += text) });
+const program = createCliProgram('', { writeOut: (text) => (printed += text) });
 const help = Object.assign(new Help(), { helpWidth: COLUMNS });
 
 type Row = readonly [term: string, text: string];

@@ -1,11 +1,11 @@
 import { Command } from 'commander';
 import { expect, expectTypeOf, it } from 'vitest';
-import { command } from './command.ts';
+import { defineCommand } from './command.ts';
 
 it('gives arguments and options by name, with the types that their declarations imply', async () => {
   const program = new Command().option('--json');
   let seen: unknown;
-  command('kv copy <key> [to] [more...]', {
+  defineCommand('kv copy <key> [to] [more...]', {
     about: '',
     options: {
       '--to <key>': '',

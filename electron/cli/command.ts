@@ -11,11 +11,11 @@ import {
   OnlyShown,
   planExitCodes,
   withEngine,
-  withEngineCreatingState,
-  withEngineToRead,
+  withEngineCreatingStateDir,
+  withReadOnlyEngine,
 } from './context.ts';
-import { storedCluster } from './find.ts';
-import { relaxClusterArgument } from './grammar/cluster-argument.ts';
+import { fetchStoredCluster } from './find.ts';
+import { makeClusterArgumentOptional } from './grammar/cluster-argument.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
 
 /** An argument or option. If it needs only a help text, a plain string can be used instead. */
@@ -83,7 +83,7 @@ interface Clients {
 /** Registers a command with the program. */
 type Entry = (program: Command) => void;
 
-export function command<
+export function defineCommand<
   Usage extends string,
   const A extends Inputs = {},
   const O extends Inputs = {},
@@ -107,24 +107,24 @@ export function command<
 ): Entry {
   return (program) => {
     const [path = '', ...args] = usage.split(/ (?=[<[])/);
-    const added = commandGroup(path, spec.about, spec.notes)(program);
+    const added = defineCommandGroup(path, spec.about, spec.notes)(program);
     for (const one of args.map((text) => new Argument(text)))
       added.addArgument(described(one, spec.args?.[one.name()]));
     for (const [flags, input] of Object.entries<Inputs[string]>(spec.options ?? {}))
       added.addOption(described(new Option(flags), input));
-    relaxClusterArgument(added);
+    makeClusterArgumentOptional(added);
     added.action(async () => {
       const given = givenTo(added) as Arguments<Usage, A> & CommandArgs<O>;
       const prepared = (await spec.prepare?.(given)) as Prepared;
       const run = async (client?: ReadOnlyClient) => {
         if (client !== undefined && args[0] === '<cluster>' && added.processedArgs[0] === undefined)
-          Object.assign(given, { cluster: (await storedCluster(client, undefined)).name });
+          Object.assign(given, { cluster: (await fetchStoredCluster(client, undefined)).name });
         await spec.run(given, client as Clients[E], prepared);
       };
       const engines = {
         existing: withEngine,
-        anew: withEngineCreatingState,
-        reading: withEngineToRead,
+        anew: withEngineCreatingStateDir,
+        reading: withReadOnlyEngine,
         none: () => run(),
       };
       await engines[spec.engine ?? 'existing']({ ...given, isOnDemand: spec.isOnDemand }, run).catch(
@@ -139,15 +139,15 @@ export function command<
 }
 
 /** A parent of subcommands, such as "auth user". It must be registered before them. */
-export function commandGroup(path: string, about: string, notes?: string) {
+export function defineCommandGroup(path: string, about: string, notes?: string) {
   return (program: Command): Command => {
-    const added = path.split(' ').reduce((above, word) => subcommand(above, word) ?? above.command(word), program);
+    const added = path.split(' ').reduce((above, word) => findSubcommand(above, word) ?? above.command(word), program);
     if (notes !== undefined) added.addHelpText('after', `\n${notes.trim()}`);
     return added.description(about);
   };
 }
 
-export const subcommand = ({ commands }: Command, word: string) => commands.find((one) => one.name() === word);
+export const findSubcommand = ({ commands }: Command, word: string) => commands.find((one) => one.name() === word);
 
 function described<T extends Argument | Option>(one: T, given: string | Input = ''): T {
   const input: Input = typeof given === 'string' ? { about: given } : given;

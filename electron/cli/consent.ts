@@ -7,7 +7,7 @@ import { hasRestarts } from '../contract/plan.ts';
 import type { PlannedStepsRequest } from '../contract/planned-steps.ts';
 import type { ChangePreview } from '../contract/preview.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { rerunCommand, type OptionOverrides } from './rerun-command.ts';
+import { formatRerunCommand, type OptionOverrides } from './rerun-command.ts';
 import {
   CommandFailure,
   Declined,
@@ -17,7 +17,7 @@ import {
   printResult,
   UsageError,
 } from './context.ts';
-import { hintsFor } from './hints.ts';
+import { remedyHintsFor } from './hints.ts';
 import { indented } from './lines.ts';
 import { confirm, confirmName, isAtTerminal } from './terminal.ts';
 
@@ -90,7 +90,7 @@ export async function requireConsent(given: ConsentOptions, matter: ConsentReque
   if (asks && (await saysYes(matter))) return;
   const consent: OptionOverrides =
     names.length > 0 && by.includes('confirm') ? { '--confirm': names.join() } : { [flags[by[0]]]: true };
-  const advice = `${lead}: ${rerunCommand({ ...pinned, ...consent })}`;
+  const advice = `${lead}: ${formatRerunCommand({ ...pinned, ...consent })}`;
   if (otherwise === 'show') throw new OnlyShown(advice);
   if (asks) throw new Declined();
   if (otherwise === 'refuse') throw new UsageError(`${what} ${advice}`);
@@ -121,8 +121,8 @@ export async function confirmPreview(
 ): Promise<void> {
   const { title, runs, warnings, refusals } = preview;
   const advice = refusalsAdvise && { nextStep: 'Nothing was changed.' };
-  checkRefusals(preview, { message: `${title}: ${refusals.join(' ')}`, step: 'preview', ...advice });
-  const notes = [...warnings.map((warning) => `note: ${warning}`), ...hintsFor(preview)];
+  throwIfRefused(preview, { message: `${title}: ${refusals.join(' ')}`, step: 'preview', ...advice });
+  const notes = [...warnings.map((warning) => `note: ${warning}`), ...remedyHintsFor(preview)];
   const lines = () => [`${title}:`, numberedLines(runs), more, notes];
   const matter: ConsentRequest = { mode: 'preview', show: () => printResult(given, { preview }, lines), ...rest };
   if (hasConsent(given, matter)) printNote(...indented(notes));
@@ -136,12 +136,12 @@ export function numberedLines(runs: readonly string[] = []): string[] {
 export const shouldPrintSteps = (given: ConsentOptions) => !given.json && !hasConsent(given);
 
 /** For a command whose result is not its preview. Prints nothing with `--json`, or if an option gives consent. */
-export function printSteps(given: ConsentOptions, runs: readonly string[] = []): void {
+export function printStepsBeforeConsent(given: ConsentOptions, runs: readonly string[] = []): void {
   if (shouldPrintSteps(given) && runs.length > 0) printNote(...numberedLines(runs));
 }
 
 /**
- * Like `printSteps`, but fetches the steps. Ignores errors: the change's own call reports invalid input, and an older
+ * Like `printStepsBeforeConsent`, but fetches the steps. Ignores errors: the change's own call reports invalid input, and an older
  * console provides no steps.
  */
 export async function printPlannedSteps(
@@ -151,12 +151,12 @@ export async function printPlannedSteps(
 ): Promise<void> {
   if (!shouldPrintSteps(given)) return;
   const { runs, warnings = [] } = (await client.plans.steps(order).catch(() => null)) ?? {};
-  printSteps(given, runs);
+  printStepsBeforeConsent(given, runs);
   for (const warning of warnings) printNote(`  note: ${warning}`);
 }
 
 /** Throws CommandFailure if there are any refusals. */
-export function checkRefusals(
+export function throwIfRefused(
   { refusals, remedies, failure }: Pick<ChangePreview, 'refusals' | 'remedies' | 'failure'>,
   facts?: Partial<Failure>,
 ): void {
@@ -167,7 +167,7 @@ export function checkRefusals(
 }
 
 /** Asks before all nodes are restarted one by one, if there are only one or two voters: then writes stop. */
-export async function confirmRestarts(given: ConsentOptions, cluster: ClusterView): Promise<void> {
+export async function confirmRollingRestart(given: ConsentOptions, cluster: ClusterView): Promise<void> {
   const voters = votersOf(cluster);
   if (voters > 2) return;
   const what = `Writes stop while nodes restart: ${cluster.name} has ${voters === 1 ? 'one voter' : 'two voters'}.`;
@@ -176,7 +176,7 @@ export async function confirmRestarts(given: ConsentOptions, cluster: ClusterVie
 
 /** Shows how a plan affects an existing cluster's clients or data, asks if necessary, and returns the consent. */
 export async function confirmPlan(given: ConsentOptions, cluster: ClusterView, plan: ClusterPlan) {
-  if (hasRestarts(plan)) await confirmRestarts(given, cluster);
+  if (hasRestarts(plan)) await confirmRollingRestart(given, cluster);
   const costs = plan.stopsWrites ? plan.warnings : (plan.losses ?? []);
   // `--plan` does not consent to an outage, because the hash covers the settings but not how many nodes are working.
   if (given.yes || (given.plan && !plan.stopsWrites)) printNote(...costs.map((cost) => `  note: ${cost}`));

@@ -2,18 +2,23 @@
 import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import type { Engine } from '../engine/engine.ts';
-import { addressOfRunningConsole, holdEngine } from '../serve/engine-socket.ts';
-import { joinOrOpen } from '../serve/join-or-open.ts';
+import { addressOfRunningConsole, keepEngineAlive } from '../serve/engine-socket.ts';
+import { retryJoinOrOpenEngine } from '../serve/join-or-open.ts';
 import { relayToEngine } from '../serve/relay.ts';
-import { type AdmitBrowser, browserAdmitter, type ConsoleServer, serveConsole } from '../serve/serve.ts';
+import {
+  type BrowserSocketHandler,
+  createBrowserSocketHandler,
+  type ConsoleServer,
+  serveConsole,
+} from '../serve/serve.ts';
 import { openEngineSocket } from '../serve/socket-server.ts';
-import { commandLine } from './rerun-command.ts';
-import { type GlobalOptions, printNote, printNewFolderNotice, printResult, UsageError } from './context.ts';
+import { formatSynodCommand } from './rerun-command.ts';
+import { type GlobalOptions, printNote, printNewStateDirNotice, printResult, UsageError } from './context.ts';
 import { openElectronWindow } from './electron-window.ts';
-import { distDir, openEngine, shareUntilClosed } from './engine.ts';
+import { distDir, openEngine, shareEngineUntilClosed } from './engine.ts';
 import { splitLines } from './lines.ts';
 import { openAppWindow } from './open-window.ts';
-import { loadResources } from './resources.ts';
+import { loadEngineResources } from './resources.ts';
 import { waitForInterrupt } from './signals.ts';
 import { resolveStateDir } from './state-dir.ts';
 
@@ -31,8 +36,8 @@ interface RunningConsole {
  */
 const LITTLE_MEMORY = ['--min-semi-space-size=1', '--max-semi-space-size=1', '--heap-growing-percent=20'];
 
-function serveOn(port: number, stateDir: string, engine: Engine | AdmitBrowser): Promise<ConsoleServer> {
-  const command = commandLine(['serve', '--state', stateDir], []);
+function serveOn(port: number, stateDir: string, engine: Engine | BrowserSocketHandler): Promise<ConsoleServer> {
+  const command = formatSynodCommand(['serve', '--state', stateDir], []);
   return serveConsole({ engine, appDir: join(distDir, 'app'), port, command });
 }
 
@@ -56,15 +61,15 @@ export async function runDemoConsole(stateDir: string): Promise<Omit<RunningCons
 
 /** The engine behind a console: its own or another program's. */
 interface Backing {
-  readonly admit: AdmitBrowser;
+  readonly admit: BrowserSocketHandler;
   readonly close: () => void | Promise<void>;
 }
 
 /** `onEnd`: another program's engine has ended. */
 function backingOf(stateDir: string, newUrl: () => string | null, onEnd: () => void): Promise<Backing> {
-  return joinOrOpen<Backing>(
+  return retryJoinOrOpenEngine<Backing>(
     async () => {
-      const life = await holdEngine(stateDir, loadResources(distDir).nodeBundleVersion);
+      const life = await keepEngineAlive(stateDir, loadEngineResources(distDir).nodeBundleVersion);
       life?.on('close', onEnd);
       return life && { admit: (browser) => relayToEngine(browser, stateDir), close: () => life.terminate() };
     },
@@ -74,7 +79,7 @@ function backingOf(stateDir: string, newUrl: () => string | null, onEnd: () => v
         await engine.close();
         throw error;
       });
-      return { admit: browserAdmitter(engine), close: shareUntilClosed(engine, socket, null) };
+      return { admit: createBrowserSocketHandler(engine), close: shareEngineUntilClosed(engine, socket, null) };
     },
   );
 }
@@ -107,7 +112,7 @@ async function runConsole(stateDir: string, port: number): Promise<RunningConsol
 const HOW_TO_OPEN = 'Open this address in a browser. It works only once. Ctrl-C stops the console, not the clusters.';
 
 /** Prints the address and serves the console until Ctrl-C. */
-export async function serveUntilInterrupted(options: GlobalOptions, port: number): Promise<void> {
+export async function serveConsoleUntilInterrupted(options: GlobalOptions, port: number): Promise<void> {
   const stateDir = resolveStateDir(options.state);
   const running = await addressOfRunningConsole(stateDir);
   if (running !== null) {
@@ -119,7 +124,7 @@ export async function serveUntilInterrupted(options: GlobalOptions, port: number
     printNote('The console is already running. This address opens it again.');
     return;
   }
-  printNewFolderNotice(stateDir);
+  printNewStateDirNotice(stateDir);
   const console = await runConsole(stateDir, port);
   await Promise.race([showAddress(console.server, options), console.failed]).finally(console.close);
 }
@@ -127,7 +132,7 @@ export async function serveUntilInterrupted(options: GlobalOptions, port: number
 /** Opens the console in Electron, else in a browser window, else prints its address. */
 export async function openConsole(options: GlobalOptions, { inBrowser = false } = {}): Promise<void> {
   const stateDir = resolveStateDir(options.state);
-  printNewFolderNotice(stateDir);
+  printNewStateDirNotice(stateDir);
   const sayOpen = () =>
     printNote('The console is open. To stop it, close its window or press Ctrl-C. The clusters keep running.');
   // Do not offer a URL: serving it would take the engine away from a window that is still starting, and lose the keyring.
@@ -159,11 +164,11 @@ export async function openConsole(options: GlobalOptions, { inBrowser = false } 
 }
 
 /** Shows a bundle until its window is closed or Ctrl-C is pressed. No engine runs, so no host can be reached. */
-export async function showBundle(
+export async function showIncidentBundle(
   bundle: Uint8Array,
   { hasWindow, onAddress }: { hasWindow: boolean; onAddress: (url: string) => void },
 ): Promise<void> {
-  const command = commandLine(['incident', 'open', 'FILE'], []);
+  const command = formatSynodCommand(['incident', 'open', 'FILE'], []);
   const server = await serveConsole({ engine: null, bundle, appDir: join(distDir, 'app'), port: 0, command });
   const stopped = waitForInterrupt();
   const sayOpen = () => printNote('The bundle is open. To quit, close its window or press Ctrl-C.');

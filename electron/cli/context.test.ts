@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { ORPCError } from '@orpc/client';
 import { expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { FailureError } from '../engine/state/failures/failure.ts';
-import { toCliFailure, printFailure, UsageError, withEngine, type withEngineToRead } from './context.ts';
+import { toCliFailure, printFailure, UsageError, withEngine, type withReadOnlyEngine } from './context.ts';
 
 it('keeps a failure and its known remedies if a later release adds a kind of remedy', () => {
   const { failure } = new FailureError({ kind: 'refused', message: 'No.', host: 'db1', nextStep: 'Remove it.' });
@@ -31,7 +31,7 @@ it('does not begin work that may write in a state folder that is missing', async
 });
 
 it('offers no call that writes where the folder may be thrown away (the type checker holds this)', () => {
-  type Client = Parameters<Parameters<typeof withEngineToRead>[1]>[0];
+  type Client = Parameters<Parameters<typeof withReadOnlyEngine>[1]>[0];
   expectTypeOf<Client['cas']>().not.toHaveProperty('request');
   expectTypeOf<Client['drills']>().not.toHaveProperty('save');
   expectTypeOf<Client>().not.toHaveProperty('hosts');

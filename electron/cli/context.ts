@@ -10,15 +10,15 @@ import { type Failure, failureSchema, type HostView } from '../contract/model.ts
 import { remedySchema } from '../contract/remedies.ts';
 import { type FailureFacts, failureOf } from '../engine/state/failures/failure.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { rerunCommand, withActualCommandName, type OptionOverrides } from './rerun-command.ts';
+import { formatRerunCommand, withActualCommandName, type OptionOverrides } from './rerun-command.ts';
 import type { EngineHandle } from './engine.ts';
-import { withHints } from './hints.ts';
+import { nextStepWithHints } from './hints.ts';
 import { type OutputLines, labelledLines } from './lines.ts';
 import { print, printJson } from './output.ts';
 import { answerPrompts } from './prompts.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
 import { wasInterrupted } from './signals.ts';
-import { isUnknownFolder, resolveStateDir } from './state-dir.ts';
+import { isGivenStateDirMissing, resolveStateDir } from './state-dir.ts';
 import { isAtTerminal } from './terminal.ts';
 
 export interface GlobalOptions {
@@ -73,12 +73,12 @@ export class Interrupted extends CommandFailure {}
 
 /** How Ctrl-C stops an operation, by engine client. */
 const stopping = new WeakMap<EngineClient, EngineHandle['stop']>();
-export const engineStopOf = (client: EngineClient): EngineHandle['stop'] | undefined => stopping.get(client);
+export const engineStopFunctionOf = (client: EngineClient): EngineHandle['stop'] | undefined => stopping.get(client);
 
 const earlier = new WeakSet<EngineClient>();
 
 /** Throws UsageError if any of `options` is set and the running console is an earlier release, which would ignore it. */
-export function refuseEarlierEngine(client: EngineClient, options: Record<string, unknown>): void {
+export function checkEngineSupportsOptions(client: EngineClient, options: Record<string, unknown>): void {
   const given = Object.keys(options).find((flag) => options[flag] !== undefined);
   if (given !== undefined && earlier.has(client))
     throw new UsageError(`the running console is an earlier release that does not support ${given}; close it first`);
@@ -118,7 +118,7 @@ export async function withEngine<T>(
   { isRepeatable = false } = {},
 ): Promise<T> {
   const stateDir = resolveStateDir(given.state);
-  if (isUnknownFolder(stateDir)) throw new UsageError(`the ${missing(stateDir)}`);
+  if (isGivenStateDirMissing(stateDir)) throw new UsageError(`the ${missing(stateDir)}`);
   return await withEngineOf(stateDir, work, { ...given, isRepeatable });
 }
 
@@ -126,13 +126,13 @@ export async function withEngine<T>(
  * Like `withEngine`, but uses an empty, temporary state directory if there is none. That is why `work` gets a read-only
  * client.
  */
-export async function withEngineToRead<T>(
+export async function withReadOnlyEngine<T>(
   given: EngineUse,
   work: (client: ReadOnlyClient) => Promise<T>,
   { isRepeatable = false } = {},
 ): Promise<T> {
   const stateDir = resolveStateDir(given.state);
-  if (!isUnknownFolder(stateDir)) return await withEngineOf(stateDir, work, { ...given, isRepeatable });
+  if (!isGivenStateDirMissing(stateDir)) return await withEngineOf(stateDir, work, { ...given, isRepeatable });
   printNote(`The ${missing(stateDir)}`);
   const empty = mkdtempSync(join(tmpdir(), 'synod-'));
   try {
@@ -143,17 +143,17 @@ export async function withEngineToRead<T>(
 }
 
 /** Like `withEngine`, but creates a missing state folder. For commands that may be the first in a new fleet. */
-export async function withEngineCreatingState<T>(
+export async function withEngineCreatingStateDir<T>(
   given: EngineUse,
   work: (client: EngineClient) => Promise<T>,
 ): Promise<T> {
   const stateDir = resolveStateDir(given.state);
-  printNewFolderNotice(stateDir);
+  printNewStateDirNotice(stateDir);
   return await withEngineOf(stateDir, work, { ...given, isRepeatable: false });
 }
 
-export function printNewFolderNotice(stateDir: string): void {
-  if (isUnknownFolder(stateDir)) printNote(`Creating the state directory ${stateDir}. It has no hosts yet.`);
+export function printNewStateDirNotice(stateDir: string): void {
+  if (isGivenStateDirMissing(stateDir)) printNote(`Creating the state directory ${stateDir}. It has no hosts yet.`);
 }
 
 const MAX_ATTEMPTS = 3;
@@ -188,7 +188,7 @@ async function withEngineOf<T>(
 
 /** The sudo password that was given for all hosts of this command. */
 let sudoPassword: string | null = null;
-export const keepSudoPassword = (password: string | null): void => void (sudoPassword = password);
+export const rememberSudoPassword = (password: string | null): void => void (sudoPassword = password);
 
 /** An unreachable host is ignored here. The step that needs the host reports the error. */
 export async function provideSudoPassword(
@@ -210,7 +210,7 @@ function engineEnded(isOfCommand: boolean, options: OptionOverrides): CommandFai
     message: isOfCommand
       ? 'This command was using the process of another Synod command, which has exited.'
       : 'The console that this command was using has stopped.',
-    nextStep: `Run the command again. It does not need the ${isOfCommand ? 'other command' : 'console'}: ${rerunCommand(options)}`,
+    nextStep: `Run the command again. It does not need the ${isOfCommand ? 'other command' : 'console'}: ${formatRerunCommand(options)}`,
   });
 }
 
@@ -232,7 +232,7 @@ export function printNote(...lines: string[]): void {
 /** Turns any error into a failure. Commands in its next step can be copied and run. */
 export function toCliFailure(error: unknown): Failure {
   const failure = thrownFailure(error);
-  return { ...failure, nextStep: withHints({ ...failure, nextStep: withActualCommandName(failure.nextStep) }) };
+  return { ...failure, nextStep: nextStepWithHints({ ...failure, nextStep: withActualCommandName(failure.nextStep) }) };
 }
 
 function thrownFailure(error: unknown): Failure {

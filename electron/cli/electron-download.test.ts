@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { downloadElectron, STALLED_AFTER_MS } from './electron-download.ts';
+import { downloadElectron, DOWNLOAD_STALL_TIMEOUT_MS } from './electron-download.ts';
 import * as signals from './signals.ts';
 
 const HANGING_INSTALLER = `const fs = require('node:fs');
@@ -41,7 +41,7 @@ it('shows progress, offers the browser within 10 s, and does not repeat a downlo
   while (!existsSync(join(folder, 'started'))) await new Promise(setImmediate);
   vi.advanceTimersByTime(10_000);
   expect(offers).toBe(1);
-  vi.advanceTimersByTime(STALLED_AFTER_MS);
+  vi.advanceTimersByTime(DOWNLOAD_STALL_TIMEOUT_MS);
   await downloading;
   expect(written.mock.calls.join()).toMatch(/2 MB received[^]*will try again tomorrow/);
   written.mockClear();

@@ -11,7 +11,7 @@ import { showProgress } from './follow.ts';
 import { wasSignalled } from './signals.ts';
 
 /** A download that receives nothing for this long has failed. */
-export const STALLED_AFTER_MS = 30_000;
+export const DOWNLOAD_STALL_TIMEOUT_MS = 30_000;
 const RETRY_AFTER_MS = 24 * 60 * 60 * 1000;
 
 /**
@@ -51,7 +51,7 @@ async function install(installer: string): Promise<boolean> {
     const isUnpacking = bytes > 0 && sizes.length === 0;
     if (isUnpacking || Math.max(...sizes) > bytes) progressedAtMs = performance.now();
     bytes = Math.max(bytes, ...sizes);
-    if (performance.now() - progressedAtMs >= STALLED_AFTER_MS) child.kill();
+    if (performance.now() - progressedAtMs >= DOWNLOAD_STALL_TIMEOUT_MS) child.kill();
   }, 1000);
   const stopTelling = showProgress(() => [`  ${Math.floor(bytes / 1e6)} MB received`]);
   const cleanUp = () => {

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { WINDOW_LATE_AFTER_MS, WINDOW_REPORTS, NO_GPU_DRIVER_SWITCH } from './electron-line.ts';
+import { WINDOW_LATE_AFTER_MS, WINDOW_STATUS_LINES, NO_GPU_DRIVER_SWITCH } from './electron-line.ts';
 import { openElectronWindow } from './electron-window.ts';
 import { openAppWindow } from './open-window.ts';
 
@@ -41,7 +41,7 @@ async function whenWaiting(): Promise<void> {
 }
 
 describe('the desktop application of a command', { timeout: 30_000 }, () => {
-  it.each(['exit 0', 'exit 1', `echo ${WINDOW_REPORTS.blank}; exit`])(
+  it.each(['exit 0', 'exit 1', `echo ${WINDOW_STATUS_LINES.blank}; exit`])(
     'is awaited when it is closed: %s',
     async (end) => {
       const window = await open(`trap 'echo quit >>notes; ${end}' TERM; ${WAIT}`);
@@ -53,7 +53,7 @@ describe('the desktop application of a command', { timeout: 30_000 }, () => {
   );
 
   it('may come long after the browser was offered', async () => {
-    const window = await open(`${WAIT}; echo ${WINDOW_REPORTS.drawn}`);
+    const window = await open(`${WAIT}; echo ${WINDOW_STATUS_LINES.drawn}`);
     await whenWaiting();
     vi.advanceTimersByTime(WINDOW_LATE_AFTER_MS);
     expect(reported).toEqual(['offer']);
@@ -82,8 +82,8 @@ describe('the desktop application of a command', { timeout: 30_000 }, () => {
 
   it('restarts without the driver and quits, although it crashes at each exit', async () => {
     const window =
-      await open(`case "$*" in *--${NO_GPU_DRIVER_SWITCH}*) echo ${WINDOW_REPORTS.drawn};; *) echo ${WINDOW_REPORTS.blank};; esac
-      echo ${WINDOW_REPORTS.quit}; kill -9 $$`);
+      await open(`case "$*" in *--${NO_GPU_DRIVER_SWITCH}*) echo ${WINDOW_STATUS_LINES.drawn};; *) echo ${WINDOW_STATUS_LINES.blank};; esac
+      echo ${WINDOW_STATUS_LINES.quit}; kill -9 $$`);
     expect(await window.ended).toEqual({ exitCode: 0 });
     expect(reported).toEqual(['drawn']);
   });

@@ -5,18 +5,18 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { installedPackage } from '../build/installed.js';
-import { packagedWindowPath } from '../engine/state/computer/programs.ts';
+import { desktopExecutablePath } from '../engine/state/computer/programs.ts';
 import { desktopConventions } from '../engine/state/computer/system.ts';
 import { printNote } from './context.ts';
 import { downloadElectron } from './electron-download.ts';
 import {
   WINDOW_LATE_AFTER_MS,
-  WINDOW_REPORTS,
-  STARTED_BY_COMMAND_SWITCH,
+  WINDOW_STATUS_LINES,
+  STARTED_BY_CLI_SWITCH,
   NO_GPU_DRIVER_SWITCH,
 } from './electron-line.ts';
 import { print } from './output.ts';
-import { NODE_BINARY_VARIABLE } from './resources.ts';
+import { NODEJS_BINARY_VARIABLE } from './resources.ts';
 
 /** If the application fails within this time, or before it has drawn its window, it counts as not started. */
 const STARTING_MS = 15_000;
@@ -56,9 +56,9 @@ export async function openElectronWindow(
     ...found.words,
     ...desktopConventions.displaySwitches(),
     `--synod-state=${stateDir}`,
-    `--${STARTED_BY_COMMAND_SWITCH}`,
+    `--${STARTED_BY_CLI_SWITCH}`,
   ];
-  const env = { ...process.env, [NODE_BINARY_VARIABLE]: process.execPath };
+  const env = { ...process.env, [NODEJS_BINARY_VARIABLE]: process.execPath };
   let child: Application | null = null;
   let isClosed = false;
   let isDrawn = false;
@@ -79,14 +79,14 @@ export async function openElectronWindow(
     let isBlank = false;
     let hasQuit = false;
     createInterface(child.stdout).on('line', (line) => {
-      if (line === WINDOW_REPORTS.drawn) {
+      if (line === WINDOW_STATUS_LINES.drawn) {
         isDrawn = true;
         clearTimeout(late);
         events.onDrawn();
-      } else if (line === WINDOW_REPORTS.blank) {
+      } else if (line === WINDOW_STATUS_LINES.blank) {
         isBlank = true;
         if (child !== null) killIfStuck(child, QUITTING_MS.withoutWindow);
-      } else if (line === WINDOW_REPORTS.quit) hasQuit = true;
+      } else if (line === WINDOW_STATUS_LINES.quit) hasQuit = true;
       else print(line);
     });
     const { exitCode, said } = await endOf(child);
@@ -108,7 +108,7 @@ export async function openElectronWindow(
 async function findWindow(distDir: string, { offerBrowser }: WindowEvents) {
   const appDir = dirname(distDir);
   if (existsSync(join(appDir, 'app.asar')))
-    return { binary: packagedWindowPath(distDir), words: [], folder: dirname(appDir) };
+    return { binary: desktopExecutablePath(distDir), words: [], folder: dirname(appDir) };
   const folder = installedPackage(appDir, 'electron') ?? join(appDir, 'node_modules/electron');
   if (electronBinary(folder) === null) await downloadElectron(folder, offerBrowser);
   const binary = electronBinary(folder);

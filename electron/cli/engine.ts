@@ -6,26 +6,29 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { createRouterClient } from '@orpc/server';
 import type { Engine } from '../engine/engine.ts';
-import { keyringOrMemory } from '../engine/hosts/registry/keyring.ts';
+import { openSecretStore } from '../engine/hosts/registry/keyring.ts';
 import { type EngineCaller, onBehalfOf } from '../engine/state/computer/caller.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { joinOrOpen } from '../serve/join-or-open.ts';
+import { retryJoinOrOpenEngine } from '../serve/join-or-open.ts';
 import { type EngineSocket, engineSocketPath, openEngineSocket } from '../serve/socket-server.ts';
 import { hasLauncher, registerSharedEngine, waitUntilResumed } from './launcher.ts';
-import { loadResources } from './resources.ts';
-import { catchSignals, wasSignalled } from './signals.ts';
+import { loadEngineResources } from './resources.ts';
+import { installSignalHandlers, wasSignalled } from './signals.ts';
 
 /** The `dist` folder. This file is bundled into dist/cli/. */
 export const distDir = fileURLToPath(new URL('..', import.meta.url));
 
 /** Starts an engine for this state folder. */
 export async function openEngine(stateDir: string, { isDemo = false, isOnDemand = false } = {}): Promise<Engine> {
-  const [{ createEngine }, { engineLog }] = await Promise.all([import('../engine/engine.ts'), import('./log.ts')]);
-  const secrets = await keyringOrMemory();
+  const [{ createEngine }, { createEngineLogger: engineLog }] = await Promise.all([
+    import('../engine/engine.ts'),
+    import('./log.ts'),
+  ]);
+  const secrets = await openSecretStore();
   const startedAs = ['synod', ...process.argv.slice(2)].join(' ');
   return createEngine({
     stateDir,
-    resources: loadResources(distDir),
+    resources: loadEngineResources(distDir),
     log: engineLog(),
     secrets,
     startedAs,
@@ -35,7 +38,7 @@ export async function openEngine(stateDir: string, { isDemo = false, isOnDemand 
 }
 
 /** A client of the engine in this process. While the command is suspended, it holds back calls and their results. */
-export function localClient(engine: Engine, caller?: EngineCaller): EngineClient {
+export function inProcessEngineClient(engine: Engine, caller?: EngineCaller): EngineClient {
   return createRouterClient(engine.router, {
     context: {},
     interceptors: [
@@ -64,7 +67,7 @@ export function joinOrOpenEngine(
   needs: Pick<EngineCaller, 'canAnswer' | 'isOnDemand'>,
 ): Promise<EngineHandle> {
   const caller = { isConsole: false, ...needs, environment: process.env };
-  return joinOrOpen(
+  return retryJoinOrOpenEngine(
     () => join(stateDir, caller),
     () => open(stateDir, caller),
   );
@@ -86,16 +89,16 @@ async function open(stateDir: string, caller: EngineCaller): Promise<EngineHandl
   engine.callers.admit(caller);
   // If the directory cannot hold a socket, commands can still use it one at a time.
   const socket = await openEngineSocket(engine, stateDir, { isOfCommand: true }).catch(() => null);
-  const close = shareUntilClosed(engine, socket, caller);
+  const close = shareEngineUntilClosed(engine, socket, caller);
   // Closing the engine also ends steps that wait for a silent host.
-  return { client: localClient(engine, caller), close, stop: close, isOver: () => false, isOfCommand: true };
+  return { client: inProcessEngineClient(engine, caller), close, stop: close, isOver: () => false, isOfCommand: true };
 }
 
 /**
  * Shares this command's engine with other commands, and returns the function that ends its own use. That function stops
  * the command's operations, and does not wait for the other commands. `caller`: null for a console.
  */
-export function shareUntilClosed(
+export function shareEngineUntilClosed(
   engine: Engine,
   socket: EngineSocket | null,
   caller: EngineCaller | null,
@@ -116,7 +119,7 @@ export function shareUntilClosed(
     stopHosting();
   };
   const stopHosting = registerSharedEngine({ hasGuests, leave: () => (closed ??= closeAfter(true)) });
-  catchSignals();
+  installSignalHandlers();
   return async () => {
     // Without a launcher this process is the command, so it must end when it gets a signal.
     closed ??= closeAfter(hasGuests() && (hasLauncher() || !wasSignalled()));

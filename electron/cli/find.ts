@@ -6,7 +6,7 @@ import { parseOrThrow } from './options.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
 
 /** Checks a new name. */
-export const parseName = (text: string): string => parseOrThrow(nameSchema, text, `the name "${text}" is not valid`);
+export const parseNewName = (text: string): string => parseOrThrow(nameSchema, text, `the name "${text}" is not valid`);
 
 export function findHost({ hosts }: Pick<FleetSnapshot, 'hosts'>, nameOrId: string): HostView {
   const found = hosts.find((host) => host.hostId === nameOrId || host.name === nameOrId);
@@ -29,13 +29,13 @@ export function findCluster(fleet: FleetSnapshot, nameOrId: string | undefined):
 }
 
 /** The cluster as its hosts have it on record, without waiting for observations of its nodes. */
-export async function storedCluster(client: ReadOnlyClient, nameOrId: string | undefined): Promise<ClusterView> {
+export async function fetchStoredCluster(client: ReadOnlyClient, nameOrId: string | undefined): Promise<ClusterView> {
   const { clusterId } = findCluster(await client.fleet.get(), nameOrId);
-  return findCluster(await refreshedFleet(client, clusterId), clusterId);
+  return findCluster(await fetchRefreshedFleet(client, clusterId), clusterId);
 }
 
 /** The fleet after this cluster's hosts were asked for a newer record. null: the hosts of all clusters. */
-export async function refreshedFleet(client: ReadOnlyClient, follow: string | null): Promise<FleetSnapshot> {
+export async function fetchRefreshedFleet(client: ReadOnlyClient, follow: string | null): Promise<FleetSnapshot> {
   const { fromMemory = [], ...fleet } = await client.fleet.get({ follow });
   for (const { name } of fleet.clusters.filter(({ clusterId }) => fromMemory.includes(clusterId)))
     printNote(`No host of ${name} has answered, so its configuration is from this console's memory.`);
@@ -60,7 +60,7 @@ export function findNode({ name, nodes }: ClusterView, nameOrId: string): NodeVi
 }
 
 /** Like `findNode`, but also finds former members, whose data is kept. */
-export function findNodeOrFormer(cluster: ClusterView, text: string): { nodeId: string } {
+export function findNodeOrFormerMember(cluster: ClusterView, text: string): { nodeId: string } {
   return cluster.leaving.find(({ name, nodeId }) => name === text || nodeId === text) ?? findNode(cluster, text);
 }
 

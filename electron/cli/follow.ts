@@ -1,11 +1,18 @@
 import type { Operation, OperationStep } from '../contract/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { rerunCommand, commandLine } from './rerun-command.ts';
-import { CommandFailure, type GlobalOptions, Interrupted, printNote, printResult, engineStopOf } from './context.ts';
-import { hintsFor } from './hints.ts';
+import { formatRerunCommand, formatSynodCommand } from './rerun-command.ts';
+import {
+  CommandFailure,
+  type GlobalOptions,
+  Interrupted,
+  printNote,
+  printResult,
+  engineStopFunctionOf,
+} from './context.ts';
+import { remedyHintsFor } from './hints.ts';
 import { splitLines } from './lines.ts';
-import { clearLiveLines, isTerminal, showLiveLines } from './output.ts';
-import { interrupt, onFirstInterrupt, wasInterrupted } from './signals.ts';
+import { clearProgressLines, isTerminal, showProgressLines } from './output.ts';
+import { markCommandInterrupted, onFirstInterrupt, wasInterrupted } from './signals.ts';
 import { isPromptOpen } from './terminal.ts';
 
 /** How often progress is redrawn at a terminal. */
@@ -20,15 +27,15 @@ const SAID_AGAIN_MS = 15_000;
 export async function followOperation(
   client: EngineClient,
   operationId: string,
-  goOn = rerunCommand({}),
-  stop = engineStopOf(client),
+  goOn = formatRerunCommand({}),
+  stop = engineStopFunctionOf(client),
 ): Promise<Operation> {
   const said = new Map<string, string>();
   let last: Operation | null = null;
   const left = new AbortController();
   let during = '';
   const onInterrupt = (): void => {
-    interrupt();
+    markCommandInterrupted();
     during =
       last?.steps
         .filter(({ state }) => state === 'running')
@@ -58,7 +65,7 @@ export async function followOperation(
   if (left.signal.aborted) throw goesOn(last);
   const ended = last ?? (await client.operations.get({ operationId }));
   if (ended.state === 'succeeded') return ended;
-  if (wasInterrupted()) throw interruptionOf(ended, { during, goOn });
+  if (wasInterrupted()) throw interruptedFailureOf(ended, { during, goOn });
   throw new CommandFailure(
     ended.failure ?? {
       kind: 'unknownOutcome',
@@ -69,32 +76,33 @@ export async function followOperation(
 }
 
 /** Prints the outcome, with the commands for what is left to do. `more`: further fields for `--json`. */
-export function printOutcome(given: GlobalOptions, operation: Operation, more?: object): void {
-  printResult(given, { ...more, operation }, () => [operation.outcome ?? operation.title, hintsFor(operation)]);
+export function printOperationOutcome(given: GlobalOptions, operation: Operation, more?: object): void {
+  printResult(given, { ...more, operation }, () => [operation.outcome ?? operation.title, remedyHintsFor(operation)]);
 }
 
 /** Follows an operation to its end, and prints its outcome. */
-export async function followAndPrint(
+export async function followAndPrintOperation(
   given: GlobalOptions,
   client: EngineClient,
   started: Promise<{ operationId: string }>,
   more?: object,
 ): Promise<void> {
-  printOutcome(given, await followOperation(client, (await started).operationId), more);
+  printOperationOutcome(given, await followOperation(client, (await started).operationId), more);
 }
 
 function goesOn(operation: Operation | null): Interrupted {
   const clusterId = operation?.clusterId ?? null;
-  const stop = clusterId === null ? '' : `\nTo stop it: ${commandLine(['cluster', 'stop-operation', clusterId])}`;
+  const stop =
+    clusterId === null ? '' : `\nTo stop it: ${formatSynodCommand(['cluster', 'stop-operation', clusterId])}`;
   return new Interrupted({
     kind: 'interrupted',
     message: `This command has stopped. "${operation?.title ?? 'The operation'}" continues in the running console.`,
-    nextStep: `The console shows its progress. For the result: ${commandLine(['audit', '--limit', '1'])}${stop}`,
+    nextStep: `The console shows its progress. For the result: ${formatSynodCommand(['audit', '--limit', '1'])}${stop}`,
   });
 }
 
 /** The failure after Ctrl-C. Includes the engine's message, unless that only says that the operation was stopped. */
-export function interruptionOf(
+export function interruptedFailureOf(
   { title, failure }: Operation,
   { during, goOn }: { during: string; goOn: string },
 ): Interrupted {
@@ -126,12 +134,12 @@ export function showProgress(lines: () => readonly string[]): () => void {
   const isLive = isTerminal('stderr');
   const tell = (): void => {
     if (!isLive) printNote(...lines());
-    else if (!isPromptOpen()) showLiveLines(lines());
+    else if (!isPromptOpen()) showProgressLines(lines());
   };
   const ticking = setInterval(tell, isLive ? REDRAWN_MS : SAID_AGAIN_MS);
   return () => {
     clearInterval(ticking);
-    clearLiveLines();
+    clearProgressLines();
   };
 }
 

@@ -4,41 +4,41 @@ import { expect, it } from 'vitest';
 import { clientName, clientSelectorsOf } from '../../cluster-node/shared/contract/clients/client-calls.ts';
 import { clientSelectorSchema } from '../../cluster-node/shared/contract/clients/client-limits.ts';
 import { type Remedy, remedySchema } from '../contract/remedies.ts';
-import { rerunCommand, withActualCommandName } from './rerun-command.ts';
+import { formatRerunCommand, withActualCommandName } from './rerun-command.ts';
 import { normalizeCommand } from './grammar/spellings.ts';
-import { hintsFor, withHints } from './hints.ts';
+import { remedyHintsFor, nextStepWithHints } from './hints.ts';
 import { renderLines } from './lines.ts';
-import { createProgram } from './program.ts';
+import { createCliProgram } from './program.ts';
 
 const typed = ['cluster', 'backup', 'orders', '--to', 'my file'];
 
 it('adds the typed command with the option that helps', () => {
-  expect(withHints({ kind: 'fileExists', nextStep: 'Choose another name.' }, typed)).toBe(
+  expect(nextStepWithHints({ kind: 'fileExists', nextStep: 'Choose another name.' }, typed)).toBe(
     "Choose another name.\nTo replace a regular file: synod cluster backup orders --to 'my file' --force",
   );
 });
 
 it('adds nothing to other failures', () => {
-  expect(withHints({ kind: 'busy', nextStep: 'Wait.' }, typed)).toBe('Wait.');
+  expect(nextStepWithHints({ kind: 'busy', nextStep: 'Wait.' }, typed)).toBe('Wait.');
 });
 
 it('adds each command once, for the same state folder, with names quoted and placeholders for missing ones', () => {
   const remedy: Remedy = { kind: 'replaceNode', cluster: 'orders', node: 'odd name' };
   const failure = { kind: 'unreachable' as const, nextStep: 'Replace it.', remedies: [remedy, remedy] };
-  const nextStep = withHints(failure, ['--state', 'dir', 'cluster', 'status']);
+  const nextStep = nextStepWithHints(failure, ['--state', 'dir', 'cluster', 'status']);
   expect(nextStep).toBe(
     "Replace it.\nTo replace the node: synod --state dir cluster replace-node orders 'odd name' HOST",
   );
-  expect(withHints({ ...failure, nextStep }, ['--state', 'dir'])).toBe(nextStep);
+  expect(nextStepWithHints({ ...failure, nextStep }, ['--state', 'dir'])).toBe(nextStep);
 });
 
 it('leaves out remedies of a later release', () => {
-  expect(hintsFor({ remedies: [{ kind: 'later' as Remedy['kind'] }] }, typed)).toEqual([]);
+  expect(remedyHintsFor({ remedies: [{ kind: 'later' as Remedy['kind'] }] }, typed)).toEqual([]);
 });
 
 /** Parses a hint's command like the real program, without running it. Rejects if the parser refuses it. */
 async function parse(hint: string): Promise<void> {
-  const program = createProgram('', { writeErr: () => {} });
+  const program = createCliProgram('', { writeErr: () => {} });
   const disarm = (command: Command): void => {
     if (command.commands.length === 0 || command.name() === 'clients') command.action(() => {});
     command.commands.forEach(disarm);
@@ -60,7 +60,7 @@ it.each(remedySchema.shape.kind.options)('has a command for %s that the parser a
   ];
   const usual = kind.startsWith('giveS3') ? ['backup', 'list'] : ['host', 'change', 'db1', '--port', '22'];
   const failed = kind === 'restoreRevision' ? ['cluster', 'restore', '--into', 'orders', '--at', '10m'] : usual;
-  const hints = hintsFor({ remedies }, failed);
+  const hints = remedyHintsFor({ remedies }, failed);
   expect(hints).not.toEqual([]);
   for (const hint of hints) await parse(hint);
 });
@@ -91,9 +91,9 @@ it.each([
   const who = { address: '10.0.0.7', certificate: null, user };
   for (const kind of ['limitClient', 'unlimitClient', 'revokeLeases'] as const)
     for (const client of [user, clientName(who)]) {
-      const [hint = ''] = hintsFor({ remedies: [{ kind, client, cluster: 'orders' }] }, []);
-      const confirmed = rerunCommand({ '--yes': true }, argumentsOf(hint.slice(hint.indexOf('synod'))));
-      const program = createProgram('', { writeErr: () => {} });
+      const [hint = ''] = remedyHintsFor({ remedies: [{ kind, client, cluster: 'orders' }] }, []);
+      const confirmed = formatRerunCommand({ '--yes': true }, argumentsOf(hint.slice(hint.indexOf('synod'))));
+      const program = createCliProgram('', { writeErr: () => {} });
       const { words, command } = normalizeCommand(program, argumentsOf(confirmed));
       command.action(() => {});
       await program.parseAsync(words, { from: 'user' });

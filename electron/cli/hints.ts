@@ -1,11 +1,17 @@
 /** Commands that people can copy, for the remedies that the engine recommends and for some kinds of failures. */
-import { typableSelector } from '../../cluster-node/shared/contract/clients/client-limits.ts';
+import { typableClientSelector } from '../../cluster-node/shared/contract/clients/client-limits.ts';
 import { DEFAULT_REVISION_BUMP } from '../contract/backup.ts';
 import type { Failure } from '../contract/model.ts';
 import type { Remedy } from '../contract/remedies.ts';
 import type { ReseedCommand } from '../contract/reseed-command.ts';
 import { settingTexts } from '../contract/settings.ts';
-import { rerunCommand, argumentWithOptions, commandLine, type OptionOverrides, optionWords } from './rerun-command.ts';
+import {
+  formatRerunCommand,
+  argvWithLastArgument,
+  formatSynodCommand,
+  type OptionOverrides,
+  optionToArgv,
+} from './rerun-command.ts';
 
 /** A short lead, then either the words of a command, or options that are added to the typed command. */
 type Hint = readonly [lead: string, command: string[] | OptionOverrides];
@@ -15,12 +21,12 @@ type Names = Remedy & Readonly<Record<'cluster' | 'node' | 'host', string>>;
 
 function wordsOf(command: ReseedCommand, cluster: string): string[] {
   if (command.kind === 'recover')
-    return ['cluster', 'recover', cluster, ...optionWords('--without', command.without.join() || undefined)];
+    return ['cluster', 'recover', cluster, ...optionToArgv('--without', command.without.join() || undefined)];
   if (command.kind === 'undoRestore')
     return ['cluster', 'undo-restore', cluster, '--generation', String(command.generation)];
   const bump = command.revisionBump === DEFAULT_REVISION_BUMP ? undefined : String(command.revisionBump);
-  const options = ['--into', cluster, ...optionWords('--bump-revision', bump)];
-  if (command.revision === undefined) return ['cluster', 'restore', ...argumentWithOptions(command.file, options)];
+  const options = ['--into', cluster, ...optionToArgv('--bump-revision', bump)];
+  if (command.revision === undefined) return ['cluster', 'restore', ...argvWithLastArgument(command.file, options)];
   return ['cluster', 'restore', '--revision', String(command.revision), ...options];
 }
 
@@ -48,15 +54,19 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   showChanges: ({ cluster }) => ['To list the changes', ['kv', 'changes', '--cluster', cluster]],
   limitClient: ({ cluster, client = 'CLIENT', rate = 0 }) => [
     rate === 0 ? 'To block the client' : 'To limit the client',
-    ['clients', 'limit', ...argumentWithOptions(client, ['--rate', String(rate), '--ttl', '1h', '--cluster', cluster])],
+    [
+      'clients',
+      'limit',
+      ...argvWithLastArgument(client, ['--rate', String(rate), '--ttl', '1h', '--cluster', cluster]),
+    ],
   ],
   unlimitClient: ({ cluster, client = 'CLIENT' }) => [
     'To remove the limit',
-    ['clients', 'limit', ...argumentWithOptions(client, ['--off', '--cluster', cluster])],
+    ['clients', 'limit', ...argvWithLastArgument(client, ['--off', '--cluster', cluster])],
   ],
   revokeLeases: ({ cluster, client }) => [
     'To revoke its leases',
-    ['lease', 'revoke', ...optionWords('--by', client ?? 'CLIENT'), '--cluster', cluster],
+    ['lease', 'revoke', ...optionToArgv('--by', client ?? 'CLIENT'), '--cluster', cluster],
   ],
   showLog: ({ cluster, node }) => ['To see the log', ['node', 'log', node, '--cluster', cluster]],
   showPlan: ({ cluster }) => ['To see the plan', ['cluster', 'plan', cluster]],
@@ -86,7 +96,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
       'FILE',
       '--as-known-by',
       node,
-      ...optionWords('--generation', generation?.toString()),
+      ...optionToArgv('--generation', generation?.toString()),
     ],
   ],
   scheduleBackups: ({ cluster }) => ['To turn them on', ['cluster', 'configure', cluster, '--backup-every', '6h']],
@@ -112,8 +122,8 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
       'adopt',
       '--host',
       host,
-      ...optionWords('--cluster', cluster === NO_CLUSTER ? undefined : cluster),
-      ...optionWords('--authority', authority),
+      ...optionToArgv('--cluster', cluster === NO_CLUSTER ? undefined : cluster),
+      ...optionToArgv('--authority', authority),
     ],
   ],
   exportKeys: ({ cluster }) => [
@@ -148,12 +158,12 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   ],
   addNode: ({ cluster, host, folder }) => [
     'To add the node',
-    ['cluster', 'add-node', cluster, host, ...optionWords('--data-dir', folder)],
+    ['cluster', 'add-node', cluster, host, ...optionToArgv('--data-dir', folder)],
   ],
   removeNode: ({ cluster, node }) => ['To remove the node', ['cluster', 'remove-node', cluster, node]],
   replaceNode: ({ cluster, node, host, folder }) => [
     'To replace the node',
-    ['cluster', 'replace-node', cluster, node, host, ...optionWords('--data-dir', folder)],
+    ['cluster', 'replace-node', cluster, node, host, ...optionToArgv('--data-dir', folder)],
   ],
   replaceWithOtherPorts: ({ cluster, node, host }) => [
     'To replace the node',
@@ -161,7 +171,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   ],
   moveNode: ({ cluster, node, folder }) => [
     'To move the node',
-    ['cluster', 'move-node', cluster, node, ...optionWords('--data-dir', folder)],
+    ['cluster', 'move-node', cluster, node, ...optionToArgv('--data-dir', folder)],
   ],
   startNode: ({ cluster, node }) => ['To start the node', ['node', 'start', node, '--cluster', cluster]],
   restartNode: ({ cluster, node }) => ['To restart the node', ['node', 'restart', node, '--cluster', cluster]],
@@ -195,26 +205,29 @@ const byFailure: Readonly<Partial<Record<Failure['kind'], Hint>>> = {
 };
 
 function lineOf([lead, command]: Hint, typed?: readonly string[]): string {
-  return `${lead}: ${Array.isArray(command) ? commandLine(command, typed) : rerunCommand(command, typed)}`;
+  return `${lead}: ${Array.isArray(command) ? formatSynodCommand(command, typed) : formatRerunCommand(command, typed)}`;
 }
 
 /** One line for each remedy, without repetitions. */
-export function hintsFor({ remedies = [] }: Pick<Failure, 'remedies'>, typed?: readonly string[]): string[] {
+export function remedyHintsFor({ remedies = [] }: Pick<Failure, 'remedies'>, typed?: readonly string[]): string[] {
   // Skip unknown kinds, which a running engine of a later release may send. Also skip unfinished actions: their text
   // already says to repeat the command that began them.
   const known = remedies.filter(({ kind, action }) => Object.hasOwn(byRemedy, kind) && action === undefined);
   const lines = known.map((remedy) => {
     const { kind, cluster = NO_CLUSTER, node = 'NODE', host = 'HOST' } = remedy;
-    const client = remedy.client && typableSelector(remedy.client);
+    const client = remedy.client && typableClientSelector(remedy.client);
     return lineOf(byRemedy[kind]({ ...remedy, cluster, node, host, client }), typed);
   });
   return [...new Set(lines)];
 }
 
 /** The failure's next step, followed by the hints that it does not contain yet. */
-export function withHints(failure: Pick<Failure, 'kind' | 'nextStep' | 'remedies'>, typed?: readonly string[]): string {
+export function nextStepWithHints(
+  failure: Pick<Failure, 'kind' | 'nextStep' | 'remedies'>,
+  typed?: readonly string[],
+): string {
   const lines = failure.nextStep.split('\n');
   const own = byFailure[failure.kind];
-  const hints = [...(own === undefined ? [] : [lineOf(own, typed)]), ...hintsFor(failure, typed)];
+  const hints = [...(own === undefined ? [] : [lineOf(own, typed)]), ...remedyHintsFor(failure, typed)];
   return [...lines, ...hints.filter((hint) => !lines.includes(hint))].join('\n');
 }

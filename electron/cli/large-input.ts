@@ -5,7 +5,7 @@ import { type FileHandle, open, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { FileSource } from '../contract/text-file.ts';
-import { FileNotRead, tooLargeError } from '../engine/state/computer/small-file.ts';
+import { FileNotRead, fileTooLargeError } from '../engine/state/computer/small-file.ts';
 import { UsageError } from './context.ts';
 
 /** `maxBytes` limits a pipe, whose size is not known in advance. Throws UsageError. */
@@ -38,7 +38,7 @@ async function spool(pipe: string, maxBytes: number): Promise<FileHandle> {
     let bytes = 0;
     for await (const chunk of createReadStream(pipe) as AsyncIterable<Buffer>) {
       bytes += chunk.length;
-      if (bytes > maxBytes) throw tooLargeError(maxBytes);
+      if (bytes > maxBytes) throw fileTooLargeError(maxBytes);
       await copy.writeFile(chunk).catch(notCopied);
     }
     return copy;

@@ -6,23 +6,23 @@ import { closeSync, openSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { devNull } from 'node:os';
 import { LAUNCHER_VARIABLE, LAUNCHER_PIPE_FD, LAUNCHER_EVENTS } from './launcher-line.js';
-import { holdOutput, releaseOutput } from './output.ts';
+import { setOutputSuspended, closeStandardStreams } from './output.ts';
 
 /** An engine in this process. */
-export interface HostedEngine {
+export interface InProcessEngine {
   readonly hasGuests: () => boolean;
   /** Stops the command's operations. Resolves when the guests have left and the engine is closed. */
   readonly leave: () => Promise<void>;
 }
 
 let line: Socket | null = null;
-let hosted: HostedEngine | null = null;
+let hosted: InProcessEngine | null = null;
 /** Set while the command must do nothing: it is suspended, or has ended. */
 let held: PromiseWithResolvers<void> | null = null;
 const ended = new AbortController();
 
 /** Aborts when the command has ended and this process stays for others. */
-export const commandEnded: AbortSignal = ended.signal;
+export const commandEndedSignal: AbortSignal = ended.signal;
 
 export const hasLauncher = (): boolean => line !== null;
 
@@ -38,7 +38,7 @@ export function connectToLauncher(onCtrlC: () => void): void {
   delete process.env[LAUNCHER_VARIABLE];
   line = new Socket({ fd: LAUNCHER_PIPE_FD }).setEncoding('utf8').unref();
   line.on('data', (reported: string) => {
-    if (commandEnded.aborted) return;
+    if (commandEndedSignal.aborted) return;
     for (const one of reported) {
       if (one === LAUNCHER_EVENTS.interrupted) onCtrlC();
       else if (one === LAUNCHER_EVENTS.suspended) hold();
@@ -56,22 +56,22 @@ export function connectToLauncher(onCtrlC: () => void): void {
 function hold(): void {
   if (held !== null) return;
   held = Promise.withResolvers();
-  holdOutput(true);
+  setOutputSuspended(true);
   line?.ref();
 }
 
 function resume(): void {
-  if (held === null || commandEnded.aborted) return;
+  if (held === null || commandEndedSignal.aborted) return;
   held.resolve();
   held = null;
-  holdOutput(false);
+  setOutputSuspended(false);
   line?.unref();
 }
 
 const ignore = (): void => {};
 
 /** Until the returned function is called, Ctrl-Z suspends the command but not this process. */
-export function registerSharedEngine(engine: HostedEngine): () => void {
+export function registerSharedEngine(engine: InProcessEngine): () => void {
   if (line === null) return ignore;
   hosted = engine;
   process.on('SIGTSTP', ignore);
@@ -88,7 +88,7 @@ export const ownsSharedEngine = (): boolean => hosted !== null;
  * its terminal and pipes, and exits after the last of those commands.
  */
 export function detachIfEngineShared(exitCode: number): boolean {
-  if (commandEnded.aborted) return true;
+  if (commandEndedSignal.aborted) return true;
   if (hosted?.hasGuests() !== true) return false;
   hold();
   ended.abort();
@@ -96,7 +96,7 @@ export function detachIfEngineShared(exitCode: number): boolean {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.on(signal, ignore);
   delete process.env['SSH_AUTH_SOCK'];
   process.chdir('/');
-  releaseOutput();
+  closeStandardStreams();
   // Each descriptor is opened again at once, so that no file gets its number.
   for (const fd of [0, 1, 2]) {
     closeSync(fd);

@@ -3,7 +3,7 @@
  * characters escaped: a line break as `\n`, an escape as `\x1b`. Multi-line output is a list of strings. Pure.
  */
 import { styleText } from 'node:util';
-import { printable } from '../../cluster-node/shared/basics/printable.ts';
+import { escapeUnprintable } from '../../cluster-node/shared/basics/printable.ts';
 
 export type Colour = 'red' | 'yellow';
 
@@ -16,10 +16,12 @@ export type OutputLines = string | ColouredLine | readonly OutputLines[];
 
 /** node:util omits colours if NO_COLOR is set or stdout is no terminal. */
 export function renderLines(lines: OutputLines): string[] {
-  if (typeof lines === 'string') return [printable(lines)];
+  if (typeof lines === 'string') return [escapeUnprintable(lines)];
   if (!('parts' in lines)) return lines.flatMap(renderLines);
   return [
-    lines.parts.map(({ text, colour }) => (colour ? styleText(colour, printable(text)) : printable(text))).join(''),
+    lines.parts
+      .map(({ text, colour }) => (colour ? styleText(colour, escapeUnprintable(text)) : escapeUnprintable(text)))
+      .join(''),
   ];
 }
 
@@ -37,7 +39,7 @@ export function labelledLines(label: string, text: string): string[] {
 }
 
 /** Puts an empty line between the parts. */
-export function paragraphs(parts: readonly OutputLines[]): OutputLines[] {
+export function joinParagraphs(parts: readonly OutputLines[]): OutputLines[] {
   return parts.flatMap((part, at) => (at === 0 ? [part] : ['', part]));
 }
 

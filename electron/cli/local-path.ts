@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { expandTilde } from '../engine/hosts/ssh/config/tokens.ts';
-import { realWorld } from '../engine/hosts/ssh/config/world.ts';
+import { localSshConfigEnvironment } from '../engine/hosts/ssh/config/world.ts';
 
 /** Makes a typed path absolute. Expands `~`, because shells do not in `--key=~/.ssh/id_ed25519`. */
-export function localPath(typed: string): string {
-  return resolve(typed.startsWith('~') ? expandTilde(typed, realWorld()) : typed);
+export function resolveLocalPath(typed: string): string {
+  return resolve(typed.startsWith('~') ? expandTilde(typed, localSshConfigEnvironment()) : typed);
 }

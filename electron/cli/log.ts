@@ -6,7 +6,7 @@ import { isTerminal, print } from './output.ts';
  * The engine's log on stderr: plain text at a terminal, otherwise JSON lines. SYNOD_LOG sets the level (default:
  * `warn`) and selects JSON.
  */
-export function engineLog(): Logger {
+export function createEngineLogger(): Logger {
   const asked = process.env['SYNOD_LOG'];
   const options = { level: asked ?? 'warn', base: null };
   if (asked === undefined && isTerminal('stderr'))

@@ -14,21 +14,21 @@ import {
   UsageError,
 } from './context.ts';
 import { commandPathOf, normalizeCommand } from './grammar/spellings.ts';
-import { suggestionFor } from './grammar/suggestions.ts';
+import { commandLineSuggestion } from './grammar/suggestions.ts';
 import { connectToLauncher, detachIfEngineShared, waitUntilResumed } from './launcher.ts';
 import { splitLines } from './lines.ts';
-import { flushOutput, tolerateClosedOutput, stdoutClosed, print, printJson } from './output.ts';
-import { createProgram } from './program.ts';
-import { endAsInterrupted, launcherGotCtrlC, wasInterrupted } from './signals.ts';
-import { parserError } from './wrong-use.ts';
+import { flushOutput, tolerateClosedOutput, stdoutClosedSignal, print, printJson } from './output.ts';
+import { createCliProgram } from './program.ts';
+import { exitAsInterrupted, handleLauncherCtrlC, wasInterrupted } from './signals.ts';
+import { formatUsageError } from './wrong-use.ts';
 
 /** Set by the build from package.json. */
 declare const __SYNOD_VERSION__: string;
 
-const program = createProgram(__SYNOD_VERSION__, {
+const program = createCliProgram(__SYNOD_VERSION__, {
   writeOut: (text) => (isJson() ? (helpText += text) : print(splitLines(text))),
   writeErr: (text) => print(splitLines(text), 'stderr'),
-  outputError: (text, write) => write(parserError(text)),
+  outputError: (text, write) => write(formatUsageError(text)),
 });
 let helpText = '';
 /** `cluster plan` and `cluster apply` have their own exit codes. */
@@ -36,12 +36,12 @@ let isPlan = false;
 
 installValidationMessages();
 tolerateClosedOutput();
-connectToLauncher(launcherGotCtrlC);
+connectToLauncher(handleLauncherCtrlC);
 
 try {
   const line = normalizeCommand(program, process.argv.slice(2));
   isPlan = ['cluster plan', 'cluster apply'].includes(commandPathOf(line.command).join(' '));
-  const suggestion = suggestionFor(program, line);
+  const suggestion = commandLineSuggestion(program, line);
   if (suggestion !== null) line.command.error(suggestion);
   // Commands that are printed for the user to repeat are made from these words.
   process.argv.splice(2, Infinity, ...line.words);
@@ -52,7 +52,7 @@ try {
 if (helpText !== '') printJson({ ok: true, text: helpText.trimEnd() });
 await waitUntilResumed();
 await flushOutput();
-if (wasInterrupted()) endAsInterrupted();
+if (wasInterrupted()) exitAsInterrupted();
 else detachIfEngineShared(Number(process.exitCode ?? 0));
 
 /** If the command line cannot be parsed, no options are set, so the arguments are searched. */
@@ -84,7 +84,7 @@ function report(error: unknown): number {
     refuse('usage', error.message, error.details);
     return error instanceof Declined ? 2 : wrongUse;
   }
-  if (stdoutClosed.aborted && error === stdoutClosed.reason) return Number(process.exitCode ?? 0);
+  if (stdoutClosedSignal.aborted && error === stdoutClosedSignal.reason) return Number(process.exitCode ?? 0);
   const failure = toCliFailure(error);
   if (isJson()) printJson({ ok: false, error: failure });
   printFailure(failure);

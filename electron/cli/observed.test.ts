@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ClusterView, Failure, FaultView, HostView, NodeView } from '../contract/model.ts';
-import { hasReported, monitoringProblems } from './observed.ts';
+import { hasNodeReported, monitoringProblems } from './observed.ts';
 
 it('names the cluster in the next step, once for all hosts that need it', () => {
   const hosts = ['db1', 'db2'].map((hostId) => {
@@ -34,10 +34,10 @@ it('waits until the engine has the details of the faults on a node that answers'
   const silent = { ...node, sample: null };
   const known = (state: string, pausesNodes = false) =>
     [{ faultId: 'f', pausesNodes, nodes: [{ nodeId: 'n', state, failure: null }] }] as FaultView[];
-  expect(hasReported(node, [])).toBe(false);
-  expect(hasReported(node, known('unknown'))).toBe(false);
-  expect(hasReported(node, known('active'))).toBe(true);
-  expect(hasReported(node, known('healed'))).toBe(true);
-  expect(hasReported(silent, known('unknown'))).toBe(true);
-  expect(hasReported(silent, known('unknown', true))).toBe(false);
+  expect(hasNodeReported(node, [])).toBe(false);
+  expect(hasNodeReported(node, known('unknown'))).toBe(false);
+  expect(hasNodeReported(node, known('active'))).toBe(true);
+  expect(hasNodeReported(node, known('healed'))).toBe(true);
+  expect(hasNodeReported(silent, known('unknown'))).toBe(true);
+  expect(hasNodeReported(silent, known('unknown', true))).toBe(false);
 });

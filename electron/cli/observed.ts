@@ -5,8 +5,8 @@ import { fromJsonDiffs } from '../contract/json-diff.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, FaultView, HostView, NodeView } from '../contract/model.ts';
 import { printNote } from './context.ts';
-import { clusterIdsContaining, findCluster, findHost, refreshedFleet } from './find.ts';
-import { hintsFor } from './hints.ts';
+import { clusterIdsContaining, findCluster, findHost, fetchRefreshedFleet } from './find.ts';
+import { remedyHintsFor } from './hints.ts';
 import { labelledLines } from './lines.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
 import { isPromptOpen } from './terminal.ts';
@@ -22,18 +22,21 @@ const TICK_MS = 500;
 /**
  * The fleet after each host with a node has answered or failed. Anything not seen after `PATIENCE_MS` stays unknown.
  */
-export async function observedFleet(client: ReadOnlyClient): Promise<FleetSnapshot> {
+export async function awaitObservedFleet(client: ReadOnlyClient): Promise<FleetSnapshot> {
   return await whenHeard(client, null);
 }
 
 /** Waits only for the hosts of one cluster. `undefined`: the only cluster. Throws UsageError. */
-export async function observedCluster(client: ReadOnlyClient, nameOrId: string | undefined): Promise<ClusterView> {
+export async function awaitObservedCluster(client: ReadOnlyClient, nameOrId: string | undefined): Promise<ClusterView> {
   const { clusterId } = findCluster(await client.fleet.get(), nameOrId);
   return findCluster(await whenHeard(client, { clusterIds: [clusterId] }), clusterId);
 }
 
 /** Waits only for the clusters that have a node on one of these hosts. Throws UsageError. */
-export async function observedHosts(client: ReadOnlyClient, namesOrIds: readonly string[]): Promise<FleetSnapshot> {
+export async function awaitObservedHosts(
+  client: ReadOnlyClient,
+  namesOrIds: readonly string[],
+): Promise<FleetSnapshot> {
   const stored = await client.fleet.get();
   const hasNodes = (text: string) =>
     stored.hosts.some(({ hostId, name, nodeIds }) => [hostId, name].includes(text) && nodeIds.length > 0);
@@ -44,14 +47,20 @@ export async function observedHosts(client: ReadOnlyClient, namesOrIds: readonly
 }
 
 /** `undefined`: all clusters. Throws UsageError. */
-export async function observedClusters(client: ReadOnlyClient, nameOrId: string | undefined): Promise<ClusterView[]> {
-  if (nameOrId !== undefined) return [await observedCluster(client, nameOrId)];
-  return (await observedFleet(client)).clusters;
+export async function awaitObservedClusters(
+  client: ReadOnlyClient,
+  nameOrId: string | undefined,
+): Promise<ClusterView[]> {
+  if (nameOrId !== undefined) return [await awaitObservedCluster(client, nameOrId)];
+  return (await awaitObservedFleet(client)).clusters;
 }
 
-/** Like `observedClusters`, after the engine's own probes of the client ports have a result. */
-export async function probedClusters(client: ReadOnlyClient, nameOrId: string | undefined): Promise<ClusterView[]> {
-  const observed = await observedClusters(client, nameOrId);
+/** Like `awaitObservedClusters`, after the engine's own probes of the client ports have a result. */
+export async function awaitProbedClusters(
+  client: ReadOnlyClient,
+  nameOrId: string | undefined,
+): Promise<ClusterView[]> {
+  const observed = await awaitObservedClusters(client, nameOrId);
   // An engine of an earlier release makes no probes.
   if (!observed.some(({ clients }) => clients !== undefined)) return observed;
   await client.probes.settle(nameOrId === undefined ? undefined : { clusterId: observed[0]?.clusterId });
@@ -68,7 +77,7 @@ function silence(): (fleet: FleetSnapshot) => HostView[] {
   return ({ hosts, clusters, atUnixMs }) => {
     const unseen = new Set(
       clusters.flatMap(({ nodes, faults }) =>
-        nodes.filter((node) => !hasReported(node, faults)).map(({ hostId }) => hostId),
+        nodes.filter((node) => !hasNodeReported(node, faults)).map(({ hostId }) => hostId),
       ),
     );
     // The host of a node that was never added may have no agent.
@@ -87,7 +96,7 @@ function silence(): (fleet: FleetSnapshot) => HostView[] {
 }
 
 /** A sample only names a node's faults. The engine then asks for their details, which takes another round trip. */
-export function hasReported({ nodeId, observedAtUnixMs, sample }: NodeView, faults: readonly FaultView[]): boolean {
+export function hasNodeReported({ nodeId, observedAtUnixMs, sample }: NodeView, faults: readonly FaultView[]): boolean {
   const onNode = (fault: FaultView) => fault.nodes.find((one) => one.nodeId === nodeId);
   const isListed = (faultId: string) => faults.some((fault) => fault.faultId === faultId && onNode(fault));
   const canAnswer = (fault: FaultView) => sample !== null || fault.pausesNodes;
@@ -109,7 +118,7 @@ export function monitoringProblems({ hosts, clusters }: Pick<FleetSnapshot, 'hos
     // This console's record is outdated, so the cluster may no longer have a node on this host.
     if (cluster?.isBehind && reachability.state === 'reachable') return [];
     const remedies = failure.remedies?.map((remedy) => ({ cluster: cluster?.name, ...remedy }));
-    const nextStep = [failure.nextStep, ...hintsFor({ remedies })].join('\n');
+    const nextStep = [failure.nextStep, ...remedyHintsFor({ remedies })].join('\n');
     const message = failure.message.startsWith(name) ? failure.message : `${name}: ${failure.message}`;
     return [{ message: message.replace(/\.?$/, '.'), nextStep }];
   });
@@ -140,7 +149,7 @@ async function whenHeard(client: ReadOnlyClient, scope: Scope): Promise<FleetSna
   let heard = await waitForHosts(client, answers.at(-1) ?? (await client.fleet.get()), scope);
   // Fetch the record again where no host answered the first time. Slow hosts have answered by now.
   for (const follow of followed.filter((_, at) => answers[at]?.fromMemory?.length))
-    heard = await refreshedFleet(client, follow);
+    heard = await fetchRefreshedFleet(client, follow);
   return heard;
 }
 

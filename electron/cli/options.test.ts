@@ -2,7 +2,13 @@ import { createHash } from 'node:crypto';
 import { Command } from 'commander';
 import { expect, it, test } from 'vitest';
 import { UsageError } from './context.ts';
-import { checkOptionValues, collectValues, joinByComma, parseFingerprint, periodFromOptions } from './options.ts';
+import {
+  checkOptionValues,
+  collectOptionValues,
+  appendCommaListOption,
+  parseHostKeyFingerprint,
+  periodFromOptions,
+} from './options.ts';
 
 function parsed(line: readonly string[]) {
   const said: string[] = [];
@@ -11,8 +17,8 @@ function parsed(line: readonly string[]) {
     .command('run')
     .option('--name <name>')
     .option('--why <text>')
-    .option('--link <pair>', '', collectValues)
-    .option('--hosts <hosts>', '', joinByComma);
+    .option('--link <pair>', '', collectOptionValues)
+    .option('--hosts <hosts>', '', appendCommaListOption);
   checkOptionValues(program, (text) => said.push(text));
   program.parse(['run', ...line], { from: 'user' });
   return { ...command.opts(), said };
@@ -83,7 +89,7 @@ it.each([
   hex,
   `SHA256:${hex.toUpperCase().replace(/..(?=.)/g, '$&:')}`,
 ])('accepts %j', (typed) => {
-  expect(parseFingerprint(typed)).toBe(`SHA256:${bare}`);
+  expect(parseHostKeyFingerprint(typed)).toBe(`SHA256:${bare}`);
 });
 
 it('refuses invalid fingerprints and says what to give', () => {
@@ -91,7 +97,7 @@ it('refuses invalid fingerprints and says what to give', () => {
     .update('a key')
     .digest('hex')
     .replace(/..(?=.)/g, '$&:');
-  expect(() => parseFingerprint(`MD5:${md5}`)).toThrow(/MD5 fingerprint\. Specify "SHA256:"/);
-  expect(() => parseFingerprint(md5)).toThrow(/an MD5 fingerprint/);
-  expect(() => parseFingerprint(bare.slice(1))).toThrow(/^Specify "SHA256:" followed by 43 characters/);
+  expect(() => parseHostKeyFingerprint(`MD5:${md5}`)).toThrow(/MD5 fingerprint\. Specify "SHA256:"/);
+  expect(() => parseHostKeyFingerprint(md5)).toThrow(/an MD5 fingerprint/);
+  expect(() => parseHostKeyFingerprint(bare.slice(1))).toThrow(/^Specify "SHA256:" followed by 43 characters/);
 });

@@ -1,14 +1,14 @@
 /** Options that many commands share, parsers for values, and the rules for all options. */
 import { type Command, InvalidArgumentError } from 'commander';
 import type * as z from 'zod';
-import { readFingerprint } from '../contract/fingerprint.ts';
-import { type Period, periodNotice } from '../contract/period.ts';
-import { type Bounds, readDuration, type ParseFailure } from '../contract/quantities.ts';
-import { readPeriodEnd, readTime } from '../shared/times.ts';
+import { parseSshFingerprint } from '../contract/fingerprint.ts';
+import { type Period, historyRangeNotice } from '../contract/period.ts';
+import { type QuantityBounds, parseDurationInput, type ParseFailure } from '../contract/quantities.ts';
+import { parsePeriodEnd, parseTimeInput } from '../shared/times.ts';
 import { printNote, UsageError } from './context.ts';
 
 export const clusterOption = { '--cluster <cluster>': 'cluster to use; optional if there is only one cluster' };
-export const whyOption = { '--why <text>': 'reason to record in the audit log' };
+export const auditReasonOption = { '--why <text>': 'reason to record in the audit log' };
 export const yesOption = { '--yes': 'proceed without asking for confirmation' };
 
 export const downgradeOption = {
@@ -26,22 +26,25 @@ export function consentOptions<What extends string>(what: What) {
 }
 
 /** For options that can be repeated: collects all values. */
-export function collectValues(value: string, before: string[] = []): string[] {
+export function collectOptionValues(value: string, before: string[] = []): string[] {
   return [...before, value];
 }
 
 /** For options with comma-separated values: repeating the option adds values. */
-export function joinByComma(value: string, before?: string): string {
+export function appendCommaListOption(value: string, before?: string): string {
   return before === undefined ? value : `${before},${value}`;
 }
 
-export const repeatedOption = (about: string) => ({ about: `${about}; repeatable`, parse: collectValues });
-export const commaListOption = (about: string) => ({ about: `${about}; comma-separated`, parse: joinByComma });
+export const repeatedOption = (about: string) => ({ about: `${about}; repeatable`, parse: collectOptionValues });
+export const commaListOption = (about: string) => ({
+  about: `${about}; comma-separated`,
+  parse: appendCommaListOption,
+});
 export const requiredOption = (about: string) => ({ about, isRequired: true as const });
 export const portOption = (about: string) => ({ about, parse: integerParser(1, 65535) });
 
 export const passphraseOption = { '--passphrase-stdin': 'read the passphrase from stdin' };
-export const outOption = { '--out <file>': requiredOption('output file, which must not exist yet') };
+export const outputFileOption = { '--out <file>': requiredOption('output file, which must not exist yet') };
 
 export function integerParser(min: number, max: number): (text: string) => number {
   return (text) => {
@@ -53,23 +56,23 @@ export function integerParser(min: number, max: number): (text: string) => numbe
 }
 
 /** The value that was read, or commander's error with the cause. */
-export function valueOrThrow(value: number | ParseFailure): number {
+export function parsedNumberOrThrow(value: number | ParseFailure): number {
   if (typeof value === 'number') return value;
   throw new InvalidArgumentError(`${value.message}.`);
 }
 
 /** A duration in whole milliseconds. */
-export const durationParser = (bounds: Bounds) => (text: string) =>
-  valueOrThrow(readDuration(text, { ...bounds, step: 1 }));
+export const durationParser = (bounds: QuantityBounds) => (text: string) =>
+  parsedNumberOrThrow(parseDurationInput(text, { ...bounds, step: 1 }));
 
 /** A duration in whole milliseconds, which is also what a number without a unit means. */
 export function millisecondsParser({ min, max }: { min: number; max: number }): (text: string) => number {
-  return (text) => valueOrThrow(readDuration(text, { bare: 'ms', min, max, step: 1 }));
+  return (text) => parsedNumberOrThrow(parseDurationInput(text, { bare: 'ms', min, max, step: 1 }));
 }
 
 /** The parser of an option with a host key's fingerprint. */
-export function parseFingerprint(typed: string): string {
-  const read = readFingerprint(typed);
+export function parseHostKeyFingerprint(typed: string): string {
+  const read = parseSshFingerprint(typed);
   if (typeof read === 'string') return read;
   throw new InvalidArgumentError(`${read.message}.`);
 }
@@ -92,7 +95,7 @@ type PeriodOptions = Readonly<Record<'from' | 'to', string>>;
 
 /** Throws UsageError. */
 export function periodFromOptions({ from, to }: PeriodOptions, nowUnixMs = Date.now()): Period {
-  const [fromUnixMs, toUnixMs] = [readTime(from, { nowUnixMs }), readPeriodEnd(from, to, { nowUnixMs })];
+  const [fromUnixMs, toUnixMs] = [parseTimeInput(from, { nowUnixMs }), parsePeriodEnd(from, to, { nowUnixMs })];
   if (typeof fromUnixMs !== 'number') throw new UsageError(`--from ${from}: ${fromUnixMs.message}`);
   if (typeof toUnixMs !== 'number') throw new UsageError(`--to ${to}: ${toUnixMs.message}`);
   if (fromUnixMs > toUnixMs) throw new UsageError('--from (or --since) must not be later than --to (or --until)');
@@ -101,7 +104,7 @@ export function periodFromOptions({ from, to }: PeriodOptions, nowUnixMs = Date.
 
 /** Parses the time given in an option. Throws UsageError. */
 export function parseTimeOption(flag: string, text: string): number {
-  const unixMs = readTime(text, { nowUnixMs: Date.now() });
+  const unixMs = parseTimeInput(text, { nowUnixMs: Date.now() });
   if (typeof unixMs === 'number') return unixMs;
   throw new UsageError(`${flag} ${text}: ${unixMs.message}`);
 }
@@ -110,7 +113,7 @@ export function parseTimeOption(flag: string, text: string): number {
 export function historyPeriodFromOptions(given: PeriodOptions): Period {
   const nowUnixMs = Date.now();
   const period = periodFromOptions(given, nowUnixMs);
-  const notice = periodNotice(period, nowUnixMs);
+  const notice = historyRangeNotice(period, nowUnixMs);
   if (notice !== null) printNote(notice);
   return period;
 }
@@ -124,7 +127,7 @@ const FREE_TEXT = /<(text|words)>$/;
  */
 export function checkOptionValues(command: Command, warn: (text: string) => void): void {
   for (const option of command.options.filter(({ required }) => required)) {
-    const takesOne = option.parseArg !== collectValues && option.parseArg !== joinByComma;
+    const takesOne = option.parseArg !== collectOptionValues && option.parseArg !== appendCommaListOption;
     let isGiven = false;
     command.on(`option:${option.name()}`, (value: unknown) => {
       if (value === '' && !FREE_TEXT.test(option.flags)) throw new UsageError(`${option.long} has an empty value`);

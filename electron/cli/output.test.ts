@@ -1,7 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { printNote, printFailure, printResult } from './context.ts';
-import { engineLog } from './log.ts';
-import { clearLiveLines, printData, printScreen, showLiveLines } from './output.ts';
+import { createEngineLogger } from './log.ts';
+import { clearProgressLines, printRawData, redrawScreen, showProgressLines } from './output.ts';
 import { printPromptLines } from './terminal.ts';
 
 const FOREIGN = 'a\x1b[2J\x07\r\x7f\x9b\u202e\u2028\nforged';
@@ -22,9 +22,9 @@ it.for([
   ['a result', () => printResult({}, {}, () => [[FOREIGN]]), `${AS_TEXT}\n`],
   ['a note', () => printNote(FOREIGN), `${AS_TEXT}\n`],
   ['a question', () => printPromptLines(FOREIGN), `${AS_TEXT}\n`],
-  ['the log', () => engineLog().warn(FOREIGN), `synod: ${AS_TEXT}\n`],
-  ['a screen', () => printScreen([FOREIGN]), `\x1b[H${AS_TEXT}\x1b[K\n\x1b[J`],
-  ['progress', () => [showLiveLines([FOREIGN]), clearLiveLines()], `${AS_TEXT}\n\x1b[1A\x1b[J`],
+  ['the log', () => createEngineLogger().warn(FOREIGN), `synod: ${AS_TEXT}\n`],
+  ['a screen', () => redrawScreen([FOREIGN]), `\x1b[H${AS_TEXT}\x1b[K\n\x1b[J`],
+  ['progress', () => [showProgressLines([FOREIGN]), clearProgressLines()], `${AS_TEXT}\n\x1b[1A\x1b[J`],
 ] as const)('prints foreign text in %s as one line of text', async ([, work, expected]) => {
   expect(await written(work)).toBe(expected);
 });
@@ -61,6 +61,6 @@ it("indents every line of a host's error output", async () => {
 
 it('gives data unchanged to a pipe, and as text to a terminal', async () => {
   const value = Buffer.from('one\x1b[2J\ntwo');
-  expect(await written(() => printData(value), { isTTY: false })).toBe('one\x1b[2J\ntwo');
-  expect(await written(() => printData(value))).toBe('one\\x1b[2J\ntwo\n');
+  expect(await written(() => printRawData(value), { isTTY: false })).toBe('one\x1b[2J\ntwo');
+  expect(await written(() => printRawData(value))).toBe('one\\x1b[2J\ntwo\n');
 });

@@ -22,7 +22,7 @@ export const stdoutColumns = (): number => (process.stdout.isTTY ? process.stdou
 const joined = (lines: readonly string[], end = '\n'): string => lines.map((line) => line + end).join('');
 
 export function print(lines: OutputLines, stream: Stream = 'stdout'): void {
-  clearLiveLines();
+  clearProgressLines();
   if (!isReleased) process[stream].write(joined(renderLines(lines)));
 }
 
@@ -31,38 +31,38 @@ export function printJson(value: unknown): void {
 }
 
 /** Data for a file or a program, which gets its exact bytes. A terminal gets it as text. */
-export async function printData(data: string | Buffer): Promise<void> {
+export async function printRawData(data: string | Buffer): Promise<void> {
   if (isReleased) return;
   if (isTerminal('stdout')) print(splitLines(data.toString()));
   else if (!process.stdout.write(data)) await once(process.stdout, 'drain');
 }
 
 /** Replaces all that the terminal shows. */
-export function printScreen(lines: OutputLines): void {
+export function redrawScreen(lines: OutputLines): void {
   if (!isHeld) process.stdout.write(HOME + joined(renderLines(lines), `${CLEAR_LINE}\n`) + CLEAR_BELOW);
 }
 
 /** Lines of progress at the bottom of the terminal. */
 let liveLines = 0;
 
-export function clearLiveLines(): void {
+export function clearProgressLines(): void {
   if (liveLines > 0) process.stderr.write(`\x1b[${liveLines}A${CLEAR_BELOW}`);
   liveLines = 0;
 }
 
 /** Replaces the lines of progress. Each one is cut to the width of the terminal, so that it never wraps. */
-export function showLiveLines(lines: readonly string[]): void {
+export function showProgressLines(lines: readonly string[]): void {
   if (isHeld) return;
   // Some terminals report 0.
   const columns = process.stderr.columns || 80;
   const seen = renderLines(lines.slice(0, (process.stderr.rows || 24) - 2));
-  clearLiveLines();
+  clearProgressLines();
   process.stderr.write(joined(seen.map((line) => line.slice(0, columns - 1))));
   liveLines = seen.length;
 }
 
 /** While the command is suspended, the terminal is the shell's. Output waits, and progress is not drawn. */
-export function holdOutput(holds: boolean): void {
+export function setOutputSuspended(holds: boolean): void {
   isHeld = holds;
   liveLines = 0;
   for (const stream of [process.stdout, process.stderr]) {
@@ -78,7 +78,7 @@ export async function flushOutput(): Promise<void> {
 }
 
 /** Gives up the standard streams. Node has no public API for that, and keeps copies of a terminal's descriptors. */
-export function releaseOutput(): void {
+export function closeStandardStreams(): void {
   isReleased = true;
   if (process.stdin instanceof Socket) process.stdin.destroy();
   for (const stream of [process.stdout, process.stderr])
@@ -88,12 +88,12 @@ export function releaseOutput(): void {
 const gone = new AbortController();
 
 /** Aborts when stdout can no longer be written. The reason is the error. */
-export const stdoutClosed: AbortSignal = gone.signal;
+export const stdoutClosedSignal: AbortSignal = gone.signal;
 
 /** When stdout or stderr is closed, a command that changes something continues to its end; one that only prints stops. */
 export function tolerateClosedOutput(): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (stdoutClosed.aborted) return;
+    if (stdoutClosedSignal.aborted) return;
     gone.abort(error);
     // EPIPE is no failure: the reader, such as `head`, has read enough.
     if (error.code === 'EPIPE') return;

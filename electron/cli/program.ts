@@ -1,6 +1,6 @@
 /** All commands and options of `synod`. Each file in `commands/` has some. */
 import { Command, type OutputConfiguration } from 'commander';
-import { commandGroup } from './command.ts';
+import { defineCommandGroup } from './command.ts';
 import { adoptCommands } from './commands/adopt.ts';
 import { alertCommands } from './commands/alert.ts';
 import { authCommands } from './commands/auth.ts';
@@ -9,19 +9,19 @@ import { certificateCommands } from './commands/certificates.ts';
 import { clientLimitCommand, clientsCommand } from './commands/clients.ts';
 import { clusterCommands } from './commands/cluster.ts';
 import { clusterFileCommand } from './commands/cluster-file.ts';
-import { configureCommand } from './commands/configure.ts';
+import { clusterConfigureCommand } from './commands/configure.ts';
 import { consoleCommands } from './commands/console.ts';
 import { drillCommands } from './commands/drill.ts';
 import { faultCommands } from './commands/fault.ts';
 import { helpCommands } from './commands/help.ts';
 import { historyCommands } from './commands/history.ts';
 import { hostCommands } from './commands/host.ts';
-import { checkCommand } from './commands/host-check.ts';
-import { healthCommand } from './commands/host-health.ts';
-import { importCommand } from './commands/host-import.ts';
-import { loginCommands } from './commands/host-login.ts';
+import { hostCheckCommand } from './commands/host-check.ts';
+import { hostHealthCommand } from './commands/host-health.ts';
+import { hostImportCommand } from './commands/host-import.ts';
+import { hostLoginCommands } from './commands/host-login.ts';
 import { incidentCommands } from './commands/incident.ts';
-import { bundleCommands } from './commands/incident-bundle.ts';
+import { incidentBundleCommands } from './commands/incident-bundle.ts';
 import { keyCommands } from './commands/kv.ts';
 import { keyChangeCommands } from './commands/kv-changes.ts';
 import { keyFileCommands } from './commands/kv-files.ts';
@@ -34,8 +34,8 @@ import { restoreCommands } from './commands/restore.ts';
 import { slotsCommand } from './commands/slots.ts';
 import { statusCommands } from './commands/status.ts';
 import { whatIfCommands } from './commands/what-if.ts';
-import { type GlobalOptions, keepSudoPassword, printNote, UsageError } from './context.ts';
-import { addOverview } from './grammar/overview.ts';
+import { type GlobalOptions, rememberSudoPassword, printNote, UsageError } from './context.ts';
+import { addHelpOverview } from './grammar/overview.ts';
 import { checkOptionValues } from './options.ts';
 import { secretFromStdin } from './text-input.ts';
 import { showUsageAfterErrors } from './wrong-use.ts';
@@ -43,18 +43,18 @@ import { showUsageAfterErrors } from './wrong-use.ts';
 /** In the order of each group's help. */
 const commands = [
   consoleCommands,
-  commandGroup('host', 'manage the hosts of the fleet'),
-  loginCommands,
-  importCommand,
+  defineCommandGroup('host', 'manage the hosts of the fleet'),
+  hostLoginCommands,
+  hostImportCommand,
   hostCommands,
-  checkCommand,
-  healthCommand,
-  commandGroup('cluster', 'create, change and inspect clusters'),
+  hostCheckCommand,
+  hostHealthCommand,
+  defineCommandGroup('cluster', 'create, change and inspect clusters'),
   planCommands,
   clusterFileCommand,
   statusCommands,
   clusterCommands,
-  configureCommand,
+  clusterConfigureCommand,
   memberCommands,
   backupCommands,
   restoreCommands,
@@ -66,7 +66,7 @@ const commands = [
   drillCommands,
   incidentCommands,
   whatIfCommands,
-  bundleCommands,
+  incidentBundleCommands,
   alertCommands,
   historyCommands,
   slotsCommand,
@@ -79,7 +79,7 @@ const commands = [
   certificateCommands,
 ].flat();
 
-export function createProgram(version: string, output: OutputConfiguration): Command {
+export function createCliProgram(version: string, output: OutputConfiguration): Command {
   const program = new Command('synod')
     .description('Provision, operate, test and troubleshoot etcd-compatible Paxos clusters over SSH')
     .version(version)
@@ -108,10 +108,10 @@ export function createProgram(version: string, output: OutputConfiguration): Com
     if (!sudoPasswordStdin) return;
     if (['demo', 'serve', 'start'].includes(word))
       throw new UsageError('the console asks for the sudo password when needed; omit --sudo-password-stdin');
-    keepSudoPassword(await secretFromStdin('--sudo-password-stdin', 'sudo password: '));
+    rememberSudoPassword(await secretFromStdin('--sudo-password-stdin', 'sudo password: '));
   });
   for (const add of [...commands, ...helpCommands(program)]) add(program);
-  addOverview(program);
+  addHelpOverview(program);
   checkOptionValues(program, printNote);
   showUsageAfterErrors(program);
   return program;

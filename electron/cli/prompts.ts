@@ -1,5 +1,5 @@
 /** Passes questions of logins and sudo to the person at the terminal. */
-import type { Prompt } from '../contract/login.ts';
+import type { OperatorPrompt } from '../contract/login.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { type OutputLines, labelledLines } from './lines.ts';
 import { askUser, withPromptLock, printPromptLines } from './terminal.ts';
@@ -25,7 +25,7 @@ export async function answerPrompts(client: EngineClient, signal: AbortSignal): 
   }
 }
 
-async function answer(client: EngineClient, prompt: Prompt, signal: AbortSignal): Promise<void> {
+async function answer(client: EngineClient, prompt: OperatorPrompt, signal: AbortSignal): Promise<void> {
   const answers = await answersTo(prompt, signal);
   const keep = answers !== null && prompt.canKeep && (await isToBeKept(signal));
   if (!signal.aborted) await client.prompts.answer({ promptId: prompt.promptId, answers, keep });
@@ -37,7 +37,7 @@ async function isToBeKept(signal: AbortSignal): Promise<boolean> {
 }
 
 /** null: the person declined. */
-async function answersTo(prompt: Prompt, signal: AbortSignal): Promise<string[] | null> {
+async function answersTo(prompt: OperatorPrompt, signal: AbortSignal): Promise<string[] | null> {
   if (signal.aborted) return null;
   if (prompt.wasWrong) printPromptLines('The answer was not accepted.');
   if (prompt.title !== '') printPromptLines(labelledLines(`${prompt.host}: `, prompt.title));
@@ -50,7 +50,7 @@ async function answersTo(prompt: Prompt, signal: AbortSignal): Promise<string[] 
   return answers;
 }
 
-function labelOf({ kind, host, about }: Prompt, text: string): OutputLines {
+function labelOf({ kind, host, about }: OperatorPrompt, text: string): OutputLines {
   if (kind === 'questions') return labelledLines(`${host}: `, text);
   return kind === 'sudo' ? `${text} of ${about} for sudo: ` : `${text} of ${about}: `;
 }

@@ -1,21 +1,21 @@
 /** `backup verify` of a cluster or a destination. */
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
-import { utcTime } from '../../cluster-node/shared/contract/common/wording.ts';
-import { readBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
+import { formatUtcTime } from '../../cluster-node/shared/contract/common/wording.ts';
+import { parseBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
 import { describeRehearsal, type LastRehearsals } from '../contract/rehearsal.ts';
 import { isLocalPath } from '../shared/local-paths.ts';
-import { resolveBackupLocation, readBackupSecrets, type sourceOptions } from './backup-source.ts';
+import { resolveBackupLocation, readBackupSecrets, type backupSourceOptions } from './backup-source.ts';
 import type { CommandArgs } from './command.ts';
 import { printResult } from './context.ts';
 import { followReplay } from './restore-point.ts';
-import { observedCluster, observedFleet } from './observed.ts';
+import { awaitObservedCluster, awaitObservedFleet } from './observed.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
 
 /** false: the text names a single backup, or a local path that is no directory. */
 export function isBackupDestination(typed: string): boolean {
   const location = resolveBackupLocation(typed);
-  if (!isLocalPath(location)) return readBackupName(basename(location)) === null;
+  if (!isLocalPath(location)) return parseBackupName(basename(location)) === null;
   try {
     return statSync(location).isDirectory();
   } catch {
@@ -25,7 +25,7 @@ export function isBackupDestination(typed: string): boolean {
 
 export async function runRestoreRehearsal(
   client: ReadOnlyClient,
-  given: CommandArgs<typeof sourceOptions> & { file?: string; cluster?: string },
+  given: CommandArgs<typeof backupSourceOptions> & { file?: string; cluster?: string },
 ): Promise<void> {
   const { file, cluster } = given;
   const request = {
@@ -34,25 +34,25 @@ export async function runRestoreRehearsal(
     ...(await readBackupSecrets(given)),
   };
   // The engine compares the result with what the nodes report.
-  if (file === undefined) request.cluster = (await observedCluster(client, cluster)).name;
-  else await observedFleet(client);
+  if (file === undefined) request.cluster = (await awaitObservedCluster(client, cluster)).name;
+  else await awaitObservedFleet(client);
   const rehearsal = await followReplay((signal) => client.restores.rehearse(request, { signal }));
   const { problems, notes } = rehearsal;
   printResult(given, { ok: problems.length === 0, rehearsal }, () => [
-    ...describeRehearsal(rehearsal, utcTime),
+    ...describeRehearsal(rehearsal, formatUtcTime),
     ...problems.flatMap(({ message, nextStep }) => [`problem: ${message}`, `  next: ${nextStep}`]),
     ...notes.map((text) => `note: ${text}`),
   ]);
 }
 
-export function describeLastRehearsals({ succeeded, failed, isOutdated }: LastRehearsals): string[] {
+export function describeRestoreRehearsals({ succeeded, failed, isOutdated }: LastRehearsals): string[] {
   const since = isOutdated
     ? ', but the destination, the encryption keys or the generation have changed since.'
     : succeeded?.warning
       ? `, but ${succeeded.warning}`
       : '.';
   return [
-    ...(failed ? [`The last restore rehearsal failed at ${utcTime(failed.atUnixMs)}: ${failed.message}`] : []),
-    ...(succeeded ? [`A restore rehearsal last succeeded at ${utcTime(succeeded.startedAtUnixMs)}${since}`] : []),
+    ...(failed ? [`The last restore rehearsal failed at ${formatUtcTime(failed.atUnixMs)}: ${failed.message}`] : []),
+    ...(succeeded ? [`A restore rehearsal last succeeded at ${formatUtcTime(succeeded.startedAtUnixMs)}${since}`] : []),
   ];
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { rerunCommand, withActualCommandName, commandLine } from './rerun-command.ts';
+import { formatRerunCommand, withActualCommandName, formatSynodCommand } from './rerun-command.ts';
 
 it.each([
   ['adds an option', 'kv put a 2', { '--seen': '4' }, 'synod kv put a 2 --seen 4'],
@@ -10,16 +10,18 @@ it.each([
   ['puts the state folder first', 'kv del a --state=x --yes', { '--yes': true }, 'synod --state=x kv del a --yes'],
   ['puts a state folder in two words first', 'kv del a --state x', { '--yes': true }, 'synod --state x kv del a --yes'],
 ] as const)('%s', (_name, typed, others, next) => {
-  expect(rerunCommand(others, typed.split(' '))).toBe(next);
+  expect(formatRerunCommand(others, typed.split(' '))).toBe(next);
 });
 
 it('quotes words for the shell', () => {
-  expect(rerunCommand({ '--confirm': "it's" }, ['kv', 'del', 'a b'])).toBe(`synod kv del 'a b' --confirm 'it'\\''s'`);
+  expect(formatRerunCommand({ '--confirm': "it's" }, ['kv', 'del', 'a b'])).toBe(
+    `synod kv del 'a b' --confirm 'it'\\''s'`,
+  );
 });
 
 it('leaves an option out', () => {
-  expect(rerunCommand({ '--seen': null }, ['kv', 'put', 'a', '--seen=3'])).toBe('synod kv put a');
-  expect(rerunCommand({ '--seen': null, '--yes': false }, ['kv', 'put', '--seen', '3', '--yes', 'a'])).toBe(
+  expect(formatRerunCommand({ '--seen': null }, ['kv', 'put', 'a', '--seen=3'])).toBe('synod kv put a');
+  expect(formatRerunCommand({ '--seen': null, '--yes': false }, ['kv', 'put', '--seen', '3', '--yes', 'a'])).toBe(
     'synod kv put a',
   );
 });
@@ -39,13 +41,13 @@ it.each([
 
 it('leaves a complete command unchanged', () => {
   const typed = ['host', 'remove', 'a', '--gone', '--state', 'dir'];
-  const reported = `To confirm: ${rerunCommand({ '--yes': true }, typed)}`;
+  const reported = `To confirm: ${formatRerunCommand({ '--yes': true }, typed)}`;
   expect(reported).toBe('To confirm: synod --state dir host remove a --gone --yes');
   expect(withActualCommandName(reported, typed)).toBe(reported);
 });
 
 it('leaves a quoted word with an apostrophe unchanged', () => {
   const typed = ['--state', "Ann's synod state"];
-  const hint = `To see it: ${commandLine(['cluster', 'status'], typed)}`;
+  const hint = `To see it: ${formatSynodCommand(['cluster', 'status'], typed)}`;
   expect(withActualCommandName(hint, typed)).toBe(hint);
 });

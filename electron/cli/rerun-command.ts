@@ -1,5 +1,5 @@
 /** Builds commands that people can copy and run: the typed command with other options, or a new one. */
-import { printable } from '../../cluster-node/shared/basics/printable.ts';
+import { escapeUnprintable } from '../../cluster-node/shared/basics/printable.ts';
 import { shellQuote } from '../engine/hosts/ssh/basics/shell-command.ts';
 
 /**
@@ -13,10 +13,10 @@ const script = process.env['npm_lifecycle_event'];
 const isOwnStart = (script === 'start' || script === 'demo') && process.env['npm_package_name'] === 'synod';
 const program = script === 'synod' || isOwnStart ? 'npm run synod --' : 'synod';
 
-export function rerunCommand(others: OptionOverrides, typed: readonly string[] = process.argv.slice(2)): string {
+export function formatRerunCommand(others: OptionOverrides, typed: readonly string[] = process.argv.slice(2)): string {
   const added = Object.entries(others).flatMap(([name, value]) => {
     if (value === null || value === false) return [];
-    return value === true ? [name] : optionWords(name, value);
+    return value === true ? [name] : optionToArgv(name, value);
   });
   // Words after "--" are never options.
   const end = typed.includes('--') ? typed.indexOf('--') : typed.length;
@@ -32,18 +32,18 @@ export function rerunCommand(others: OptionOverrides, typed: readonly string[] =
 }
 
 /** A different command for the same state folder. */
-export function commandLine(words: readonly string[], typed: readonly string[] = process.argv.slice(2)): string {
+export function formatSynodCommand(words: readonly string[], typed: readonly string[] = process.argv.slice(2)): string {
   return line([...stateIn(typed).words, ...words]);
 }
 
 /** An option with its value, or nothing without a value. A value that resembles an option is attached with `=`. */
-export function optionWords(name: string, value: string | undefined): string[] {
+export function optionToArgv(name: string, value: string | undefined): string[] {
   if (value === undefined) return [];
   return /^-./s.test(value) ? [`${name}=${value}`] : [name, value];
 }
 
 /** A command's last argument and its options. An argument that resembles an option goes after `--`. */
-export function argumentWithOptions(argument: string, options: readonly string[]): string[] {
+export function argvWithLastArgument(argument: string, options: readonly string[]): string[] {
   return argument.startsWith('-') ? [...options, '--', argument] : [argument, ...options];
 }
 
@@ -59,7 +59,9 @@ const QUOTED_OR_COMMAND = /(?<=\s)'[^']*'(?:\\''[^']*')*(?=[\s)]|$)|(?<![\w/.-])
 
 /** Replaces each `synod …` in a text by a command that can be copied and run here. */
 export function withActualCommandName(text: string, typed?: readonly string[]): string {
-  return text.replace(QUOTED_OR_COMMAND, (found) => (found.startsWith("'") ? found : `${commandLine([], typed)} `));
+  return text.replace(QUOTED_OR_COMMAND, (found) =>
+    found.startsWith("'") ? found : `${formatSynodCommand([], typed)} `,
+  );
 }
 
 function line(words: readonly string[]): string {
@@ -68,12 +70,12 @@ function line(words: readonly string[]): string {
 
 /** Quotes a word for the shell. Control characters are never printed raw, so printf produces them: dash lacks `$'…'`. */
 function shellWord(word: string): string {
-  if (printable(word) === word) return shellQuote(word);
+  if (escapeUnprintable(word) === word) return shellQuote(word);
   // A command substitution drops final newlines.
   if (word.endsWith('\n')) return `${shellWord(word.slice(0, -1))}$'\\n'`;
   const octal = (byte: number) => `\\0${byte.toString(8).padStart(3, '0')}`;
   const escaped = Array.from(word, (one) =>
-    one === '\\' || one === '!' || printable(one) !== one ? Array.from(Buffer.from(one), octal).join('') : one,
+    one === '\\' || one === '!' || escapeUnprintable(one) !== one ? Array.from(Buffer.from(one), octal).join('') : one,
   );
   return `"$(printf %b ${shellQuote(escaped.join(''))})"`;
 }

@@ -7,19 +7,19 @@ import type { EngineResources } from '../engine/engine.ts';
 import { cacheDir } from '../engine/state/computer/folders.ts';
 import { HOST_RUNTIME_VERSION, hostRuntimes } from '../engine/state/computer/host-runtime.ts';
 import { executableName } from '../engine/state/computer/programs.ts';
-import { nodeTarget } from '../engine/state/computer/system.ts';
+import { currentPlatformArch } from '../engine/state/computer/system.ts';
 
 const buildRecordSchema = z.object({ nodeBundle: z.object({ version: z.string() }) });
 
 /** `synod start` sets this variable to tell the desktop application which Node to use, if none is packaged. */
-export const NODE_BINARY_VARIABLE = 'SYNOD_NODE';
+export const NODEJS_BINARY_VARIABLE = 'SYNOD_NODE';
 
 /** `distDir`: `dist/`, or the folder of the packaged application. Throws if the build is incomplete. */
-export function loadResources(distDir: string): EngineResources {
+export function loadEngineResources(distDir: string): EngineResources {
   const record = buildRecordSchema.parse(JSON.parse(readFileSync(join(distDir, 'build.json'), 'utf8')));
   return {
     runtimeVersion: `node-${HOST_RUNTIME_VERSION}`,
-    ...runtimeResources(distDir),
+    ...nodeJsRuntimeResources(distDir),
     nodeBundlePath: join(distDir, 'node/synod-node.cjs'),
     nodeBundleVersion: record.nodeBundle.version,
     labServerPath: join(distDir, 'lab/server.js'),
@@ -33,9 +33,9 @@ export function loadResources(distDir: string): EngineResources {
  * Finds the runtimes for hosts. A packaged application includes them, and on Linux runs on one of them itself. npm
  * installs only the runtime that this computer can run, if any.
  */
-export function runtimeResources(distDir: string) {
+export function nodeJsRuntimeResources(distDir: string) {
   const present = Object.entries(hostRuntimes).flatMap(([architecture, { name }]) => {
-    const packaged = join(distDir, nodeTarget === `linux-${architecture}` ? 'runtime' : `hosts/${name}`);
+    const packaged = join(distDir, currentPlatformArch === `linux-${architecture}` ? 'runtime' : `hosts/${name}`);
     const folder = existsSync(packaged) ? packaged : installedPackage(dirname(distDir), name);
     return folder === null ? [] : [[architecture, join(folder, 'bin/node')] as const];
   });
@@ -51,6 +51,6 @@ function ownNode(distDir: string): string {
   if (process.versions['electron'] === undefined) return process.execPath;
   const packaged = join(distDir, 'runtime/bin', executableName('node'));
   if (existsSync(packaged)) return packaged;
-  const installed = installedPackage(dirname(distDir), `node-${nodeTarget}`);
-  return installed === null ? (process.env[NODE_BINARY_VARIABLE] ?? 'node') : join(installed, 'bin/node');
+  const installed = installedPackage(dirname(distDir), `node-${currentPlatformArch}`);
+  return installed === null ? (process.env[NODEJS_BINARY_VARIABLE] ?? 'node') : join(installed, 'bin/node');
 }

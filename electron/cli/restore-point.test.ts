@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { hintsFor } from './hints.ts';
+import { remedyHintsFor } from './hints.ts';
 import { replaySourceOf, restoreTargetOf } from './restore-point.ts';
 
 test('a moment is a time in the past, a revision or the latest', () => {
@@ -35,7 +35,7 @@ test('the hints name revisions in place of the time that was typed', () => {
     { kind: 'restoreRevision', revision: 7 },
     { kind: 'continueChange', cluster: 'orders', command },
   ] as const;
-  expect(hintsFor({ remedies }, ['cluster', 'restore', '--at', '10m', '--into', 'orders'])).toEqual([
+  expect(remedyHintsFor({ remedies }, ['cluster', 'restore', '--at', '10m', '--into', 'orders'])).toEqual([
     'To restore revision 7: synod cluster restore --into orders --revision 7',
     'To continue: synod cluster restore --revision 9 --into orders',
   ]);

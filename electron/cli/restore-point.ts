@@ -1,23 +1,23 @@
 /** The options of a point-in-time restore, and the replay that creates a backup of the restore point. */
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
-import { readBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
+import { parseBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
 import type { RestoreTarget } from '../../cluster-node/shared/contract/services/replay.ts';
 import { nameSchema } from '../contract/model.ts';
 import {
   type ReplayedBackup,
-  type ReplayProgress,
-  type ReplayRequest,
+  type ArchiveReplayProgress,
+  type ArchiveReplayRequest,
   awaitReplayResult,
 } from '../contract/restore.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import type { OptionOverrides } from './rerun-command.ts';
-import { resolveBackupLocation, readBackupSecrets, type sourceOptions } from './backup-source.ts';
+import { resolveBackupLocation, readBackupSecrets, type backupSourceOptions } from './backup-source.ts';
 import type { OptionValues } from './command.ts';
 import { Interrupted, UsageError } from './context.ts';
 import { showProgress } from './follow.ts';
 import { parseTimeOption, integerParser } from './options.ts';
-import { interrupt, onFirstInterrupt } from './signals.ts';
+import { markCommandInterrupted, onFirstInterrupt } from './signals.ts';
 
 export const restorePointOptions = {
   '--at <time>': {
@@ -43,7 +43,7 @@ export function restoreTargetOf({ at, revision }: RestorePointValues): RestoreTa
 }
 
 /** Options with an absolute time, because a relative time such as "10m" changes its meaning. */
-export function absoluteTargetOptions({ kind }: RestoreTarget, { manifest }: ReplayedBackup): OptionOverrides {
+export function absoluteRestorePointOptions({ kind }: RestoreTarget, { manifest }: ReplayedBackup): OptionOverrides {
   return kind === 'time' ? { '--at': new Date(manifest.createdAtUnixMs).toISOString() } : {};
 }
 
@@ -51,11 +51,11 @@ export function absoluteTargetOptions({ kind }: RestoreTarget, { manifest }: Rep
 export function replaySourceOf(
   place: string | undefined,
   { cluster }: RestorePointValues,
-): Pick<ReplayRequest, 'from' | 'cluster'> {
+): Pick<ArchiveReplayRequest, 'from' | 'cluster'> {
   if (place === undefined) return { cluster };
   const here = statSync(place, { throwIfNoEntry: false });
   if (here === undefined && cluster === undefined && nameSchema.safeParse(place).success) return { cluster: place };
-  if (here?.isFile() && readBackupName(basename(place)) === null)
+  if (here?.isFile() && parseBackupName(basename(place)) === null)
     throw new UsageError(
       `${place} contains only one point in time. With --at or --revision, specify a backup destination or omit the argument`,
     );
@@ -65,10 +65,10 @@ export function replaySourceOf(
 /** `place`: the backup destination as it was typed. */
 export async function replayToRestorePoint(
   client: EngineClient,
-  { place, ...wanted }: Pick<ReplayRequest, 'target' | 'into'> & { readonly place: string | undefined },
-  given: RestorePointValues & OptionValues<typeof sourceOptions>,
+  { place, ...wanted }: Pick<ArchiveReplayRequest, 'target' | 'into'> & { readonly place: string | undefined },
+  given: RestorePointValues & OptionValues<typeof backupSourceOptions>,
 ): Promise<ReplayedBackup> {
-  const request: ReplayRequest = {
+  const request: ArchiveReplayRequest = {
     ...wanted,
     typed: given.at,
     ...replaySourceOf(place, given),
@@ -79,11 +79,11 @@ export async function replayToRestorePoint(
 
 /** Shows the progress. Ctrl-C lets the engine delete what it has decrypted. */
 export async function followReplay<Done extends { kind: 'done' }>(
-  begin: (signal: AbortSignal) => Promise<AsyncIterable<ReplayProgress | Done>>,
+  begin: (signal: AbortSignal) => Promise<AsyncIterable<ArchiveReplayProgress | Done>>,
 ): Promise<Omit<Done, 'kind'>> {
   const left = new AbortController();
   const stopListening = onFirstInterrupt(() => {
-    interrupt();
+    markCommandInterrupted();
     left.abort();
   });
   const startedAtMs = performance.now();

@@ -9,7 +9,7 @@ afterEach(() => void vi.useRealTimers().restoreAllMocks().resetAllMocks().resetM
 async function interruptible() {
   vi.useFakeTimers();
   const listeners = new Map<string | symbol, () => void>();
-  const { onFirstInterrupt, launcherGotCtrlC, endAsInterrupted } = await import('./signals.ts');
+  const { onFirstInterrupt, handleLauncherCtrlC, exitAsInterrupted } = await import('./signals.ts');
   vi.spyOn(process, 'on').mockImplementation((signal, listener: () => void) => {
     listeners.set(signal, listener);
     return process;
@@ -18,20 +18,20 @@ async function interruptible() {
   const stopListening = onFirstInterrupt(handle);
   return {
     send: (signal: string) => listeners.get(signal)?.(),
-    launcherGotCtrlC,
-    endAsInterrupted,
+    handleLauncherCtrlC,
+    exitAsInterrupted,
     handle,
     stopListening,
   };
 }
 
 it('counts one Ctrl-C once, however late it is passed on, and ends at the second', async () => {
-  const { send, launcherGotCtrlC, handle, stopListening } = await interruptible();
+  const { send, handleLauncherCtrlC, handle, stopListening } = await interruptible();
   send('SIGINT');
   stopListening();
   send('SIGINT');
   vi.runAllTimers();
-  launcherGotCtrlC();
+  handleLauncherCtrlC();
   expect([handle.mock.calls, detachIfEngineShared.mock.calls]).toEqual([[['SIGINT']], []]);
   send('SIGINT');
   expect(detachIfEngineShared.mock.calls).toEqual([[130]]);
@@ -41,13 +41,13 @@ it.each([
   ['SIGTERM', 143],
   ['SIGHUP', 129],
 ])('stops in order at %s, also if it is repeated, and then ends by it', async (signal, exitCode) => {
-  const { send, handle, endAsInterrupted } = await interruptible();
+  const { send, handle, exitAsInterrupted } = await interruptible();
   for (const one of [signal, 'SIGTERM', 'SIGHUP']) {
     send(one);
     vi.runAllTimers();
   }
   expect([handle.mock.calls, detachIfEngineShared.mock.calls]).toEqual([[[signal]], []]);
-  endAsInterrupted();
+  exitAsInterrupted();
   expect(detachIfEngineShared.mock.calls).toEqual([[exitCode]]);
 });
 

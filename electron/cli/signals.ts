@@ -44,7 +44,7 @@ function ctrlCSource(): () => void {
   };
 }
 
-export const launcherGotCtrlC = ctrlCSource();
+export const handleLauncherCtrlC = ctrlCSource();
 
 const listeners = Object.entries({
   SIGINT: ctrlCSource(),
@@ -53,7 +53,7 @@ const listeners = Object.entries({
 });
 
 /** From now on, a signal ends the command but spares an engine that others use. */
-export function catchSignals(): void {
+export function installSignalHandlers(): void {
   for (const [signal, listener] of listeners)
     if (!process.listeners(signal as Ending).includes(listener)) process.on(signal, listener);
 }
@@ -65,7 +65,7 @@ function endBy(signal: Ending): void {
   process.kill(process.pid, signal);
 }
 
-export function endAsInterrupted(): void {
+export function exitAsInterrupted(): void {
   endBy(handled ?? 'SIGINT');
 }
 
@@ -74,7 +74,7 @@ export function wasInterrupted(): boolean {
   return isInterrupted;
 }
 
-export function interrupt(): void {
+export function markCommandInterrupted(): void {
   isInterrupted = true;
 }
 
@@ -85,7 +85,7 @@ export function wasSignalled(): boolean {
 
 /** Calls `handle` at the next signal, instead of ending the command. Returns a function that stops listening. */
 export function onFirstInterrupt(handle: (signal: Ending) => void): () => void {
-  catchSignals();
+  installSignalHandlers();
   handlers.add(handle);
   return () => void handlers.delete(handle);
 }

@@ -1,18 +1,18 @@
 /** The commands that the engine recommends when writes have stopped. */
 import type { ClusterView } from '../contract/model.ts';
-import { commandLine } from './rerun-command.ts';
-import { hintsFor } from './hints.ts';
+import { formatSynodCommand } from './rerun-command.ts';
+import { remedyHintsFor } from './hints.ts';
 
 type Stopped = Pick<ClusterView, 'name' | 'health' | 'wayOut' | 'hasLostMajority'>;
 
 /** One line for each command. */
 export function recoveryHints(cluster: Stopped, typed?: readonly string[]): string[] {
   const { health, wayOut = health } = cluster;
-  return [...(health.level === 'bad' ? hintsFor(wayOut, typed) : []), ...recoverCommandHint(cluster, typed)];
+  return [...(health.level === 'bad' ? remedyHintsFor(wayOut, typed) : []), ...recoverCommandHint(cluster, typed)];
 }
 
 export function recoverCommandHint({ name, hasLostMajority }: Stopped, typed?: readonly string[]): string[] {
   return hasLostMajority
-    ? [`if the other nodes are permanently lost: ${commandLine(['cluster', 'recover', name], typed)}`]
+    ? [`if the other nodes are permanently lost: ${formatSynodCommand(['cluster', 'recover', name], typed)}`]
     : [];
 }

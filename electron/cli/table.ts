@@ -1,5 +1,5 @@
-import type { TableCell, Columns } from '../contract/tables.ts';
-import { printable } from '../../cluster-node/shared/basics/printable.ts';
+import type { TableCell, TableColumns } from '../contract/tables.ts';
+import { escapeUnprintable } from '../../cluster-node/shared/basics/printable.ts';
 import { type Colour, type OutputLines } from './lines.ts';
 import { stdoutColumns } from './output.ts';
 
@@ -13,7 +13,7 @@ const colours: readonly (readonly [RegExp, Colour])[] = [
 ];
 
 /** null: there are no rows. */
-export function table<Row>(rows: readonly Row[], columns: Columns<Row>): OutputLines | null {
+export function formatTable<Row>(rows: readonly Row[], columns: TableColumns<Row>): OutputLines | null {
   const cells = rows.map((row) => Object.values(columns).map((cellOf) => cellOf(row)));
   return rows.length === 0 ? null : formatGrid(Object.keys(columns), cells);
 }
@@ -27,7 +27,7 @@ export function formatGrid(
   rows: readonly (readonly TableCell[])[],
   columns = stdoutColumns(),
 ): OutputLines {
-  const cells = rows.map((row) => row.map((cell) => (cell === null ? 'unknown' : printable(String(cell)))));
+  const cells = rows.map((row) => row.map((cell) => (cell === null ? 'unknown' : escapeUnprintable(String(cell)))));
   const widths = fit([headers, ...cells], columns);
   const isJudged = headers.map((header) => judged.has(header));
   const lines = (row: readonly string[]) => {

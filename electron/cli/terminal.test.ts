@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { clearLiveLines, showLiveLines } from './output.ts';
+import { clearProgressLines, showProgressLines } from './output.ts';
 import { printPromptLines } from './terminal.ts';
 
 afterEach(() => void vi.unstubAllGlobals());
@@ -7,8 +7,8 @@ afterEach(() => void vi.unstubAllGlobals());
 it('removes the progress lines before a line that must stay', () => {
   const written: string[] = [];
   vi.stubGlobal('process', { ...process, stderr: { isTTY: true, write: (text: string) => written.push(text) } });
-  showLiveLines(['db1 Run: 12 s so far']);
+  showProgressLines(['db1 Run: 12 s so far']);
   printPromptLines('The answer was not accepted.');
-  clearLiveLines();
+  clearProgressLines();
   expect(written).toEqual(['db1 Run: 12 s so far\n', '\x1b[1A\x1b[J', 'The answer was not accepted.\n']);
 });

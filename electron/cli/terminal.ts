@@ -8,10 +8,10 @@ import { Writable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { WriteStream } from 'node:tty';
 import { ownShellJob } from '../engine/state/computer/programs.ts';
-import { commandEnded, ownsSharedEngine, waitUntilResumed } from './launcher.ts';
+import { commandEndedSignal, ownsSharedEngine, waitUntilResumed } from './launcher.ts';
 import { type OutputLines, renderLines } from './lines.ts';
-import { clearLiveLines } from './output.ts';
-import { endAsInterrupted, interrupt, onFirstInterrupt, wasInterrupted } from './signals.ts';
+import { clearProgressLines } from './output.ts';
+import { exitAsInterrupted, markCommandInterrupted, onFirstInterrupt, wasInterrupted } from './signals.ts';
 
 export interface TerminalQuestion {
   /** The answer is typed after the last line. */
@@ -47,7 +47,7 @@ let terminal: WriteStream | null | undefined;
 function openTerminal(): WriteStream | null {
   try {
     const opened = new WriteStream(openSync('/dev/tty', 'w')).on('error', () => {});
-    commandEnded.addEventListener('abort', () => opened.destroy());
+    commandEndedSignal.addEventListener('abort', () => opened.destroy());
     return opened;
   } catch {
     return null;
@@ -83,7 +83,7 @@ async function inForeground(): Promise<void> {
 /** Prints lines that belong to a question. */
 export function printPromptLines(lines: OutputLines): void {
   // Otherwise the question, which clears the progress lines above it, would erase these lines.
-  clearLiveLines();
+  clearProgressLines();
   for (const line of renderLines(lines)) screen()?.write(`${line}\n`);
 }
 
@@ -121,13 +121,13 @@ export async function askUser({ text, echo, signal }: TerminalQuestion): Promise
   if (!echo) output.write(lastLine);
   asking = true;
   const onInterrupt = (): void => {
-    interrupt();
-    setTimeout(endAsInterrupted, UNWIND_MS).unref();
+    markCommandInterrupted();
+    setTimeout(exitAsInterrupted, UNWIND_MS).unref();
     stop();
   };
   // A signal must not leave the terminal without its echo.
   const stopListening = onFirstInterrupt(onInterrupt);
-  commandEnded.addEventListener('abort', stop, { once: true });
+  commandEndedSignal.addEventListener('abort', stop, { once: true });
   // Reading from a terminal that was closed fails.
   process.stdin.on('error', stop);
   reader.on('error', stop);
@@ -141,7 +141,7 @@ export async function askUser({ text, echo, signal }: TerminalQuestion): Promise
   });
   asking = false;
   signal?.removeEventListener('abort', stop);
-  commandEnded.removeEventListener('abort', stop);
+  commandEndedSignal.removeEventListener('abort', stop);
   stopListening();
   stop();
   process.stdin.off('error', stop);

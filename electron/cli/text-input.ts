@@ -1,21 +1,21 @@
 /** Reads the small files and secrets that a command is given. Each function throws UsageError. */
-import { CERTIFICATE_FILE_BYTES, certificateFileText } from '../contract/cas.ts';
-import { decodeText, SECRET_FILE_BYTES } from '../contract/text-file.ts';
+import { MAX_CERTIFICATE_FILE_BYTES, certificateFileText } from '../contract/cas.ts';
+import { decodeText, MAX_SECRET_FILE_BYTES } from '../contract/text-file.ts';
 import { readCertificates } from '../engine/state/certificates/ca-files.ts';
 import { readSmallFile, readSmallStream } from '../engine/state/computer/small-file.ts';
 import { failureOf } from '../engine/state/failures/failure.ts';
 import { UsageError } from './context.ts';
-import { localPath } from './local-path.ts';
+import { resolveLocalPath } from './local-path.ts';
 import { askUser, withPromptLock, isAtTerminal } from './terminal.ts';
 
 const sourceOf = (given: string) => (given === '-' ? 'standard input' : given);
 
 /** `given`: a path, or "-" for standard input. `source`: its name in messages. */
-export function readBytes(given: string, maxBytes: number, source = sourceOf(given)): Promise<Buffer> {
+export function readInputBytes(given: string, maxBytes: number, source = sourceOf(given)): Promise<Buffer> {
   const reading =
     given === '-'
       ? readSmallStream(process.stdin, maxBytes)
-      : readSmallFile(localPath(given), maxBytes, { allowsPipe: true });
+      : readSmallFile(resolveLocalPath(given), maxBytes, { allowsPipe: true });
   return reading.catch(({ message }: Error) => {
     throw new UsageError(`cannot read ${source}: ${message}`);
   });
@@ -28,23 +28,23 @@ export async function readTextInput(
 ): Promise<{ text: string; source: string }> {
   const source = sourceOf(given);
   // No encoding takes more than four bytes for a character.
-  const text = decodeText(await readBytes(given, 4 * maxCharacters));
+  const text = decodeText(await readInputBytes(given, 4 * maxCharacters));
   if (text.length <= maxCharacters) return { text, source };
   throw new UsageError(`cannot read ${source}: ${what} must not exceed ${maxCharacters / 1000} kB`);
 }
 
 /** A message does not repeat the path, which may be the secret itself by mistake. */
 export async function readSecretFile(given: string, option: string): Promise<string> {
-  return decodeText(await readBytes(given, SECRET_FILE_BYTES, `the file for ${option}`));
+  return decodeText(await readInputBytes(given, MAX_SECRET_FILE_BYTES, `the file for ${option}`));
 }
 
 /** The first line of stdin. At a terminal, asks for it without echo. Throws UsageError if there is none. */
 export async function secretFromStdin(option: string, question: string): Promise<string> {
-  return (await readSecretVariants(option, question)).secret;
+  return (await readSecretDecodings(option, question)).secret;
 }
 
 /** `undecoded`: the secret as earlier releases read it. They decoded all input as UTF-8, and kept a byte order mark. */
-export async function readSecretVariants(
+export async function readSecretDecodings(
   option: string,
   question: string,
 ): Promise<{ secret: string; undecoded?: string }> {
@@ -53,7 +53,7 @@ export async function readSecretVariants(
     if (secret) return { secret };
     throw new UsageError(`${option}: nothing was typed`);
   }
-  const bytes = await readBytes('-', SECRET_FILE_BYTES, `the input for ${option}`);
+  const bytes = await readInputBytes('-', MAX_SECRET_FILE_BYTES, `the input for ${option}`);
   const [secret = ''] = decodeText(bytes).split('\n');
   if (secret === '') throw new UsageError(`${option}: stdin was empty`);
   const [undecoded = ''] = String(bytes).split(/\r?\n/);
@@ -62,7 +62,7 @@ export async function readSecretVariants(
 
 /** A file with certificates or a key, as the engine takes it. */
 export async function readCertificateFile(name: string): Promise<string> {
-  return certificateFileText(await readBytes(name, CERTIFICATE_FILE_BYTES));
+  return certificateFileText(await readInputBytes(name, MAX_CERTIFICATE_FILE_BYTES));
 }
 
 export function readCertificateFiles(names: readonly string[]): Promise<string[]> {
@@ -70,7 +70,7 @@ export function readCertificateFiles(names: readonly string[]): Promise<string[]
 }
 
 /** Only the certificates of a file, as PEM. */
-export async function readAuthorities(name: string): Promise<string> {
+export async function readCaCertificateFile(name: string): Promise<string> {
   const found = await readCertificates([await readCertificateFile(name)]).catch((error: unknown) => {
     const { message, nextStep } = failureOf(error);
     throw new UsageError(`${name}: ${message} ${nextStep}`);

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { commandExamples } from './grammar/overview.ts';
 import { commandPathOf } from './grammar/spellings.ts';
-import { printable } from '../../cluster-node/shared/basics/printable.ts';
+import { escapeUnprintable } from '../../cluster-node/shared/basics/printable.ts';
 
 const MAX_OPTIONS_LISTED = 18;
 
@@ -25,7 +25,7 @@ export function showUsageAfterErrors(command: Command): void {
 }
 
 /** Escapes the parser's message, because it quotes user input. Only the line break before "Did you mean" is kept. */
-export function parserError(text: string): string {
+export function formatUsageError(text: string): string {
   const lines = text.replace(/^error: |\n$/g, '').split(/\n(?=\(Did you mean [^\n]*$)/);
-  return `synod: ${lines.map(printable).join('\n')}\n`;
+  return `synod: ${lines.map(escapeUnprintable).join('\n')}\n`;
 }

@@ -1,14 +1,14 @@
 /** How engine, command line and console describe permissions and certificates. */
 import type { AffectedCaller, ListedCertificate, Permission, KeyScope } from './access.ts';
 
-export const rightNames: Record<Permission['right'], string> = {
+export const accessRightLabels: Record<Permission['right'], string> = {
   read: 'read',
   write: 'write',
   readwrite: 'read and write',
 };
 
 /** "keys that start with app/" */
-export function scopeName(scope: KeyScope): string {
+export function describeKeyScope(scope: KeyScope): string {
   if (scope.kind === 'key') return `the key ${scope.key}`;
   if (scope.kind === 'prefix') return scope.key === '' ? 'all keys' : `keys that start with ${scope.key}`;
   return scope.end === null
@@ -16,22 +16,22 @@ export function scopeName(scope: KeyScope): string {
     : `keys from ${scope.key} up to but not including ${scope.end}`;
 }
 
-export function permissionName({ right, scope }: Permission): string {
-  return `${rightNames[right]} ${scopeName(scope)}`;
+export function describePermission({ right, scope }: Permission): string {
+  return `${accessRightLabels[right]} ${describeKeyScope(scope)}`;
 }
 
-export function loginName(hasPassword: boolean | null): string {
+export function loginMethodLabel(hasPassword: boolean | null): string {
   return hasPassword === null ? 'unknown' : hasPassword ? 'password or certificate' : 'certificate only';
 }
 
-export const verdictNames: Record<AffectedCaller['verdict'], string> = {
+export const callerVerdictLabels: Record<AffectedCaller['verdict'], string> = {
   refused: 'refused',
   partlyRefused: 'partly refused',
   limited: 'limited',
   admitted: 'admitted',
 };
 
-export function certificateName({ kind, name }: ListedCertificate): string {
+export function certificateLabel({ kind, name }: ListedCertificate): string {
   const names = {
     authority: `CA ${name}`,
     peer: `${name}, for nodes`,
@@ -42,7 +42,7 @@ export function certificateName({ kind, name }: ListedCertificate): string {
   return names[kind];
 }
 
-export const certificateStates: Record<ListedCertificate['state'], string> = {
+export const certificateStateLabels: Record<ListedCertificate['state'], string> = {
   valid: 'valid',
   endsSoon: 'expires soon',
   expired: 'expired',

@@ -2,17 +2,17 @@
 import * as z from 'zod';
 import { clientSchema } from '../../cluster-node/shared/contract/clients/client-calls.ts';
 import { baseCall } from './call.ts';
-import { keyChangeSchema, keySchema, prefixSchema, readRequestSchema } from './kv.ts';
+import { keyWriteRequestSchema, keySchema, keyPrefixSchema, kvReadRequestSchema } from './kv.ts';
 import { clusterIdSchema, nameSchema } from './model.ts';
 import { changePreviewSchema } from './preview.ts';
 
 /** The name of the user that authentication needs, and of the role that may do everything. */
-export const ROOT_NAME = 'root';
+export const ROOT_USER_AND_ROLE_NAME = 'root';
 
 /** Keys are in the form of `keyText`. The empty prefix is all keys. A range ends before `end`; null: it has no end. */
 const keyScopeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('key'), key: keySchema }),
-  z.object({ kind: z.literal('prefix'), key: prefixSchema }),
+  z.object({ kind: z.literal('prefix'), key: keyPrefixSchema }),
   z.object({ kind: z.literal('range'), key: keySchema, end: keySchema.nullable() }),
 ]);
 export type KeyScope = z.infer<typeof keyScopeSchema>;
@@ -88,7 +88,7 @@ export function needsPassword(change: AccessChange): boolean {
 
 /** The password is not part of the change, which is shown and recorded. */
 const orderSchema = questionSchema
-  .extend({ password: passwordSchema.nullable(), why: keyChangeSchema.shape.why })
+  .extend({ password: passwordSchema.nullable(), why: keyWriteRequestSchema.shape.why })
   .refine(
     ({ change, password }) => needsPassword(change) === (password !== null),
     'a password is required if the change sets a password, and is not allowed otherwise',
@@ -109,7 +109,7 @@ const certificateSchema = z.object({
 export type ListedCertificate = z.infer<typeof certificateSchema>;
 
 export const accessCalls = {
-  get: baseCall.input(readRequestSchema.omit({ revision: true })).output(accessStateSchema),
+  get: baseCall.input(kvReadRequestSchema.omit({ revision: true })).output(accessStateSchema),
   /** Changes nothing. */
   preview: baseCall.input(questionSchema).output(accessPreviewSchema),
   /** Has the same refusals as the preview. A failure lists the completed steps. `changeUnknown`: one more may have completed. */

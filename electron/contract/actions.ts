@@ -4,10 +4,10 @@ import {
   faultSchemas,
   linkSchema,
   linksSchema,
-  settingSchema,
+  faultSettingSchema,
 } from '../../cluster-node/shared/contract/faults/fault.ts';
-import { faultKinds, faultTtl } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { clientsSchema, faultLayerSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
+import { faultKinds, faultTtlSetting } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { faultClientsSchema, faultLayerSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
 import { baseCall } from './call.ts';
 import { consentSchema } from './consent.ts';
 import { clusterIdSchema, faultIdSchema, nodeIdSchema } from './model.ts';
@@ -15,12 +15,12 @@ import { operationStartedSchema } from './operations.ts';
 import { objectionsSchema } from './preview.ts';
 import {
   clientSelectorSchema,
-  limitRateSchema,
-  MAX_LIMIT_TTL_MS,
-  MIN_LIMIT_TTL_MS,
+  clientLimitRateSchema,
+  MAX_CLIENT_LIMIT_TTL_MS,
+  MIN_CLIENT_LIMIT_TTL_MS,
 } from '../../cluster-node/shared/contract/clients/client-limits.ts';
 
-const lease = { clusterId: clusterIdSchema, ttlMs: settingSchema(faultTtl) };
+const lease = { clusterId: clusterIdSchema, ttlMs: faultSettingSchema(faultTtlSetting) };
 const nodeIds = z.array(nodeIdSchema).min(1).max(31);
 
 /** Every action that changes a running cluster. */
@@ -38,7 +38,7 @@ export const actionSchema = z.discriminatedUnion('kind', [
     nodes: { ...lease, nodeIds },
     cluster: lease,
     /** If `actsIn` is missing, the fault acts in the kernel, provided that its kind and the cluster allow that. */
-    clients: { ...lease, nodeIds, clients: clientsSchema.optional(), actsIn: faultLayerSchema.optional() },
+    clients: { ...lease, nodeIds, clients: faultClientsSchema.optional(), actsIn: faultLayerSchema.optional() },
   }),
   z.object({ kind: z.literal('heal'), clusterId: clusterIdSchema, faultId: faultIdSchema }),
   z.object({ kind: z.literal('healAll'), clusterId: clusterIdSchema }),
@@ -48,8 +48,8 @@ export const actionSchema = z.discriminatedUnion('kind', [
     kind: z.literal('clientLimit'),
     clusterId: clusterIdSchema,
     client: clientSelectorSchema,
-    rate: limitRateSchema,
-    durationMs: z.number().int().min(MIN_LIMIT_TTL_MS).max(MAX_LIMIT_TTL_MS),
+    rate: clientLimitRateSchema,
+    durationMs: z.number().int().min(MIN_CLIENT_LIMIT_TTL_MS).max(MAX_CLIENT_LIMIT_TTL_MS),
   }),
   z.object({ kind: z.literal('clientUnlimit'), clusterId: clusterIdSchema, client: clientSelectorSchema }),
   /** Gives up the change that did not finish. The next apply changes the hosts. */

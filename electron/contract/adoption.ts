@@ -11,7 +11,7 @@ import {
   installModeSchema,
 } from './model.ts';
 
-export const MAX_SEALED_KEYS_LENGTH = 100_000;
+export const MAX_CA_KEY_FILE_CHARACTERS = 100_000;
 
 export const adoptionRequestSchema = z.object({
   /** Hosts to ask first. Other hosts of this fleet that the record names are asked, too. */
@@ -75,7 +75,7 @@ const recordedSchema = z.object({
 });
 
 /** What a cluster's hosts keep for its consoles: the operation lock and the record of the last change. */
-export const sharedClusterRecordSchema = z.object({
+export const clusterRecordStatusSchema = z.object({
   /** Why this console may not change the cluster now. null: no reason found. */
   behind: failureSchema.nullable(),
   /** The operation lock on the first host that has one. null: no lock found. */
@@ -98,16 +98,19 @@ export const sharedClusterRecordSchema = z.object({
   /** Hosts that did not answer, each with the reason. */
   unreached: z.array(z.string()),
 });
-export type SharedClusterRecord = z.infer<typeof sharedClusterRecordSchema>;
+export type ClusterRecordStatus = z.infer<typeof clusterRecordStatusSchema>;
 
 /**
  * A console locks a majority of the hosts. Unless a majority has answered, there may be a lock or a newer record that
  * nobody saw.
  */
-export function hasMajorityAnswered({ hosts, unreached }: Pick<SharedClusterRecord, 'hosts' | 'unreached'>): boolean {
+export function hasHostMajorityAnswered({
+  hosts,
+  unreached,
+}: Pick<ClusterRecordStatus, 'hosts' | 'unreached'>): boolean {
   return isMajority(hosts - unreached.length, hosts);
 }
 
 /** Text of a file that holds a cluster's authority and its private key, encrypted with a passphrase. */
-export const sealedKeysSchema = z.string().min(1).max(MAX_SEALED_KEYS_LENGTH);
+export const encryptedCaKeySchema = z.string().min(1).max(MAX_CA_KEY_FILE_CHARACTERS);
 export const passphraseSchema = z.string().min(12, 'use a passphrase of at least 12 characters').max(1000);

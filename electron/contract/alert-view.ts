@@ -4,7 +4,7 @@ import type { WebhookFormat } from '../../cluster-node/shared/contract/services/
 import { deliveryFailureCauseSchema, firingAlertSchema } from '../../cluster-node/shared/contract/services/alerts.ts';
 import { proxySchema } from '../../cluster-node/shared/contract/services/outbound.ts';
 
-export const receiverKinds = ['alertmanager', 'webhook', 'mail', 'heartbeat'] as const;
+export const alertReceiverKinds = ['alertmanager', 'webhook', 'mail', 'heartbeat'] as const;
 
 export const webhookFormatLabels: Readonly<Record<WebhookFormat, string>> = {
   alertmanager: 'Alertmanager, Slack or Mattermost',
@@ -17,7 +17,7 @@ const alertsViewSchema = z.object({
   receivers: z.array(
     z.object({
       name: z.string(),
-      kind: z.enum(receiverKinds),
+      kind: z.enum(alertReceiverKinds),
       /** The receiver's address, without the path of a URL. */
       target: z.string(),
       /** The nodes that currently cannot reach the receiver. */

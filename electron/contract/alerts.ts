@@ -1,6 +1,6 @@
 /** Changes and tests of the alerts that nodes send. Their state is in a cluster's view, under `alerts`. */
 import * as z from 'zod';
-import { authoritiesSchema } from '../../cluster-node/shared/contract/cluster/authorities.ts';
+import { caBundleSchema } from '../../cluster-node/shared/contract/cluster/authorities.ts';
 import { hostAddressSchema, boundedIntSchema } from '../../cluster-node/shared/contract/cluster/node-config.ts';
 import {
   type MailReceiver,
@@ -8,7 +8,7 @@ import {
   receiverNameSchema,
   webhookFormats,
 } from '../../cluster-node/shared/contract/services/alert-settings.ts';
-import { alertDelayBounds, alertTestSchema } from '../../cluster-node/shared/contract/services/alerts.ts';
+import { alertDelayBounds, alertTestOutcomeSchema } from '../../cluster-node/shared/contract/services/alerts.ts';
 import { baseCall } from './call.ts';
 import { clusterIdSchema, hostIdSchema } from './model.ts';
 import { newProxySchema } from './proxy.ts';
@@ -17,7 +17,7 @@ const QUOTED = /"(?:[^"\\]|\\.)*"\s*(?=<)/g;
 /** Outlook writes "Doe, Jane <jane@example.org>" without quotes. */
 const SURNAME = /(?<=^|[,;\n])\s*\p{Lu}[^,;<>@.\n]*,(?=[^,;<>@]+<)/gu;
 
-export const silenceBounds = { min: 1000, max: 30 * 86_400_000 };
+export const silenceDurationBounds = { min: 1000, max: 30 * 86_400_000 };
 
 function urlIn(text: string): URL | null {
   try {
@@ -48,7 +48,7 @@ const schemes = {
   'smtps:': { tls: 'implicit', port: 465 },
   'smtp+plain:': { tls: 'none', port: 25 },
 } as const;
-export const SMTP_FORMS = 'smtp://HOST[:587] (STARTTLS), smtps://HOST[:465] or smtp+plain://HOST[:25]';
+export const SMTP_URL_FORMATS = 'smtp://HOST[:587] (STARTTLS), smtps://HOST[:465] or smtp+plain://HOST[:25]';
 type MailServer = Pick<MailReceiver, 'host' | 'port' | 'tls'>;
 
 /** null: the text is in none of the accepted formats. */
@@ -85,10 +85,10 @@ const common = {
   /** Defaults to the receiver's kind. */
   name: receiverNameSchema.optional(),
   /** Authorities as PEM. */
-  ca: authoritiesSchema.optional(),
+  ca: caBundleSchema.optional(),
 };
 
-export const newReceiverSchema = z.discriminatedUnion('kind', [
+export const newAlertReceiverSchema = z.discriminatedUnion('kind', [
   z
     .object({
       ...common,
@@ -123,7 +123,9 @@ export const newReceiverSchema = z.discriminatedUnion('kind', [
       to: mailRecipientsSchema,
       /** Absent: the first of `to`. */
       from: mailSenderSchema.optional(),
-      smtp: z.string().refine((text) => parseMailServer(text) !== null, `specify the mail server as ${SMTP_FORMS}`),
+      smtp: z
+        .string()
+        .refine((text) => parseMailServer(text) !== null, `specify the mail server as ${SMTP_URL_FORMATS}`),
       user: z
         .string()
         .regex(/^[^\p{Cc}]{1,254}$/u, 'specify the user name on a single line')
@@ -139,15 +141,15 @@ export const newReceiverSchema = z.discriminatedUnion('kind', [
       message: 'a password is only sent over TLS',
     }),
 ]);
-export type NewReceiver = z.infer<typeof newReceiverSchema>;
+export type NewAlertReceiver = z.infer<typeof newAlertReceiverSchema>;
 
 export const alertChangeSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('add'), receiver: newReceiverSchema }),
+  z.object({ kind: z.literal('add'), receiver: newAlertReceiverSchema }),
   z.object({ kind: z.literal('remove'), name: z.string() }),
   /** `forMs` null ends the silence. `hostId` null: the whole cluster. */
   z.object({
     kind: z.literal('silence'),
-    forMs: boundedIntSchema(silenceBounds).nullable(),
+    forMs: boundedIntSchema(silenceDurationBounds).nullable(),
     hostId: hostIdSchema.nullable(),
   }),
   /** Omitted fields are unchanged. `consoleUrl` null: messages link to the desktop application. */
@@ -161,7 +163,7 @@ export const alertChangeSchema = z.discriminatedUnion('kind', [
 ]);
 export type AlertChange = z.infer<typeof alertChangeSchema>;
 
-const testedSchema = alertTestSchema.extend({ node: z.string() });
+const testedSchema = alertTestOutcomeSchema.extend({ node: z.string() });
 export type AlertTestResult = z.infer<typeof testedSchema>;
 
 const alertRuleSchema = z.object({ kind: z.string(), severity: z.enum(['critical', 'warning']), text: z.string() });

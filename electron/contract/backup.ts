@@ -1,11 +1,11 @@
 /** Backups of clusters. They are verified and restored as files on the engine's computer. */
 import * as z from 'zod';
-import { recipientsSchema } from '../../cluster-node/shared/contract/services/backups.ts';
+import { ageRecipientsSchema } from '../../cluster-node/shared/contract/services/backups.ts';
 import { baseCall } from './call.ts';
-import { clusterRequestSchema } from './clusters.ts';
+import { newClusterRequestSchema } from './clusters.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
 import { operationStartedSchema } from './operations.ts';
-import { backupChangeSchema, s3LoginSchema, scheduledBackupsSchema } from './scheduled-backups.ts';
+import { backupSettingsChangeSchema, s3LoginSchema, scheduledBackupsSchema } from './scheduled-backups.ts';
 
 /** How a backup was made from an earlier one and the log after it. */
 const replayedSchema = z.object({
@@ -101,14 +101,14 @@ export const localPathSchema = z
   .regex(/^(\/|[A-Za-z]:[\\/]|\\\\)/, 'specify an absolute path')
   .max(4096);
 
-const restoreRequestSchema = clusterRequestSchema.extend({
+const restoreRequestSchema = newClusterRequestSchema.extend({
   path: localPathSchema,
   /** Raises the revision by this amount and marks all earlier ones as compacted. 0 keeps revision and history. */
   revisionBump: revisionBumpSchema.default(0),
 });
 export type RestoreRequest = z.infer<typeof restoreRequestSchema>;
 
-export const fetchRequestSchema = z.object({
+export const backupFetchRequestSchema = z.object({
   /** The name of a scheduled backup, the location of one of its copies, or a file on the engine's computer. */
   from: z.string().min(1).max(4096),
   /** Needed for S3, unless it is the destination of a cluster that is known here. */
@@ -116,7 +116,7 @@ export const fetchRequestSchema = z.object({
   /** The contents of an age identity file, which holds secret keys. It is not stored. */
   identity: z.string().max(65_536).optional(),
 });
-export type FetchRequest = z.input<typeof fetchRequestSchema>;
+export type BackupFetchRequest = z.input<typeof backupFetchRequestSchema>;
 
 export const backupCalls = {
   /** Writes every acknowledged change to a file on the engine's computer, readable by its user only. */
@@ -135,7 +135,7 @@ export const backupCalls = {
         /** Reads the data of this earlier generation from the hosts' disks, in place of the present data. */
         generation: z.number().int().min(1).max(1_000_000).optional(),
         /** Encrypts the file to these public keys of age. */
-        recipients: recipientsSchema.default([]),
+        recipients: ageRecipientsSchema.default([]),
         why: z.string().max(500).nullable(),
       }),
     )
@@ -152,7 +152,7 @@ export const backupCalls = {
     .output(operationStartedSchema.extend({ clusterId: clusterIdSchema, manifest: backupContentSchema })),
   /** Changes the settings of scheduled backups on the running nodes. */
   configure: baseCall
-    .input(backupChangeSchema.extend({ clusterId: clusterIdSchema, why: z.string().max(500).nullable() }))
+    .input(backupSettingsChangeSchema.extend({ clusterId: clusterIdSchema, why: z.string().max(500).nullable() }))
     .output(operationStartedSchema),
   /** Lets a node take a scheduled backup now, and send it to the destination. */
   test: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(operationStartedSchema),
@@ -160,12 +160,12 @@ export const backupCalls = {
   scheduled: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(scheduledBackupsSchema),
   /** Lists the backups of all clusters at an S3 URL, in `HOST:/FOLDER`, or in a folder on the engine's computer. */
   stored: baseCall
-    .input(z.object({ location: fetchRequestSchema.shape.from, login: s3LoginSchema.optional() }))
+    .input(z.object({ location: backupFetchRequestSchema.shape.from, login: s3LoginSchema.optional() }))
     .output(scheduledBackupsSchema),
   /** Fetches and decrypts a backup if necessary. The returned path can be verified and restored for an hour. */
-  open: baseCall.input(fetchRequestSchema).output(z.object({ path: z.string() })),
+  open: baseCall.input(backupFetchRequestSchema).output(z.object({ path: z.string() })),
   /** Copies a scheduled backup to a new file on the engine's computer. It stays encrypted. */
   save: baseCall
-    .input(fetchRequestSchema.omit({ identity: true }).extend({ to: localPathSchema }))
+    .input(backupFetchRequestSchema.omit({ identity: true }).extend({ to: localPathSchema }))
     .output(z.object({ path: z.string() })),
 };

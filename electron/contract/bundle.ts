@@ -12,16 +12,16 @@ import { clusterPeriodSchema, periodActivitySchema, unixMsSchema, periodJournalS
 import { decodeText } from './text-file.ts';
 
 export const BUNDLE_FORMAT = { format: 'synod-incident', version: 1 } as const;
-export const MAX_PACKED_BYTES = 32 << 20;
-export const MAX_UNPACKED_BYTES = 128 << 20;
+export const MAX_PACKED_BUNDLE_BYTES = 32 << 20;
+export const MAX_UNPACKED_BUNDLE_BYTES = 128 << 20;
 /** The console recurses into attachments to show them. */
 const MAX_BUNDLE_NESTING = 64;
-export const MAX_BUNDLE_MS = 24 * 3_600_000;
-export const MAX_EXPLANATIONS = 21;
+export const MAX_BUNDLE_PERIOD_MS = 24 * 3_600_000;
+export const MAX_BUNDLE_EXPLANATIONS = 21;
 
 /** `synod incident open` serves the renderer with this query, and the file at this path. */
-export const BUNDLE_PAGE = '?bundle';
-export const BUNDLE_PATH = '/bundle';
+export const BUNDLE_PAGE_QUERY = '?bundle';
+export const BUNDLE_URL_PATH = '/bundle';
 
 const historySchema = z
   .object({
@@ -46,7 +46,7 @@ const incidentBundleSchema = periodActivitySchema
     faults: z.array(faultPeriodSchema).max(10_000),
     journal: periodJournalSchema.shape.entries,
     /** The first explains the whole period, the others its incidents. */
-    explanations: z.array(incidentExplanationSchema).min(1).max(MAX_EXPLANATIONS),
+    explanations: z.array(incidentExplanationSchema).min(1).max(MAX_BUNDLE_EXPLANATIONS),
     /** Versions, plan, and each node's configuration, data folder and recording. They are only shown as text. */
     attachments: z.array(z.object({ name: z.string(), content: z.unknown() })).max(300),
   })
@@ -69,8 +69,8 @@ const NO_BUNDLE = 'The file is not an incident bundle, or it is damaged or incom
 
 /** Throws an Error that says why the file cannot be opened. */
 export async function readBundle(file: Blob): Promise<IncidentBundle> {
-  if (file.size > MAX_PACKED_BYTES)
-    throw new Error(`The file exceeds the size limit for bundles, ${formatBytes(MAX_PACKED_BYTES)}.`);
+  if (file.size > MAX_PACKED_BUNDLE_BYTES)
+    throw new Error(`The file exceeds the size limit for bundles, ${formatBytes(MAX_PACKED_BUNDLE_BYTES)}.`);
   const content = await unpacked(file);
   const head = headSchema.safeParse(content);
   if (!head.success) throw new Error(NO_BUNDLE);
@@ -96,7 +96,7 @@ async function unpacked(file: Blob): Promise<unknown> {
   const limited = new TransformStream<Uint8Array, Uint8Array>({
     transform(chunk, out) {
       bytes += chunk.length;
-      if (bytes > MAX_UNPACKED_BYTES) out.error();
+      if (bytes > MAX_UNPACKED_BUNDLE_BYTES) out.error();
       else out.enqueue(chunk);
     },
   });
@@ -106,8 +106,8 @@ async function unpacked(file: Blob): Promise<unknown> {
     const json = isPacked ? file.stream().pipeThrough(new DecompressionStream('gzip')) : file.stream();
     return JSON.parse(decodeText(new Uint8Array(await new Response(json.pipeThrough(limited)).arrayBuffer())));
   } catch (cause) {
-    const tooLarge = `When unpacked, the file exceeds the size limit for bundles, ${formatBytes(MAX_UNPACKED_BYTES)}.`;
-    throw new Error(bytes > MAX_UNPACKED_BYTES ? tooLarge : NO_BUNDLE, { cause });
+    const tooLarge = `When unpacked, the file exceeds the size limit for bundles, ${formatBytes(MAX_UNPACKED_BUNDLE_BYTES)}.`;
+    throw new Error(bytes > MAX_UNPACKED_BUNDLE_BYTES ? tooLarge : NO_BUNDLE, { cause });
   }
 }
 

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { clusterIdSchema, failureSchema } from './model.ts';
 
 /** The input of a call that waits for hosts. With a cluster, it waits only for that cluster's hosts. */
-export const awaitedClusterSchema = z.object({ clusterId: clusterIdSchema.optional() }).nullish();
+export const optionalClusterInputSchema = z.object({ clusterId: clusterIdSchema.optional() }).nullish();
 
 /** Every failed call reports this error, with host, command, cause and next step. */
 export const baseCall = oc.errors({

@@ -10,11 +10,11 @@ import { operationStartedSchema } from './operations.ts';
 import { changePreviewSchema } from './preview.ts';
 import { decodeText } from './text-file.ts';
 
-export const CERTIFICATE_FILE_BYTES = 200_000;
+export const MAX_CERTIFICATE_FILE_BYTES = 200_000;
 export const MAX_CLIENT_CAS = 20;
 
 /** The text of a file with certificates or a key, as `certificateFileText` gives it. */
-const fileSchema = z.string().max(2 * CERTIFICATE_FILE_BYTES);
+const fileSchema = z.string().max(2 * MAX_CERTIFICATE_FILE_BYTES);
 export const certificateFilesSchema = z.array(fileSchema).max(MAX_CLIENT_CAS);
 
 /** A binary file becomes a PEM block, so that every file travels as text. */
@@ -30,18 +30,18 @@ const authoritySchema = z.object({ subject: z.string(), fingerprint: z.string(),
 
 /** `untilUnixMs`: the earliest expiry in its chain. `root`: the subject of the certificate that clients trust. */
 const intermediateSchema = authoritySchema.extend({ root: z.string() });
-export type IntermediateView = z.infer<typeof intermediateSchema>;
+export type IntermediateCaView = z.infer<typeof intermediateSchema>;
 
 /** `signed` null: the CA's signing request has not been answered yet. */
 const storedCaSchema = z.object({ name: nameSchema, signed: intermediateSchema.nullable() });
 export type StoredCa = z.infer<typeof storedCaSchema>;
 
-export const revocationSchema = revokedCertificateSchema.extend({
+export const certificateRevocationSchema = revokedCertificateSchema.extend({
   /** The common name. null: only the number was given. */
   name: z.string().nullable(),
   atUnixMs: z.number(),
 });
-export type Revocation = z.infer<typeof revocationSchema>;
+export type CertificateRevocation = z.infer<typeof certificateRevocationSchema>;
 
 export const issuedCertificateSchema = z.object({ name: z.string(), serial: z.string(), untilUnixMs: z.number() });
 export type IssuedCertificate = z.infer<typeof issuedCertificateSchema>;
@@ -55,7 +55,7 @@ const clusterTrustSchema = z.object({
   clientCas: z.array(authoritySchema.extend({ certificate: z.string() })),
   /** The client certificates that this console has issued and that nodes accept. `isLatest`: this console has its files. */
   issued: z.array(issuedCertificateSchema.extend({ isLatest: z.boolean() })),
-  revoked: z.array(revocationSchema),
+  revoked: z.array(certificateRevocationSchema),
 });
 export type ClusterTrust = z.infer<typeof clusterTrustSchema>;
 
@@ -72,14 +72,14 @@ export type TrustChange = z.infer<typeof trustChangeSchema>;
 const questionSchema = z.object({ clusterId: clusterIdSchema, change: trustChangeSchema });
 export type TrustChangeRequest = z.infer<typeof questionSchema>;
 
-export const keyTypes = ['ec', 'rsa'] as const;
+export const caKeyTypes = ['ec', 'rsa'] as const;
 const requestSchema = z.object({
   name: nameSchema,
   /** "O=Example, CN=Orders CA" or "/O=Example/CN=Orders CA". null: "CN=Synod NAME". */
   subject: z.string().min(1).max(1000).nullable(),
-  keyType: z.enum(keyTypes),
+  keyType: z.enum(caKeyTypes),
 });
-export type CaRequest = z.infer<typeof requestSchema>;
+export type CaCsrRequest = z.infer<typeof requestSchema>;
 
 const importSchema = z.object({
   name: nameSchema,
@@ -87,7 +87,7 @@ const importSchema = z.object({
   files: certificateFilesSchema.min(1),
   passphrase: z.string().max(1000).nullable(),
 });
-export type CaImport = z.infer<typeof importSchema>;
+export type CaImportRequest = z.infer<typeof importSchema>;
 
 const clusterSchema = z.object({ clusterId: clusterIdSchema });
 

@@ -155,7 +155,7 @@ const signalChangeSchema = z.object({
   /** Equal steps, oldest first. */
   chart: z.object({ ...period, values: z.array(measure), others: z.array(measure) }),
 });
-export type SignalChange = z.infer<typeof signalChangeSchema>;
+export type IncidentSignalChange = z.infer<typeof signalChangeSchema>;
 
 /**
  * The counts are lower bounds, because nodes record only the most affected clients. null: not counted by nodes of
@@ -170,7 +170,7 @@ const clientExperienceSchema = z.object({
   busyLocks: measure,
   lockWaitSeconds: measure,
 });
-export type ClientExperience = z.infer<typeof clientExperienceSchema>;
+export type IncidentClientImpact = z.infer<typeof clientExperienceSchema>;
 
 /** An explanation in the shape of a post-mortem. */
 const incidentReportSchema = z.object({
@@ -224,7 +224,7 @@ function isTimeZone(timeZone: string): boolean {
 }
 
 const time = z.number().min(0).max(LATEST_UNIX_MS);
-export const explainRequestSchema = z
+export const explainIncidentRequestSchema = z
   .object({
     clusterId: clusterIdSchema,
     fromUnixMs: time,
@@ -235,7 +235,7 @@ export const explainRequestSchema = z
   .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs <= toUnixMs, {
     message: 'the period must not end before it starts',
   });
-export type ExplainRequest = z.infer<typeof explainRequestSchema>;
+export type ExplainIncidentRequest = z.infer<typeof explainIncidentRequestSchema>;
 
 /** The record of one incident. */
 export const postMortemSchema = z.object({
@@ -245,11 +245,11 @@ export const postMortemSchema = z.object({
 });
 export type PostMortem = z.infer<typeof postMortemSchema>;
 
-export const causeCalls = {
+export const incidentCauseCalls = {
   /** A closed incident's post-mortem is stored. null: the flight records cannot explain this incident. */
   postMortem: baseCall
-    .input(z.object({ incidentId: z.number().int(), timeZone: explainRequestSchema.shape.timeZone }))
+    .input(z.object({ incidentId: z.number().int(), timeZone: explainIncidentRequestSchema.shape.timeZone }))
     .output(postMortemSchema.nullable()),
   /** Reads the flight recorders of the cluster's nodes, running or not. A host that does not answer is named in `notKnown`. */
-  explain: baseCall.input(explainRequestSchema).output(incidentExplanationSchema),
+  explain: baseCall.input(explainIncidentRequestSchema).output(incidentExplanationSchema),
 };

@@ -20,14 +20,14 @@ export type ClusterKeysView = z.infer<typeof clusterKeysViewSchema>;
  * The remedy that renews the nodes' certificates. While a CA replacement is paused, a plain renewal would resume it and
  * drop the old CA.
  */
-export function renewalRemedy(
+export function certificateRenewalRemedy(
   cluster: string | undefined,
   keys: Pick<ClusterKeysView, 'replacement'> | null | undefined,
 ): Remedy {
   return { kind: keys?.replacement === 'paused' ? 'replaceAuthority' : 'rotateCertificates', cluster };
 }
 
-export const rotationRequestSchema = z.object({
+export const certificateRotationRequestSchema = z.object({
   /** Also replace the authority. One that has expired is replaced anyway. */
   authority: z.boolean(),
   /** Pause once the nodes trust both authorities. The next call continues. */
@@ -42,4 +42,4 @@ export const rotationRequestSchema = z.object({
   confirmName: z.string().optional(),
   why: z.string().max(500).nullable(),
 });
-export type RotationRequest = z.infer<typeof rotationRequestSchema>;
+export type CertificateRotationRequest = z.infer<typeof certificateRotationRequestSchema>;

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { remediesSchema } from './remedies.ts';
 
 /** A fix that Synod can run on a host after the operator has seen its commands. */
-export const checkFixSchema = z.object({
+export const hostCheckFixSchema = z.object({
   fixId: z.string(),
   title: z.string(),
   /** The exact script, run as root with `sh -e`. */
@@ -11,28 +11,28 @@ export const checkFixSchema = z.object({
   /** How to undo it by hand. */
   undo: z.array(z.string()),
 });
-export type CheckFix = z.infer<typeof checkFixSchema>;
+export type HostCheckFix = z.infer<typeof hostCheckFixSchema>;
 
-export const checkItemSchema = z.object({
+export const hostCheckResultSchema = z.object({
   check: z.string(),
   verdict: z.enum(['pass', 'warn', 'fail', 'unknown']),
   /** The finding behind the verdict. */
   found: z.string(),
   nextStep: z.string().nullable(),
   remedies: remediesSchema,
-  fix: checkFixSchema.nullable(),
+  fix: hostCheckFixSchema.nullable(),
 });
-export type CheckItem = z.infer<typeof checkItemSchema>;
+export type HostCheckResult = z.infer<typeof hostCheckResultSchema>;
 
 /** The name that is shown for a check. `check` itself is a released identifier in `--json` output. */
-export const checkTitle = (check: string) => (check === 'disk sync' ? 'sync latency' : check);
+export const hostCheckTitle = (check: string) => (check === 'disk sync' ? 'sync latency' : check);
 
 /** Whether one host reaches another on a port that the cluster would use. */
 export const linkCheckResultSchema = z.object({
   fromHostId: z.string(),
   toHostId: z.string(),
   port: z.number().int(),
-  verdict: checkItemSchema.shape.verdict,
+  verdict: hostCheckResultSchema.shape.verdict,
   found: z.string(),
   nextStep: z.string().nullable(),
   /** Median time to connect. null: no connection. */

@@ -1,16 +1,16 @@
 /** Revokes all leases that one client has granted. */
 import * as z from 'zod';
 import { revokeClientLeasesCall } from '../../cluster-node/shared/contract/clients/console-writes.ts';
-import { grantorFilterSchema, inspectionCalls } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { leaseGrantorFilterSchema, inspectionCalls } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { baseCall } from './call.ts';
-import { keyChangeSchema } from './kv.ts';
+import { keyWriteRequestSchema } from './kv.ts';
 import { clusterIdSchema } from './model.ts';
 import { changePreviewSchema } from './preview.ts';
 
 const count = z.number().int().min(0);
 
-const questionSchema = grantorFilterSchema.extend({ clusterId: clusterIdSchema });
-export type RevocationRequest = z.infer<typeof questionSchema>;
+const questionSchema = leaseGrantorFilterSchema.extend({ clusterId: clusterIdSchema });
+export type LeaseRevocationRequest = z.infer<typeof questionSchema>;
 
 /** The consent: what the preview covered, and how many leases had an unknown grantor. */
 const planSchema = revokeClientLeasesCall.request.extend({ unattributed: count.optional() });
@@ -19,7 +19,7 @@ const revocationPreviewSchema = changePreviewSchema.extend({
   plan: planSchema,
   ...inspectionCalls.GrantedLeases.answer.pick({ grantors: true, keyCount: true, keys: true }).shape,
 });
-export type RevocationPreview = z.infer<typeof revocationPreviewSchema>;
+export type LeaseRevocationPreview = z.infer<typeof revocationPreviewSchema>;
 
 const progressSchema = z.object({
   revocationId: z.string().regex(/^a-[a-z0-9]{1,32}$/),
@@ -31,11 +31,13 @@ const progressSchema = z.object({
   isComplete: z.boolean(),
   outcome: z.string(),
 });
-export type RevocationProgress = z.infer<typeof progressSchema>;
+export type LeaseRevocationProgress = z.infer<typeof progressSchema>;
 
 /** `before`: the answer to the previous step, or null. */
-const stepSchema = keyChangeSchema.omit({ key: true }).extend({ plan: planSchema, before: progressSchema.nullable() });
-export type RevocationStep = z.infer<typeof stepSchema>;
+const stepSchema = keyWriteRequestSchema
+  .omit({ key: true })
+  .extend({ plan: planSchema, before: progressSchema.nullable() });
+export type LeaseRevocationStep = z.infer<typeof stepSchema>;
 
 export const clientLeaseCalls = {
   previewRevokeBy: baseCall.input(questionSchema).output(revocationPreviewSchema),
@@ -46,11 +48,11 @@ export const clientLeaseCalls = {
 };
 
 /** Revokes batch after batch. A caller that stops iterating stops the revocation between two batches. */
-export async function* runRevocation(
-  step: (order: RevocationStep) => Promise<RevocationProgress>,
-  order: Omit<RevocationStep, 'before'>,
-): AsyncGenerator<RevocationProgress> {
-  for (let before: RevocationProgress | null = null; !before?.isComplete; ) {
+export async function* runLeaseRevocation(
+  step: (order: LeaseRevocationStep) => Promise<LeaseRevocationProgress>,
+  order: Omit<LeaseRevocationStep, 'before'>,
+): AsyncGenerator<LeaseRevocationProgress> {
+  for (let before: LeaseRevocationProgress | null = null; !before?.isComplete; ) {
     before = await step({ ...order, before });
     yield before;
   }

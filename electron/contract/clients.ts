@@ -12,7 +12,7 @@ const periodSchema = z
 const ofNodes = z.object({ clusterId: clusterIdSchema, /** Default: all nodes. */ nodeId: nodeIdSchema.optional() });
 /** Without a period: about the last minute, as the running nodes count it. With one: from their flight records. */
 const trafficQuerySchema = ofNodes.extend({ period: periodSchema.optional() });
-export type TrafficQuery = z.infer<typeof trafficQuerySchema>;
+export type ClientTrafficQuery = z.infer<typeof trafficQuerySchema>;
 export type PrefixSizesQuery = z.infer<typeof ofNodes>;
 
 /** What is missing and why, in sentences. */
@@ -26,13 +26,13 @@ const trafficReportSchema = trafficListsSchema.extend({
   countedBy: z.array(z.string()),
   notKnown,
 });
-export type TrafficReport = z.infer<typeof trafficReportSchema>;
+export type ClientTrafficReport = z.infer<typeof trafficReportSchema>;
 
 /** null: no node could tell. */
 const prefixSizesReportSchema = z.object({ sizes: prefixSizesSchema.nullable(), notKnown });
 export type PrefixSizesReport = z.infer<typeof prefixSizesReportSchema>;
 
-export const clientCalls = {
+export const clientUsageCalls = {
   /** A node that does not answer is named in `notKnown`. */
   traffic: baseCall.input(trafficQuerySchema).output(trafficReportSchema),
   /** One node, a follower if possible, scans all its keys. */

@@ -1,21 +1,21 @@
 /** The section `alerts` of a cluster file. Silences are not in it, because they end by themselves. */
 import * as z from 'zod';
 import {
-  MAX_RECEIVERS,
+  MAX_ALERT_RECEIVERS,
   receiverNameSchema,
   webhookFormats,
 } from '../../cluster-node/shared/contract/services/alert-settings.ts';
 import { alertDelayBounds } from '../../cluster-node/shared/contract/services/alerts.ts';
-import { receiverKinds } from './alert-view.ts';
+import { alertReceiverKinds } from './alert-view.ts';
 import {
   consoleUrlSchema,
   headerNameSchema,
   httpUrlSchema,
   mailRecipientsSchema,
-  SMTP_FORMS,
+  SMTP_URL_FORMATS,
   mailSenderSchema,
 } from './alerts.ts';
-import { readDuration } from './quantities.ts';
+import { parseDurationInput } from './quantities.ts';
 
 /** Stands for the rest of a URL, which may hold a token. */
 export const REDACTED_URL_PATH = '/...';
@@ -37,7 +37,7 @@ const receiverEntry = z
       .pipe(mailRecipientsSchema)
       .optional()
       .describe('Email recipients.'),
-    smtp: z.string().optional().describe(`The mail server: ${SMTP_FORMS}.`),
+    smtp: z.string().optional().describe(`The mail server: ${SMTP_URL_FORMATS}.`),
     from: mailSenderSchema.optional().describe('Email sender. Default: the first recipient.'),
     user: z.string().optional().describe('User name for the mail server.'),
     'secret-file': z
@@ -53,7 +53,7 @@ const receiverEntry = z
       .optional()
       .describe('CA certificates for verifying the receiver: PEM text, or the path to a PEM file.'),
   })
-  .refine((entry) => receiverKinds.filter((kind) => entry[kind] !== undefined).length === 1, {
+  .refine((entry) => alertReceiverKinds.filter((kind) => entry[kind] !== undefined).length === 1, {
     message: 'each receiver needs exactly one of alertmanager, webhook, mail or heartbeat',
   })
   .refine(({ mail, smtp, from, user }) => (mail ? smtp !== undefined : (smtp ?? from ?? user) === undefined), {
@@ -65,13 +65,13 @@ const receiverEntry = z
   .refine(({ bearer, header, 'token-file': file }) => (bearer ? !header : header || !file), {
     message: 'a token needs either "bearer: true" or "header"',
   });
-export type ReceiverEntry = z.output<typeof receiverEntry>;
+export type ClusterFileReceiver = z.output<typeof receiverEntry>;
 
-export const alertEntries = z.strictObject({
+export const clusterFileAlertsSchema = z.strictObject({
   after: z
     .string()
     .transform((text, context) => {
-      const afterMs = readDuration(text, { ...alertDelayBounds, step: 1 });
+      const afterMs = parseDurationInput(text, { ...alertDelayBounds, step: 1 });
       if (typeof afterMs === 'number') return afterMs;
       context.addIssue(afterMs.message);
       return z.NEVER;
@@ -81,7 +81,7 @@ export const alertEntries = z.strictObject({
   'console-url': consoleUrlSchema.optional().describe('URL of the web console that messages link to.'),
   receivers: z
     .array(receiverEntry)
-    .max(MAX_RECEIVERS)
+    .max(MAX_ALERT_RECEIVERS)
     .optional()
     .describe('Alert receivers. An empty list ([]) removes all receivers.'),
 });

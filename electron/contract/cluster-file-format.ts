@@ -3,35 +3,35 @@
  * One schema checks the file, guides its reader, and gives the JSON schema for editors.
  */
 import * as z from 'zod';
-import { authoritiesSchema } from '../../cluster-node/shared/contract/cluster/authorities.ts';
+import { caBundleSchema } from '../../cluster-node/shared/contract/cluster/authorities.ts';
 import {
-  folderStoreSchema,
-  type Retention,
-  recipientsSchema,
-  s3StoreSchema,
-  SSE_ALGORITHMS,
+  folderDestinationSchema,
+  type BackupRetention,
+  ageRecipientsSchema,
+  s3DestinationSchema,
+  S3_ENCRYPTION_ALGORITHMS,
 } from '../../cluster-node/shared/contract/services/backups.ts';
 import {
   DEFAULT_ELECTION_TIMEOUT_MS,
   DEFAULT_HEARTBEAT_MS,
-  timeoutBounds,
+  paxosTimingBounds,
 } from '../../cluster-node/shared/contract/cluster/node-config.ts';
 import { addressInputSchema } from './address.ts';
 import { MAX_CLIENT_CAS } from './cas.ts';
-import { alertEntries } from './cluster-file-alerts.ts';
-import { readFingerprint } from './fingerprint.ts';
-import { networkInputSchema, type NetworkField, networkTexts } from './host-network.ts';
-import { readLabels } from './labels.ts';
-import { jumpHostsInputSchema, transportSchema } from './login.ts';
+import { clusterFileAlertsSchema } from './cluster-file-alerts.ts';
+import { parseSshFingerprint } from './fingerprint.ts';
+import { hostNetworkInputSchema, type HostNetworkField, hostNetworkFieldTexts } from './host-network.ts';
+import { parseLabelList } from './labels.ts';
+import { jumpHostsInputSchema, sshTransportSchema } from './login.ts';
 import { folderSchema, hostAddressSchema, nameSchema, installModeSchema } from './model.ts';
-import { proxyEntry } from './proxy.ts';
-import { readDuration, type ParseFailure } from './quantities.ts';
+import { clusterFileProxySchema } from './proxy.ts';
+import { parseDurationInput, type ParseFailure } from './quantities.ts';
 import { RETENTION_FORMATS, parseRetention, formatRetention } from './scheduled-backups.ts';
 import {
   type ClusterSettings,
-  changedSettings,
+  applySettingsChange,
   newClusterSettings,
-  readSetting,
+  parseSetting,
   type SettingName,
   settingNames,
   settingTexts,
@@ -60,7 +60,7 @@ function readBy<T>(read: (text: string) => T | Pick<ParseFailure, 'message'>, fo
 }
 
 const port = z.int('specify a port from 1 to 65535').min(1).max(65535);
-const fingerprint = readBy<string>(readFingerprint);
+const fingerprint = readBy<string>(parseSshFingerprint);
 const folder = z
   .string()
   .overwrite((path) => path.replace(/(?<=.)\/+$/, ''))
@@ -73,16 +73,16 @@ const nodeEntries = {
 };
 
 /** The entry for each of a host's further addresses. */
-export const networkEntries = {
+export const clusterFileNetworkKeys = {
   peerAddress: 'peer-address',
   clientAddress: 'client-address',
   listenPeer: 'listen-peer',
   listenClient: 'listen-client',
-} as const satisfies Record<NetworkField, string>;
+} as const satisfies Record<HostNetworkField, string>;
 
-function networkEntry(field: NetworkField) {
-  const { meaning, standard } = networkTexts[field];
-  return networkInputSchema.shape[field].describe(`${meaning}. Default: ${standard}.`);
+function networkEntry(field: HostNetworkField) {
+  const { meaning, standard } = hostNetworkFieldTexts[field];
+  return hostNetworkInputSchema.shape[field].describe(`${meaning}. Default: ${standard}.`);
 }
 
 const labels = z.record(z.string(), word).transform((given, context) => {
@@ -90,7 +90,7 @@ const labels = z.record(z.string(), word).transform((given, context) => {
   const spaced = entries.find((entry) => /[\s,]/.test(entry.join('')));
   const read = spaced
     ? `${spaced[0]} contains a space or a comma`
-    : readLabels(entries.map((one) => one.join('=')).join());
+    : parseLabelList(entries.map((one) => one.join('=')).join());
   if (typeof read !== 'string') return read;
   context.addIssue(read);
   return z.NEVER;
@@ -113,7 +113,7 @@ const hostEntry = z
     login: z.enum(['default', 'agent', 'password']).optional().describe('How to log in if "key" is not set.'),
     alias: z.string().min(1).max(253).optional().describe('Host alias in ~/.ssh/config.'),
     via: jumpHostsInputSchema.optional().describe('Jump hosts: [user@]host[:port],… or none or configured.'),
-    transport: transportSchema
+    transport: sshTransportSchema
       .optional()
       .describe("Which SSH client to use: the built-in client or the system's OpenSSH."),
     fingerprint: fingerprint.optional().describe('The host key, as SHA256:… Only this key is trusted.'),
@@ -129,19 +129,19 @@ const hostEntry = z
     path: ['login'],
     message: 'specify either "key" or "login"',
   });
-export type HostEntry = z.output<typeof hostEntry>;
+export type ClusterFileHostEntry = z.output<typeof hostEntry>;
 
 const shortNames: Partial<Record<SettingName, string>> = { quotaBytes: 'quota', tlsSans: 'tls-san' };
 
 /** The name of a setting in the file. */
-export function entryOfSetting(name: SettingName): string {
+export function clusterFileKeyOfSetting(name: SettingName): string {
   return shortNames[name] ?? name.replace(/Ms$/, '').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
 function settingEntry(name: SettingName) {
   const { meaning, forms, show, isList } = settingTexts[name];
   const read = (text: string) => {
-    const change = readSetting(name, text);
+    const change = parseSetting(name, text);
     return typeof change === 'string' ? { message: change } : change;
   };
   return readBy(read, isList ? words : word)
@@ -150,7 +150,7 @@ function settingEntry(name: SettingName) {
 }
 
 function timeout(bounds: { min: number; max: number }, meaning: string) {
-  return readBy<number>((text) => readDuration(text, { ...bounds, bare: 'ms', step: 1 }))
+  return readBy<number>((text) => parseDurationInput(text, { ...bounds, bare: 'ms', step: 1 }))
     .optional()
     .describe(meaning);
 }
@@ -164,12 +164,12 @@ interface Configured {
 
 const settingEntries = z
   .strictObject({
-    heartbeat: timeout(timeoutBounds.heartbeatMs, 'How often the leader contacts the other nodes.'),
+    heartbeat: timeout(paxosTimingBounds.heartbeatMs, 'How often the leader contacts the other nodes.'),
     'election-timeout': timeout(
-      timeoutBounds.electionTimeoutMs,
+      paxosTimingBounds.electionTimeoutMs,
       'How long the leader may be silent before an election starts.',
     ),
-    ...Object.fromEntries(settingNames.map((name) => [entryOfSetting(name), settingEntry(name)])),
+    ...Object.fromEntries(settingNames.map((name) => [clusterFileKeyOfSetting(name), settingEntry(name)])),
   })
   .transform((given, context): Configured => {
     const { heartbeat = DEFAULT_HEARTBEAT_MS, 'election-timeout': election = DEFAULT_ELECTION_TIMEOUT_MS } = given;
@@ -177,24 +177,24 @@ const settingEntries = z
     const path = [given['election-timeout'] === undefined ? 'heartbeat' : 'election-timeout'];
     if (election < 3 * heartbeat) context.addIssue({ code: 'custom', path, message });
     const changes = Object.values(given).filter((value) => typeof value === 'object');
-    const settings = changedSettings(newClusterSettings, Object.assign({}, ...changes));
+    const settings = applySettingsChange(newClusterSettings, Object.assign({}, ...changes));
     return { heartbeatMs: heartbeat, electionTimeoutMs: election, settings };
   });
 
 /** The entries of `settings` for these values. */
-export function settingEntriesOf(
+export function clusterFileSettingsOf(
   of: Omit<Configured, 'settings'> & { readonly settings?: ClusterSettings | undefined },
 ): Map<string, string> {
   const { heartbeatMs, electionTimeoutMs, settings = {} } = of;
   return new Map([
     ['heartbeat', `${heartbeatMs}ms`],
     ['election-timeout', `${electionTimeoutMs}ms`],
-    ...settingNames.map((name) => [entryOfSetting(name), settingTexts[name].show(settings)] as const),
+    ...settingNames.map((name) => [clusterFileKeyOfSetting(name), settingTexts[name].show(settings)] as const),
   ]);
 }
 
 const hostEntries = z
-  .array(z.union([nameSchema.transform((name): HostEntry => ({ name })), hostEntry]))
+  .array(z.union([nameSchema.transform((name): ClusterFileHostEntry => ({ name })), hostEntry]))
   .min(1, 'specify at least one host')
   .max(MAX_HOSTS, `a cluster can have at most ${MAX_HOSTS} hosts`)
   .superRefine((hosts, context) => {
@@ -208,12 +208,12 @@ const hostEntries = z
   });
 
 const backupEntries = z.strictObject({
-  keep: readBy<Retention>((text) => parseRetention(text) ?? { message: `specify ${RETENTION_FORMATS}` })
+  keep: readBy<BackupRetention>((text) => parseRetention(text) ?? { message: `specify ${RETENTION_FORMATS}` })
     .optional()
     .describe(
       `Retention: keep one backup per period for this many ${RETENTION_FORMATS}. Default: ${formatRetention()}.`,
     ),
-  'encrypt-to': recipientsSchema
+  'encrypt-to': ageRecipientsSchema
     .optional()
     .describe('The age public keys to encrypt backups to. An empty list ([]) disables encryption.'),
   to: z
@@ -222,14 +222,16 @@ const backupEntries = z.strictObject({
     .refine(
       (place) =>
         place === 'off' ||
-        [folderStoreSchema.shape.path, s3StoreSchema.shape.url].some((form) => form.safeParse(place).success),
+        [folderDestinationSchema.shape.path, s3DestinationSchema.shape.url].some(
+          (form) => form.safeParse(place).success,
+        ),
       'specify https://HOST[:PORT]/BUCKET[/PREFIX] or an absolute path, with letters, digits, ".", "_" and "-"',
     )
     .optional()
     .describe(
       'Backup destination: an S3 URL, or a directory shared by all hosts. "off" keeps backups on the hosts only.',
     ),
-  's3-access-key': s3StoreSchema.shape.accessKey.optional().describe('The S3 access key ID.'),
+  's3-access-key': s3DestinationSchema.shape.accessKey.optional().describe('The S3 access key ID.'),
   's3-secret-file': z
     .string()
     .min(1)
@@ -242,16 +244,16 @@ const backupEntries = z.strictObject({
     .max(4096)
     .optional()
     .describe('File that contains the session token for temporary credentials.'),
-  's3-region': s3StoreSchema.shape.region
+  's3-region': s3DestinationSchema.shape.region
     .unwrap()
     .optional()
     .describe('The S3 region. Default: detected from the address or the server.'),
-  's3-ca': authoritiesSchema.min(1).optional().describe("The endpoint's CA certificate: a file path or PEM text."),
+  's3-ca': caBundleSchema.min(1).optional().describe("The endpoint's CA certificate: a file path or PEM text."),
   's3-sse': z
-    .enum([...SSE_ALGORITHMS, 'off'])
+    .enum([...S3_ENCRYPTION_ALGORITHMS, 'off'])
     .optional()
     .describe('The server-side encryption to request for uploads.'),
-  's3-sse-kms-key-id': s3StoreSchema.shape.sseKmsKeyId.describe('The KMS key for server-side encryption.'),
+  's3-sse-kms-key-id': s3DestinationSchema.shape.sseKmsKeyId.describe('The KMS key for server-side encryption.'),
 });
 
 export const clusterFileSchema = z
@@ -275,10 +277,12 @@ export const clusterFileSchema = z
     settings: settingEntries
       .prefault({})
       .describe('Omitted settings use their defaults, except record-changes, which keeps its current value.'),
-    proxy: proxyEntry
+    proxy: clusterFileProxySchema
       .optional()
       .describe('The HTTP proxy for alerts and S3, or "off". If omitted, the current settings are kept.'),
-    alerts: alertEntries.optional().describe('Where the nodes send alerts. If omitted, the current settings are kept.'),
+    alerts: clusterFileAlertsSchema
+      .optional()
+      .describe('Where the nodes send alerts. If omitted, the current settings are kept.'),
     backups: backupEntries.optional().describe('Scheduled backups. If omitted, the current settings are kept.'),
   })
   .meta({ title: 'Synod cluster file' });

@@ -3,8 +3,8 @@ import * as z from 'zod';
 import { baseCall } from './call.ts';
 import { MAX_CLUSTER_FILE_CHARACTERS } from './cluster-file-format.ts';
 import { clusterPlanSchema } from './clusters.ts';
-import { acceptDowngrade } from './downgrade.ts';
-import { membersPreviewSchema } from './members.ts';
+import { acceptedDowngradeSchema } from './downgrade.ts';
+import { membershipPreviewSchema } from './members.ts';
 import { clusterIdSchema, hostViewSchema, nameSchema } from './model.ts';
 import { operationStartedSchema } from './operations.ts';
 import { objectionsSchema } from './preview.ts';
@@ -19,12 +19,17 @@ const clusterFileInputSchema = z.object({
 export type ClusterFileInput = z.infer<typeof clusterFileInputSchema>;
 
 /** One step, which is an ordinary change with its preview. Its quorums assume that the earlier steps are done. */
-const clusterFileStepSchema = membersPreviewSchema.pick({ title: true, runs: true, quorums: true, stopsWrites: true });
+const clusterFileStepSchema = membershipPreviewSchema.pick({
+  title: true,
+  runs: true,
+  quorums: true,
+  stopsWrites: true,
+});
 export type ClusterFileStep = z.infer<typeof clusterFileStepSchema>;
 
 /** `path`: the file on the engine's computer. `goesTo`: the server to which the nodes present the file's secret. */
 const secretFileSchema = z.object({ path: z.string(), goesTo: z.string() });
-export type SecretFile = z.infer<typeof secretFileSchema>;
+export type ReferencedSecretFile = z.infer<typeof secretFileSchema>;
 
 const clusterFilePlanSchema = objectionsSchema.extend({
   name: nameSchema,
@@ -48,7 +53,8 @@ const clusterFilePlanSchema = objectionsSchema.extend({
 });
 export type ClusterFilePlan = z.infer<typeof clusterFilePlanSchema>;
 
-export const hasNothingToDo = ({ steps, newHosts }: ClusterFilePlan): boolean => steps.length + newHosts.length === 0;
+export const isClusterFilePlanEmpty = ({ steps, newHosts }: ClusterFilePlan): boolean =>
+  steps.length + newHosts.length === 0;
 
 export function describeSecretFiles({ secretFiles = [] }: ClusterFilePlan): string[] {
   return secretFiles.map(
@@ -77,10 +83,10 @@ export const clusterFileCalls = {
         /** Must repeat each name in `deletes`. */
         confirmNames: z.array(z.string().max(100)).max(100),
         acceptOutage: z.boolean(),
-        acceptDowngrade,
+        acceptDowngrade: acceptedDowngradeSchema,
         why: z.string().max(500).nullable(),
       }),
     )
     .output(operationStartedSchema),
 };
-export type ApplyFileRequest = z.infer<NonNullable<(typeof clusterFileCalls.apply)['~orpc']['inputSchema']>>;
+export type ApplyClusterFileRequest = z.infer<NonNullable<(typeof clusterFileCalls.apply)['~orpc']['inputSchema']>>;

@@ -2,21 +2,21 @@
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { clusterSettingsSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { timeoutBounds, boundedIntSchema } from '../../cluster-node/shared/contract/cluster/node-config.ts';
+import { paxosTimingBounds, boundedIntSchema } from '../../cluster-node/shared/contract/cluster/node-config.ts';
 import {
   adoptionRequestSchema,
   clusterAdoptionSchema,
   passphraseSchema,
-  sealedKeysSchema,
-  sharedClusterRecordSchema,
+  encryptedCaKeySchema,
+  clusterRecordStatusSchema,
 } from './adoption.ts';
 import { baseCall } from './call.ts';
 import { certificateFilesSchema } from './cas.ts';
-import { rotationRequestSchema } from './certificates.ts';
+import { certificateRotationRequestSchema } from './certificates.ts';
 import { consentSchema } from './consent.ts';
-import { acceptDowngrade } from './downgrade.ts';
+import { acceptedDowngradeSchema } from './downgrade.ts';
 import { hostNetworkSchema } from './host-network.ts';
-import { membersChangeSchema, membersPreviewSchema } from './members.ts';
+import { membershipChangeSchema, membershipPreviewSchema } from './members.ts';
 import { clusterIdSchema, folderSchema, hostIdSchema, nameSchema, installModeSchema } from './model.ts';
 import { operationStartedSchema } from './operations.ts';
 import { hostPlanSchema } from './plan.ts';
@@ -57,16 +57,16 @@ export type ClusterPlan = z.infer<typeof clusterPlanSchema>;
 
 const portSchema = z.number().int().min(1).max(65535).nullable();
 
-export const timeoutsSchema = z
+export const clusterTimeoutsSchema = z
   .object({
-    heartbeatMs: boundedIntSchema(timeoutBounds.heartbeatMs),
-    electionTimeoutMs: boundedIntSchema(timeoutBounds.electionTimeoutMs),
+    heartbeatMs: boundedIntSchema(paxosTimingBounds.heartbeatMs),
+    electionTimeoutMs: boundedIntSchema(paxosTimingBounds.electionTimeoutMs),
   })
   .refine((wanted) => wanted.electionTimeoutMs >= 3 * wanted.heartbeatMs, {
     message: 'the election timeout must be at least three heartbeats',
   });
 
-export const clusterRequestSchema = z.object({
+export const newClusterRequestSchema = z.object({
   name: nameSchema,
   hostIds: z.array(hostIdSchema).min(1).max(31),
   /** null: 2380 and 2379, or free ports on lab hosts. */
@@ -77,7 +77,7 @@ export const clusterRequestSchema = z.object({
   dataFolders: z.record(hostIdSchema, folderSchema).default({}),
   /** Ports for each host that should not use those above. */
   ports: z.record(hostIdSchema, z.object({ peerPort: portSchema, clientPort: portSchema })).optional(),
-  timeouts: timeoutsSchema.optional(),
+  timeouts: clusterTimeoutsSchema.optional(),
   /** Changes to `newClusterSettings`. */
   settings: settingsChangeSchema.optional(),
   /** The name of an intermediate that this console keeps. It signs the certificates that nodes show to clients. */
@@ -87,13 +87,13 @@ export const clusterRequestSchema = z.object({
 });
 
 /** The input type: fields with a default are optional. */
-export type ClusterRequest = z.input<typeof clusterRequestSchema>;
+export type NewClusterRequest = z.input<typeof newClusterRequestSchema>;
 
-const configureRequestSchema = timeoutsSchema.extend({
+const configureRequestSchema = clusterTimeoutsSchema.extend({
   clusterId: clusterIdSchema,
   settings: settingsChangeSchema.optional(),
 });
-export type ConfigureRequest = z.infer<typeof configureRequestSchema>;
+export type ConfigureClusterRequest = z.infer<typeof configureRequestSchema>;
 
 /** The user name is also used in file names. It cannot be the console's name, which contains a colon. */
 export const certificateUserSchema = z
@@ -106,7 +106,7 @@ const consent = consentSchema.optional();
 export const clusterCalls = {
   /** Plans a new cluster or changes to an existing one. Changes nothing on any host. */
   plan: baseCall
-    .input(z.union([clusterRequestSchema, z.object({ clusterId: clusterIdSchema })]))
+    .input(z.union([newClusterRequestSchema, z.object({ clusterId: clusterIdSchema })]))
     .output(clusterPlanSchema),
   /**
    * Carries out the plan for the cluster of this name. `plan`: the hash of that plan; refused if the hosts or the
@@ -122,11 +122,11 @@ export const clusterCalls = {
           .nullable(),
         why: z.string().max(500).nullable(),
         consent,
-        acceptDowngrade,
+        acceptDowngrade: acceptedDowngradeSchema,
       }),
     )
     .output(operationStartedSchema.extend({ clusterId: clusterIdSchema })),
-  create: baseCall.input(clusterRequestSchema).output(operationStartedSchema.extend({ clusterId: clusterIdSchema })),
+  create: baseCall.input(newClusterRequestSchema).output(operationStartedSchema.extend({ clusterId: clusterIdSchema })),
   /** Continues provisioning from the step that failed. */
   resume: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(operationStartedSchema),
   /** Restarts the nodes one at a time, the leader last. Refused while changes are pending. */
@@ -138,15 +138,15 @@ export const clusterCalls = {
    * replacement that was interrupted or paused.
    */
   rotateCertificates: baseCall
-    .input(rotationRequestSchema.extend({ clusterId: clusterIdSchema, consent }))
+    .input(certificateRotationRequestSchema.extend({ clusterId: clusterIdSchema, consent }))
     .output(operationStartedSchema),
   /** What a change of members would do, or why it is refused, from the latest observations. Changes nothing. */
-  previewMembers: baseCall.input(membersChangeSchema).output(membersPreviewSchema),
+  previewMembers: baseCall.input(membershipChangeSchema).output(membershipPreviewSchema),
   /** Makes one change of members. The same call again continues an interrupted one. */
   changeMembers: baseCall
     .input(
       z.object({
-        change: membersChangeSchema,
+        change: membershipChangeSchema,
         /** Must repeat the name of the node whose data is deleted. null when none is. */
         confirmName: z.string().nullable(),
         acceptOutage: z.boolean(),
@@ -171,7 +171,7 @@ export const clusterCalls = {
     }),
   ),
   /** Who is changing the cluster now, and whether this console knows the last change. Changes nothing. */
-  shared: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(sharedClusterRecordSchema),
+  shared: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(clusterRecordStatusSchema),
   /** Shows what `adopt` would take over. Changes nothing in this console or on the hosts. */
   lookToAdopt: baseCall.input(adoptionRequestSchema).output(clusterAdoptionSchema),
   /**
@@ -182,14 +182,14 @@ export const clusterCalls = {
   /** The authority's private key for another console, encrypted with the passphrase. */
   exportKeys: baseCall
     .input(z.object({ clusterId: clusterIdSchema, passphrase: passphraseSchema }))
-    .output(z.object({ sealed: sealedKeysSchema, authority: z.string() })),
+    .output(z.object({ sealed: encryptedCaKeySchema, authority: z.string() })),
   /** The result of `exportKeys` is in a file now, so this computer no longer has the only copy of that key. */
   noteKeysSaved: baseCall
     .input(z.object({ clusterId: clusterIdSchema, authority: z.string().max(200) }))
     .output(z.void()),
   /** Works before and after adopting the cluster. */
   importKeys: baseCall
-    .input(z.object({ sealed: sealedKeysSchema, passphrase: z.string().max(1000) }))
+    .input(z.object({ sealed: encryptedCaKeySchema, passphrase: z.string().max(1000) }))
     .output(z.object({ clusterId: clusterIdSchema, name: nameSchema, authority: z.string() })),
   /**
    * First the history of the last `windowMs`, then one sample a second. The console itself calls `history.live`; this

@@ -1,6 +1,6 @@
 /** What an operator accepts: the facts that a preview showed. Each step that stops a node checks them again. */
 import * as z from 'zod';
-import { activeLimitSchema } from '../../cluster-node/shared/contract/clients/client-limits.ts';
+import { activeClientLimitSchema } from '../../cluster-node/shared/contract/clients/client-limits.ts';
 import { type ClusterView, clusterIdSchema, nodeIdSchema } from './model.ts';
 
 export const consentSchema = z.object({
@@ -16,7 +16,7 @@ export const consentSchema = z.object({
   /** Identifies the unfinished change that the `abandon` action discards. */
   abandons: z.string().max(4000).optional(),
   /** The limit on a client that the change replaces or removes. null: there was none. */
-  replacesLimit: activeLimitSchema.nullable().optional(),
+  replacesLimit: activeClientLimitSchema.nullable().optional(),
 });
 
 const count = z.number().int().min(0);
@@ -67,26 +67,31 @@ export const engineConsentSchema = consentSchema.extend({
     .optional(),
 });
 export type Consent = z.infer<typeof engineConsentSchema>;
-export type DataConsent = Consent & { data: NonNullable<Consent['data']> };
+export type DataLossConsent = Consent & { data: NonNullable<Consent['data']> };
 
-export function consentToData(about: Pick<DataConsent, 'clusterId' | 'generation' | 'members' | 'data'>): DataConsent {
+export function consentToDataLoss(
+  about: Pick<DataLossConsent, 'clusterId' | 'generation' | 'members' | 'data'>,
+): DataLossConsent {
   return { ...about, serving: [], outage: true };
 }
 
-export function fromRestoreConsent(clusterId: string, { generation, nodeIds, ...data }: RestoreConsent): DataConsent {
-  return consentToData({ clusterId, generation, members: nodeIds, data });
+export function fromRestoreConsent(
+  clusterId: string,
+  { generation, nodeIds, ...data }: RestoreConsent,
+): DataLossConsent {
+  return consentToDataLoss({ clusterId, generation, members: nodeIds, data });
 }
 
-export function asRestoreConsent({ generation, members, data }: DataConsent): RestoreConsent {
+export function asRestoreConsent({ generation, members, data }: DataLossConsent): RestoreConsent {
   return { generation, source: data.source ?? '', nodeIds: members, away: data.away, continues: data.continues };
 }
 
-export function fromRecoveryConsent(clusterId: string, given: RecoveryConsent): DataConsent {
+export function fromRecoveryConsent(clusterId: string, given: RecoveryConsent): DataLossConsent {
   const { generation, away, continues, ...kept } = given;
-  return consentToData({ clusterId, generation, members: [], data: { away, continues, kept } });
+  return consentToDataLoss({ clusterId, generation, members: [], data: { away, continues, kept } });
 }
 
-export function asRecoveryConsent({ generation, data: { away, continues, kept } }: DataConsent): RecoveryConsent {
+export function asRecoveryConsent({ generation, data: { away, continues, kept } }: DataLossConsent): RecoveryConsent {
   return { generation, keptUpTo: 0, lostSlots: 0, isComplete: false, ...kept, away, continues };
 }
 

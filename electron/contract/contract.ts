@@ -10,9 +10,9 @@ import { auditCalls } from './audit.ts';
 import { backupCalls } from './backup.ts';
 import { bundleCalls } from './bundle.ts';
 import { caCalls } from './cas.ts';
-import { causeCalls } from './causes.ts';
-import { clientCalls } from './clients.ts';
-import { changeListCalls } from './change-list.ts';
+import { incidentCauseCalls } from './causes.ts';
+import { clientUsageCalls } from './clients.ts';
+import { keyChangeListCalls } from './change-list.ts';
 import { clusterFileCalls } from './cluster-files.ts';
 import { clusterCalls } from './clusters.ts';
 import { drillCalls } from './drills.ts';
@@ -20,12 +20,12 @@ import { eventCalls } from './events.ts';
 import { fleetCalls } from './fleet.ts';
 import { historyCalls } from './history.ts';
 import { hostChangeCalls } from './host-change.ts';
-import { healthCalls } from './host-health.ts';
+import { hostHealthCalls } from './host-health.ts';
 import { hostCalls } from './hosts.ts';
 import { incidentCalls } from './incidents.ts';
 import { inventoryCalls } from './inventory.ts';
-import { journalCalls, nodeCalls } from './journal.ts';
-import { keyFileCalls } from './key-file.ts';
+import { journalCalls, nodeLogCalls } from './journal.ts';
+import { keyImportExportCalls } from './key-file.ts';
 import { keyHistoryCalls } from './key-history.ts';
 import { keySearchCalls } from './key-search.ts';
 import { keyUndoCalls } from './key-undo.ts';
@@ -34,7 +34,7 @@ import { labCalls } from './lab.ts';
 import { leaseCalls } from './leases.ts';
 import { maintenanceCalls } from './maintenance.ts';
 import { operationCalls } from './operations.ts';
-import { planCalls } from './planned-steps.ts';
+import { plannedStepsCalls } from './planned-steps.ts';
 import { preflightCalls } from './preflight.ts';
 import { probeCalls } from './probes.ts';
 import { promptCalls } from './prompts.ts';
@@ -51,11 +51,18 @@ export const contract = {
   maintenance: maintenanceCalls,
   prompts: promptCalls,
   clusters: clusterCalls,
-  plans: planCalls,
+  plans: plannedStepsCalls,
   clusterFiles: clusterFileCalls,
   backups: backupCalls,
   restores: restoreCalls,
-  kv: { ...kvCalls, ...keySearchCalls, ...keyHistoryCalls, ...keyFileCalls, ...changeListCalls, ...keyUndoCalls },
+  kv: {
+    ...kvCalls,
+    ...keySearchCalls,
+    ...keyHistoryCalls,
+    ...keyImportExportCalls,
+    ...keyChangeListCalls,
+    ...keyUndoCalls,
+  },
   leases: leaseCalls,
   access: accessCalls,
   cas: caCalls,
@@ -65,18 +72,18 @@ export const contract = {
   operations: operationCalls,
   audit: auditCalls,
   events: eventCalls,
-  health: healthCalls,
+  health: hostHealthCalls,
   probes: probeCalls,
   history: historyCalls,
-  causes: causeCalls,
+  causes: incidentCauseCalls,
   alerts: alertCalls,
   incidents: incidentCalls,
   bundles: bundleCalls,
-  clients: clientCalls,
+  clients: clientUsageCalls,
   slots: slotCalls,
   journal: journalCalls,
   terminals: terminalCalls,
-  nodes: nodeCalls,
+  nodes: nodeLogCalls,
   lab: labCalls,
 } as const;
 

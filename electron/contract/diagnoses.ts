@@ -32,7 +32,7 @@ export const diagnosisSchema = z.object({
 export type Diagnosis = z.infer<typeof diagnosisSchema>;
 
 /** A future risk, which does not affect the health. An unknown kind from a later release is read as the milder kind. */
-export const cautionSchema = diagnosisSchema.omit({ level: true }).extend({
+export const healthCautionSchema = diagnosisSchema.omit({ level: true }).extend({
   kind: z
     .enum([
       'endsAtLogout',
@@ -46,10 +46,10 @@ export const cautionSchema = diagnosisSchema.omit({ level: true }).extend({
     ])
     .catch('downAfterReboot'),
 });
-export type Caution = z.infer<typeof cautionSchema>;
+export type HealthCaution = z.infer<typeof healthCautionSchema>;
 
 /** What Synod itself is doing to a cluster, or has left undone. */
-export const managedChangeSchema = z.object({
+export const managedChangeStatusSchema = z.object({
   state: z.enum(['running', 'blocking', 'interrupted', 'unapplied', 'maintenance']).catch('interrupted'),
   text: z.string(),
   /** The first remedy continues the change, or ends the maintenance. `abandonChange` follows where that is possible. */

@@ -8,7 +8,7 @@ export const downgradeSchema = z.object({ from: version, to: version });
 export type Downgrade = z.infer<typeof downgradeSchema>;
 
 /** A call's input: the preview's `downgrade`, once the operator has confirmed it. */
-export const acceptDowngrade = downgradeSchema.optional();
+export const acceptedDowngradeSchema = downgradeSchema.optional();
 
 const versionOf = (release: string) => /^\d+\.\d+\.\d+/.exec(release)?.[0] ?? null;
 const compare = (a: string, b: string) => a.localeCompare(b, 'en', { numeric: true });

@@ -5,13 +5,13 @@
  * has no values in one half of an interval, that row stays unknown. A state, such as the leader, is merged within each
  * half by its metric's rule.
  */
-import { type MergeRule, mergeRuleOf, splitSeriesKey } from './metrics.ts';
+import { type SampleMergeRule, sampleMergeRuleOf, splitSeriesKey } from './metrics.ts';
 import type { SeriesBatch } from './series.ts';
 
 type Columns = Pick<SeriesBatch, 'atUnixMs' | 'series'>;
 
 /** Series with a common time axis. NaN: unknown. */
-export interface RawColumns {
+export interface RawSeriesColumns {
   readonly atUnixMs: Float64Array;
   readonly series: ReadonlyMap<string, Float64Array>;
 }
@@ -26,10 +26,10 @@ interface Span {
  * Returns at most `maxPoints` rows (at least 2). Shorter columns are returned unchanged. `mean`: each row is the
  * mean of its half of an interval instead, except for states.
  */
-export function downsample(columns: RawColumns, maxPoints: number, mean = false): Columns {
+export function downsample(columns: RawSeriesColumns, maxPoints: number, mean = false): Columns {
   const { atUnixMs, series } = columns;
   const length = atUnixMs.length;
-  if (length <= maxPoints) return toColumns(columns);
+  if (length <= maxPoints) return toSeriesColumns(columns);
   const buckets = Math.max(1, Math.floor(maxPoints / 2));
   const spans = Array.from({ length: buckets }, (_, bucket) => {
     const start = Math.floor((bucket * length) / buckets);
@@ -40,7 +40,7 @@ export function downsample(columns: RawColumns, maxPoints: number, mean = false)
     atUnixMs: spans.flatMap(({ start, middle }) => [atUnixMs[start] ?? 0, atUnixMs[middle] ?? 0]),
     series: Object.fromEntries(
       [...series].map(([key, values]) => {
-        const rule = mergeRuleOf(splitSeriesKey(key).metric);
+        const rule = sampleMergeRuleOf(splitSeriesKey(key).metric);
         const merge = rule.isState ? states : mean ? means : extremes;
         return [key, spans.flatMap((span) => merge(values, span, rule).map(orNull))];
       }),
@@ -49,7 +49,7 @@ export function downsample(columns: RawColumns, maxPoints: number, mean = false)
 }
 
 /** Returns all rows. */
-export function toColumns({ atUnixMs, series }: RawColumns): Columns {
+export function toSeriesColumns({ atUnixMs, series }: RawSeriesColumns): Columns {
   return {
     atUnixMs: [...atUnixMs],
     series: Object.fromEntries([...series].map(([key, values]) => [key, Array.from(values, orNull)])),
@@ -70,7 +70,7 @@ function means(values: Float64Array, span: Span): number[] {
   return knownHalves(values, span).map((half) => half.reduce((sum, value) => sum + value, 0) / half.length);
 }
 
-function states(values: Float64Array, span: Span, { low }: MergeRule): number[] {
+function states(values: Float64Array, span: Span, { low }: SampleMergeRule): number[] {
   return knownHalves(values, span).map((half) => half.reduce((kept, value) => low(kept, value), half[0] ?? Number.NaN));
 }
 

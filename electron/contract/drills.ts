@@ -5,19 +5,19 @@ import { clusterIdSchema, operationIdSchema } from './model.ts';
 import { operationStartedSchema } from './operations.ts';
 import { objectionsSchema } from './preview.ts';
 
-export const MAX_SEED = 0xffffffff;
+export const MAX_DRILL_SEED = 0xffffffff;
 export const MAX_DRILL_CHARACTERS = 100_000;
 export const MAX_SIMULATED_NODES = 15;
-export const MAX_REPEATS = 1000;
+export const MAX_DRILL_REPETITIONS = 1000;
 
 /** The seed of a repetition. The first one has `index` 0. */
-export const seedOfRepetition = (seed: number, index: number): number => (seed + index) % (MAX_SEED + 1);
+export const seedOfRepetition = (seed: number, index: number): number => (seed + index) % (MAX_DRILL_SEED + 1);
 
 /** `notInjected`: a step was not done, or had no effect. `unknown`: the figures do not decide. Only `pass` succeeds. */
 const drillVerdictSchema = z.enum(['pass', 'fail', 'aborted', 'notInjected', 'unknown']);
 export type DrillVerdict = z.infer<typeof drillVerdictSchema>;
 
-export const verdictLabels: Record<DrillVerdict, string> = {
+export const drillVerdictLabels: Record<DrillVerdict, string> = {
   pass: 'Passed',
   fail: 'Failed',
   aborted: 'Aborted',
@@ -31,24 +31,24 @@ export const LATE_WRITES_EXPLANATION =
 export const expectationLabel = (holds: boolean | null): string => (holds === null ? 'unknown' : holds ? 'yes' : 'NO');
 
 /** A cluster's measured latencies. Together with its timeouts, they convert a limit such as "2 failovers" into a time. */
-export const latenciesSchema = z.object({
+export const clusterLatenciesSchema = z.object({
   syncMs: z.number().nonnegative(),
   /** Between nodes. */
   roundTripMs: z.number().nonnegative(),
   /** Between the console, where the clients run, and its farthest host. */
   clientRoundTripMs: z.number().nonnegative(),
 });
-export type Latencies = z.infer<typeof latenciesSchema>;
+export type ClusterLatencies = z.infer<typeof clusterLatenciesSchema>;
 
 export const drillInputSchema = z.object({
   text: z.string().max(MAX_DRILL_CHARACTERS),
   /** What messages call the file. */
   source: z.string().max(4096),
   /** The random seed for targets, times and load. */
-  seed: z.number().int().min(0).max(MAX_SEED),
+  seed: z.number().int().min(0).max(MAX_DRILL_SEED),
   clusterId: clusterIdSchema,
   /** The latencies from a preview, so that its limits apply. Default: the current latencies. */
-  latencies: latenciesSchema.optional(),
+  latencies: clusterLatenciesSchema.optional(),
 });
 export type DrillInput = z.infer<typeof drillInputSchema>;
 
@@ -94,7 +94,7 @@ const entrySchema = z.object({
   names: z.enum(['nodes', 'hosts']).optional(),
   isOptional: z.boolean().optional(),
 });
-export type DrillEntry = z.infer<typeof entrySchema>;
+export type DrillGrammarEntry = z.infer<typeof entrySchema>;
 
 /** The entries that a drill's file may have in each place, for an editor's completion. */
 const grammarSchema = z.object({
@@ -115,7 +115,7 @@ const drillPreviewSchema = objectionsSchema.extend({
   /** What each fault means for the quorum and for writes, up to the first that stops them. */
   effects: z.array(z.object({ step: z.string(), text: z.string() })).optional(),
   expects: z.array(z.string()),
-  latencies: latenciesSchema.optional(),
+  latencies: clusterLatenciesSchema.optional(),
   aborts: z.array(z.string()),
   /** The refusals that are about one step, with its line in the file. */
   refusedLines: z.array(z.object({ line: z.number().int(), message: z.string() })).optional(),
@@ -195,7 +195,7 @@ const diskAfterBootSchema = z.object({
   /** The drives under the node's data. Empty: unknown. */
   drives: z.array(z.object({ device: z.string(), model: z.string().nullable(), serial: z.string().nullable() })),
 });
-export type DiskAfterBoot = z.infer<typeof diskAfterBootSchema>;
+export type DiskCheckAfterBoot = z.infer<typeof diskAfterBootSchema>;
 
 const drillMetricsSchema = z.object({
   operations: z.number().int(),
@@ -310,7 +310,7 @@ export type DrillReport = z.infer<typeof drillReportSchema>;
 
 /** `svg` is a whole image that needs no other file. */
 const drillPictureSchema = z.object({ title: z.string(), svg: z.string() });
-export type DrillPicture = z.infer<typeof drillPictureSchema>;
+export type DrillReportSvg = z.infer<typeof drillPictureSchema>;
 
 /** A report as people read it. */
 const drillPageSchema = z.object({
@@ -330,7 +330,7 @@ const drillPageSchema = z.object({
   /** The command that repeats the run. */
   again: z.string(),
 });
-export type DrillPage = z.infer<typeof drillPageSchema>;
+export type RenderedDrillReport = z.infer<typeof drillPageSchema>;
 
 const liveDrillSchema = drillMetricsSchema.pick({ writes: true, errors: true, writeGapMs: true }).extend({
   /** Time since the last acknowledged write. */

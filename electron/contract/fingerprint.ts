@@ -2,7 +2,7 @@
 import type { ParseFailure } from './quantities.ts';
 
 /** Reads a SHA-256 fingerprint in the formats of ssh-keygen, cloud consoles and others. Returns ssh-keygen's format. */
-export function readFingerprint(typed: string): string | ParseFailure {
+export function parseSshFingerprint(typed: string): string | ParseFailure {
   const text = typed.trim();
   // Accepts a whole line of `ssh-keygen -l` too.
   const written = /(?:^|\s)SHA-?256:(\S+)/i.exec(text)?.[1] ?? text;

@@ -103,7 +103,10 @@ export const memberTenureSchema = z.object({
 });
 export type MemberTenure = z.infer<typeof memberTenureSchema>;
 
-export function isPresentIn({ joinedAtUnixMs = 0, leftAtUnixMs = Infinity }: MemberTenure, period: Period): boolean {
+export function wasMemberDuring(
+  { joinedAtUnixMs = 0, leftAtUnixMs = Infinity }: MemberTenure,
+  period: Period,
+): boolean {
   return joinedAtUnixMs <= period.toUnixMs && leftAtUnixMs >= period.fromUnixMs;
 }
 

@@ -3,8 +3,8 @@ import * as z from 'zod';
 import { addressInputSchema } from './address.ts';
 import { baseCall } from './call.ts';
 import { consentSchema } from './consent.ts';
-import { networkChangeSchema } from './host-network.ts';
-import { jumpHostsInputSchema, hostAuthSchema, transportSchema } from './login.ts';
+import { hostNetworkChangeSchema } from './host-network.ts';
+import { jumpHostsInputSchema, hostAuthSchema, sshTransportSchema } from './login.ts';
 import { hostAddressSchema, hostIdSchema, hostViewSchema, operationIdSchema } from './model.ts';
 import { changePreviewSchema } from './preview.ts';
 import { remediesSchema } from './remedies.ts';
@@ -21,8 +21,8 @@ export const hostChangeSchema = z.object({
   auth: hostAuthSchema.optional(),
   alias: z.string().min(1).max(253).nullable().optional(),
   via: jumpHostsInputSchema.nullable().optional(),
-  transport: transportSchema.optional(),
-  ...networkChangeSchema.shape,
+  transport: sshTransportSchema.optional(),
+  ...hostNetworkChangeSchema.shape,
   /** Password or passphrase for the new login. The engine keeps it in memory only. */
   secret: z.string().min(1).optional(),
   /** Expected host key, when none is known yet. A key that differs from a known one is refused anyway. */
@@ -42,7 +42,7 @@ export const hostChangePreviewSchema = changePreviewSchema.extend({
 });
 export type HostChangePreview = z.infer<typeof hostChangePreviewSchema>;
 
-export const hostChangedSchema = z.object({
+export const hostChangeResultSchema = z.object({
   host: hostViewSchema,
   /** One operation for each cluster that is updated. */
   operationIds: z.array(operationIdSchema),
@@ -56,5 +56,5 @@ export const hostChangeCalls = {
   /** What the change would do. Logs in with the new settings, but changes nothing. */
   previewChange: baseCall.input(hostChangeSchema).output(hostChangePreviewSchema),
   /** Refused unless the new settings lead to the same machine. */
-  change: baseCall.input(hostChangeSchema).output(hostChangedSchema),
+  change: baseCall.input(hostChangeSchema).output(hostChangeResultSchema),
 };

@@ -1,8 +1,12 @@
 /** Health of a host and its disks. Every level comes with its reasons, and everything unknown is listed. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { type NetworkCard, devicesSchema, formatSpeed } from '../../cluster-node/shared/contract/host/devices.ts';
-import { driveHealthSchema, hardwareSchema } from '../../cluster-node/shared/contract/host/hardware.ts';
+import {
+  type NetworkCard,
+  hostDevicesSchema,
+  formatLinkSpeed,
+} from '../../cluster-node/shared/contract/host/devices.ts';
+import { driveHealthSchema, hardwareReadingsSchema } from '../../cluster-node/shared/contract/host/hardware.ts';
 import { type NeighbourProcess, neighbourProcessSchema } from '../../cluster-node/shared/contract/calls/recording.ts';
 import { diskSampleSchema } from '../../cluster-node/shared/contract/calls/sample.ts';
 import { hostReportSchema } from '../../cluster-node/shared/contract/host/host-report.ts';
@@ -11,7 +15,7 @@ import { baseCall } from './call.ts';
 import { jsonDiffSchema } from './json-diff.ts';
 import { healthSchema } from './diagnoses.ts';
 import { hostIdSchema, nodeIdSchema } from './model.ts';
-import type { Columns } from './tables.ts';
+import type { TableColumns } from './tables.ts';
 
 export const healthReasonSchema = z.object({
   level: z.enum(['warn', 'bad']),
@@ -71,7 +75,7 @@ const hardwareMonitoringSchema = z.object({
 });
 export type HardwareMonitoring = z.infer<typeof hardwareMonitoringSchema>;
 
-export function describeMonitoring({ node, cluster, sendsAlerts, report }: HardwareMonitoring): string {
+export function describeHardwareMonitoring({ node, cluster, sendsAlerts, report }: HardwareMonitoring): string {
   const who = `${node} of ${cluster}`;
   if (report === null)
     return `It is unknown what ${who} monitors: the node does not respond or runs an earlier release.`;
@@ -88,7 +92,7 @@ export function describeMonitoring({ node, cluster, sendsAlerts, report }: Hardw
 
 export const hostHealthSchema = hostHealthSummarySchema.extend({
   disks: z.array(diskSampleSchema.extend({ forecast: diskForecastSchema })),
-  hardware: hardwareSchema.nullable(),
+  hardware: hardwareReadingsSchema.nullable(),
   /** null if `hardware` is null. */
   hardwareAtUnixMs: z.number().nullable(),
   drives: z.array(driveHealthSchema),
@@ -96,7 +100,7 @@ export const hostHealthSchema = hostHealthSummarySchema.extend({
   /** Why some or all drives could not be read. null: all were read, or nobody tried. */
   drivesUnknown: z.string().nullable(),
   /** One for each node on the host. Missing: not read, or too long ago. */
-  devices: z.array(devicesSchema).optional(),
+  devices: z.array(hostDevicesSchema).optional(),
   devicesAtUnixMs: z.number().optional(),
   /** Missing for engines of earlier releases. */
   watches: z.array(hardwareMonitoringSchema).optional(),
@@ -117,13 +121,15 @@ export const hostHealthSchema = hostHealthSummarySchema.extend({
 });
 export type HostHealth = z.infer<typeof hostHealthSchema>;
 
-export const networkCardColumns: Columns<NetworkCard> = {
+export const networkCardColumns: TableColumns<NetworkCard> = {
   interface: (one) => one.name,
   bond: (one) => one.bond ?? '–',
   link: ({ link, isOutsideAggregator }) => (link === 'down' && isOutsideAggregator ? 'not aggregated' : link),
   speed: ({ link, speed, bestSpeed }) => {
     if (link !== 'up') return '–';
-    return speed && `${formatSpeed(speed)}${bestSpeed && bestSpeed > speed ? `, was ${formatSpeed(bestSpeed)}` : ''}`;
+    return (
+      speed && `${formatLinkSpeed(speed)}${bestSpeed && bestSpeed > speed ? `, was ${formatLinkSpeed(bestSpeed)}` : ''}`
+    );
   },
   'errors since boot': (one) => one.errors,
 };
@@ -132,7 +138,7 @@ export function describeProcessUsage({ resource, amount }: NeighbourProcess): st
   return resource === 'cpu' ? formatPercent(amount) : `${formatBytes(amount)}${resource === 'disk' ? '/s' : ''}`;
 }
 
-export const healthCalls = {
+export const hostHealthCalls = {
   /** The health of every host. */
   list: baseCall.output(z.array(hostHealthSummarySchema)),
   /** The result of `list`, now and after each change, at most every two seconds. Read it with `fromJsonDiffs`. */

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { baseCall } from './call.ts';
 import { hostRemovalPreviewSchema, hostRemovalSchema } from './host-removal.ts';
 import { labelsChangeSchema } from './labels.ts';
-import { configuredHostSchema, jumpHostsInputSchema, transportSchema } from './login.ts';
+import { sshConfigHostSchema, jumpHostsInputSchema, sshTransportSchema } from './login.ts';
 import { failureSchema, hostInputSchema, hostIdSchema, hostViewSchema } from './model.ts';
 
 export const hostCalls = {
@@ -16,7 +16,7 @@ export const hostCalls = {
     .input(
       z.object({
         hostId: hostIdSchema,
-        transport: transportSchema.optional(),
+        transport: sshTransportSchema.optional(),
         via: jumpHostsInputSchema.nullable().optional(),
       }),
     )
@@ -36,9 +36,9 @@ export const hostCalls = {
     )
     .output(hostViewSchema),
   /** The SSH configuration's settings for this name. A name that is not in it counts as an address. */
-  resolve: baseCall.input(z.object({ alias: z.string().min(1).max(253) })).output(configuredHostSchema),
+  resolve: baseCall.input(z.object({ alias: z.string().min(1).max(253) })).output(sshConfigHostSchema),
   /** The hosts in the SSH configuration, without patterns. */
-  listConfigured: baseCall.output(z.array(configuredHostSchema)),
+  listConfigured: baseCall.output(z.array(sshConfigHostSchema)),
   /** The hosts that `listConfigured` leaves out, because their entry cannot be used. */
   listUnreadable: baseCall.output(z.array(z.object({ alias: z.string(), failure: failureSchema }))),
   /** Asks the host for its nodes. Changes nothing. */

@@ -3,7 +3,7 @@ import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { incidentKinds } from '../../cluster-node/shared/contract/common/conditions.ts';
 import { auditEntrySchema } from './audit.ts';
-import { awaitedClusterSchema, baseCall } from './call.ts';
+import { optionalClusterInputSchema, baseCall } from './call.ts';
 import { jsonDiffSchema } from './json-diff.ts';
 import { membershipPeriodSchema, type MemberTenure } from './history.ts';
 import { journalEntrySchema } from './journal.ts';
@@ -102,7 +102,7 @@ export const clusterPeriodSchema = z
   .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs, { message: 'the period must start before it ends' });
 export type ClusterPeriod = z.infer<typeof clusterPeriodSchema>;
 
-export const MAX_OUTLINED_MEMBERS = 64;
+export const MAX_CLUSTER_OUTLINE_MEMBERS = 64;
 
 /** A cluster's nodes and hosts, as far as charts and journal need them. */
 export const clusterOutlineSchema = z.object({
@@ -115,23 +115,23 @@ export const clusterOutlineSchema = z.object({
         mountPoints: z.array(z.string()).max(8),
       }),
     )
-    .max(MAX_OUTLINED_MEMBERS),
+    .max(MAX_CLUSTER_OUTLINE_MEMBERS),
 });
 export type ClusterOutline = z.infer<typeof clusterOutlineSchema>;
 
 /** Maximum length of each list in `PeriodActivity`. */
-export const MAX_ACTIVITY_ITEMS = 1000;
+export const MAX_PERIOD_ACTIVITY_ITEMS = 1000;
 
 export const periodActivitySchema = z.object({
   outline: clusterOutlineSchema,
-  incidents: z.array(incidentSchema).max(MAX_ACTIVITY_ITEMS),
-  notes: z.array(incidentNoteSchema).max(MAX_ACTIVITY_ITEMS),
+  incidents: z.array(incidentSchema).max(MAX_PERIOD_ACTIVITY_ITEMS),
+  notes: z.array(incidentNoteSchema).max(MAX_PERIOD_ACTIVITY_ITEMS),
   /** Oldest first. */
-  events: z.array(timelineEventSchema.extend({ atUnixMs: unixMsSchema })).max(MAX_ACTIVITY_ITEMS),
+  events: z.array(timelineEventSchema.extend({ atUnixMs: unixMsSchema })).max(MAX_PERIOD_ACTIVITY_ITEMS),
   /** Newest first. */
-  actions: z.array(auditEntrySchema.extend({ startedAtUnixMs: unixMsSchema })).max(MAX_ACTIVITY_ITEMS),
+  actions: z.array(auditEntrySchema.extend({ startedAtUnixMs: unixMsSchema })).max(MAX_PERIOD_ACTIVITY_ITEMS),
   /** What is left out and why, one sentence each. */
-  missing: z.array(z.string()).max(MAX_ACTIVITY_ITEMS),
+  missing: z.array(z.string()).max(MAX_PERIOD_ACTIVITY_ITEMS),
 });
 export type PeriodActivity = z.infer<typeof periodActivitySchema>;
 
@@ -147,10 +147,10 @@ export const INCIDENT_MARGIN_MS = 30_000;
  * The period that is shown and explained for an incident: its duration plus half a minute on either side. A margin
  * stops halfway to an adjacent incident, because an explanation covers only the worst problem in its period.
  */
-export function periodAround(incident: Incident, nowUnixMs: number, known: readonly Incident[]) {
+export function periodAroundIncident(incident: Incident, nowUnixMs: number, known: readonly Incident[]) {
   const { beganAtUnixMs, clusterId } = incident;
   const endOf = ({ endedAtUnixMs }: Incident) => endedAtUnixMs ?? nowUnixMs;
-  const others = known.filter((one) => one.clusterId === clusterId && hasCause(one));
+  const others = known.filter((one) => one.clusterId === clusterId && isExplainableIncident(one));
   const marginMs = (gapMs: (other: Incident) => number) =>
     Math.min(INCIDENT_MARGIN_MS, ...others.map(gapMs).flatMap((ms) => (ms > 0 ? ms / 2 : [])));
   const beforeMs = marginMs((other) => beganAtUnixMs - endOf(other));
@@ -160,7 +160,7 @@ export function periodAround(incident: Incident, nowUnixMs: number, known: reado
 }
 
 /** Whether flight records can explain this kind of incident. They cannot explain certificate expiry, backups or growth. */
-export function hasCause({ kind }: Pick<Incident, 'kind'>): boolean {
+export function isExplainableIncident({ kind }: Pick<Incident, 'kind'>): boolean {
   return kind !== 'certificates' && kind !== 'backup' && kind !== 'growth';
 }
 
@@ -178,7 +178,7 @@ export function concernsCluster(
 
 export const incidentCalls = {
   /** Newest first. Before answering, searches the nodes' recordings for periods that the engine did not observe. */
-  list: baseCall.input(awaitedClusterSchema).output(z.array(incidentSchema)),
+  list: baseCall.input(optionalClusterInputSchema).output(z.array(incidentSchema)),
   /** Newest first for each cluster. */
   unsearched: baseCall.output(z.array(unsearchedPeriodSchema)),
   /** The known incidents, now and after each change. Read it with `fromJsonDiffs`. */

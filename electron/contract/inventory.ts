@@ -1,8 +1,8 @@
 /** Hosts in an Ansible inventory. The engine returns only their labels, addresses and SSH login, and never a password. */
 import * as z from 'zod';
 import { baseCall } from './call.ts';
-import { labelKeySchema, MAX_LABELS } from './labels.ts';
-import { configuredHostSchema, jumpHostsInputSchema } from './login.ts';
+import { labelKeySchema, MAX_HOST_LABELS } from './labels.ts';
+import { sshConfigHostSchema, jumpHostsInputSchema } from './login.ts';
 import { failureSchema, hostAddressSchema } from './model.ts';
 
 /** A path on the engine's computer. */
@@ -14,7 +14,7 @@ const pathSchema = z
 const VARIABLE = /^[A-Za-z_]\w{0,99}$/;
 
 /** Parses a comma-separated list of `LABEL=VARIABLE` or `VARIABLE`. Returns an error message if an item is invalid. */
-export function readLabelSources(text: string): Map<string, string> | string {
+export function parseInventoryLabelMap(text: string): Map<string, string> | string {
   const sources = new Map([
     ['site', 'site'],
     ['rack', 'rack'],
@@ -27,7 +27,7 @@ export function readLabelSources(text: string): Map<string, string> | string {
     if (variable.startsWith('ansible_')) return `${variable} is a built-in Ansible variable and may contain a secret`;
     sources.set(key, variable);
   }
-  return sources.size > MAX_LABELS ? `a host can have at most ${MAX_LABELS} labels` : sources;
+  return sources.size > MAX_HOST_LABELS ? `a host can have at most ${MAX_HOST_LABELS} labels` : sources;
 }
 
 export const inventoryRequestSchema = z.object({
@@ -47,7 +47,7 @@ export const inventoryRequestSchema = z.object({
     .string()
     .max(2000)
     .superRefine((text, context) => {
-      const sources = readLabelSources(text);
+      const sources = parseInventoryLabelMap(text);
       if (typeof sources === 'string') context.addIssue(sources);
     })
     .optional(),
@@ -58,7 +58,7 @@ export type InventoryRequest = z.infer<typeof inventoryRequestSchema>;
 const groupsSchema = z.array(z.string());
 
 /** `alias` is the name in the inventory. What the inventory does not set comes from the SSH configuration. */
-export const inventoryHostSchema = configuredHostSchema.extend({
+export const inventoryHostSchema = sshConfigHostSchema.extend({
   groups: groupsSchema,
   /** The input for `hosts.add`. */
   login: hostAddressSchema,

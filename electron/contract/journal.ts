@@ -1,7 +1,7 @@
 /** Logs of nodes and hosts, merged by the engine's clock. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { logEntrySchema, MAX_PAGE_LINES } from '../../cluster-node/shared/contract/calls/log-page.ts';
+import { processLogEntrySchema, MAX_LOG_PAGE_LINES } from '../../cluster-node/shared/contract/calls/log-page.ts';
 import { baseCall } from './call.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from './model.ts';
 
@@ -12,7 +12,7 @@ export const journalScopeSchema = z.discriminatedUnion('kind', [
 ]);
 export type JournalScope = z.infer<typeof journalScopeSchema>;
 
-export const journalEntrySchema = logEntrySchema.extend({
+export const journalEntrySchema = processLogEntrySchema.extend({
   /** Id of the node or host. */
   sourceId: z.string(),
   /** Time on the engine's clock. A line without a time gets the time of the line before it. */
@@ -57,7 +57,7 @@ const journalPageRequestSchema = z.object({
   from: journalCursorSchema,
   take: z.enum(['before', 'after']),
   /** Total for all sources. */
-  lines: z.number().int().min(1).max(MAX_PAGE_LINES),
+  lines: z.number().int().min(1).max(MAX_LOG_PAGE_LINES),
 });
 export type JournalPageRequest = z.infer<typeof journalPageRequestSchema>;
 
@@ -75,7 +75,7 @@ export const journalCalls = {
 } as const;
 
 /** The group `nodes` of the contract. */
-export const nodeCalls = {
+export const nodeLogCalls = {
   log: baseCall
     .input(z.object({ nodeId: nodeIdSchema, lines: z.number().int().min(1).max(2000) }))
     .output(z.object({ lines: z.array(z.string()) })),

@@ -1,12 +1,18 @@
 /** The calls behind export and import of keys. They carry pages; key-transfer.ts makes and reads the file. */
 import * as z from 'zod';
-import { leaseIdSchema, MAX_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { leaseIdSchema, MAX_INSPECTION_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { baseCall } from './call.ts';
-import { cursorSchema } from './key-search.ts';
-import { keyChangeSchema, prefixSchema, readRequestSchema, readResultSchema, revisionSchema } from './kv.ts';
+import { keyCursorSchema } from './key-search.ts';
+import {
+  keyWriteRequestSchema,
+  keyPrefixSchema,
+  kvReadRequestSchema,
+  kvReadResultSchema,
+  revisionSchema,
+} from './kv.ts';
 import { keyBytes } from './key-text.ts';
 
-export const MAX_IMPORT_BATCH = 2000;
+export const MAX_IMPORT_BATCH_KEYS = 2000;
 
 /** Unlike a typed key, it may be as long as a node allows. */
 const storedKeySchema = z
@@ -16,30 +22,30 @@ const storedKeySchema = z
 const keyValuePairSchema = z.object({ key: storedKeySchema, value: z.base64(), lease: leaseIdSchema.nullable() });
 export type KeyValuePair = z.infer<typeof keyValuePairSchema>;
 
-const exportRequestSchema = readRequestSchema.extend({
-  prefix: prefixSchema,
-  from: cursorSchema,
+const exportRequestSchema = kvReadRequestSchema.extend({
+  prefix: keyPrefixSchema,
+  from: keyCursorSchema,
   /** The wanted size of the page. */
-  pageBytes: z.number().int().min(1).max(MAX_PAGE_BYTES).optional(),
+  pageBytes: z.number().int().min(1).max(MAX_INSPECTION_PAGE_BYTES).optional(),
 });
-export type ExportRequest = z.infer<typeof exportRequestSchema>;
-const exportPageSchema = readResultSchema.extend({
+export type KeyExportRequest = z.infer<typeof exportRequestSchema>;
+const exportPageSchema = kvReadResultSchema.extend({
   pairs: z.array(keyValuePairSchema),
-  next: cursorSchema,
+  next: keyCursorSchema,
   /** The number of keys on all pages. Present only on the first page. */
   total: z.number().int().min(0).optional(),
 });
-export type ExportPage = z.infer<typeof exportPageSchema>;
+export type KeyExportPage = z.infer<typeof exportPageSchema>;
 
 const count = z.number().int().min(0);
 /** Counts a file's keys by their state in the cluster: missing, same value, or different value. */
 const importCountsSchema = z.object({ missing: count, same: count, different: count });
-export type ImportCounts = z.infer<typeof importCountsSchema>;
+export type KeyImportCounts = z.infer<typeof importCountsSchema>;
 
-const batchSchema = keyChangeSchema.pick({ clusterId: true }).extend({
-  pairs: z.array(keyValuePairSchema).min(1).max(MAX_IMPORT_BATCH),
+const batchSchema = keyWriteRequestSchema.pick({ clusterId: true }).extend({
+  pairs: z.array(keyValuePairSchema).min(1).max(MAX_IMPORT_BATCH_KEYS),
 });
-export type ImportPreviewRequest = z.infer<typeof batchSchema>;
+export type KeyImportPreviewRequest = z.infer<typeof batchSchema>;
 const importComparisonSchema = z.object({
   revision: revisionSchema,
   tallies: importCountsSchema,
@@ -49,7 +55,7 @@ const importComparisonSchema = z.object({
   missing: z.array(z.string()),
   different: z.array(z.string()),
 });
-export type ImportComparison = z.infer<typeof importComparisonSchema>;
+export type KeyImportPreview = z.infer<typeof importComparisonSchema>;
 
 const importBatchSchema = batchSchema.extend({
   /** The preview's `existed`. The import stops at a key that has been deleted since the preview. */
@@ -60,19 +66,19 @@ const importBatchSchema = batchSchema.extend({
     .regex(/^a-\w{1,32}$/)
     .nullable(),
   fileName: z.string().max(255),
-  why: keyChangeSchema.shape.why,
+  why: keyWriteRequestSchema.shape.why,
   /** The number of keys in all batches, and the counts from the earlier batches. */
   total: count,
   before: importCountsSchema,
   /** The preview's revision. Differing values are overwritten unless they were written after it. null: overwrite nothing. */
   overwriteUpTo: revisionSchema.nullable(),
 });
-export type ImportBatch = z.infer<typeof importBatchSchema>;
+export type KeyImportBatch = z.infer<typeof importBatchSchema>;
 /** `tallies` and `outcome` include the batches before. */
 const importResultSchema = z.object({ importId: z.string(), tallies: importCountsSchema, outcome: z.string() });
-export type ImportResult = z.infer<typeof importResultSchema>;
+export type KeyImportResult = z.infer<typeof importResultSchema>;
 
-export const keyFileCalls = {
+export const keyImportExportCalls = {
   /** Ask for later pages at the revision of the first. */
   export: baseCall.input(exportRequestSchema).output(exportPageSchema),
   /** Changes nothing. */

@@ -4,21 +4,21 @@ import { keyVersionSchema } from '../../cluster-node/shared/contract/clients/ins
 import { baseCall } from './call.ts';
 import {
   archiveAccessSchema,
-  keyChangeSchema,
-  keyChangedSchema,
+  keyWriteRequestSchema,
+  keyWriteResultSchema,
   keySchema,
-  readRequestSchema,
-  readResultSchema,
+  kvReadRequestSchema,
+  kvReadResultSchema,
   revisionSchema,
   missingHistorySchema,
 } from './kv.ts';
 
 /** With a `revision`: the versions up to that one. */
-const versionsRequestSchema = readRequestSchema.extend({ key: keySchema, limit: z.number().int().min(1).max(1000) });
+const versionsRequestSchema = kvReadRequestSchema.extend({ key: keySchema, limit: z.number().int().min(1).max(1000) });
 export type KeyVersionsRequest = z.infer<typeof versionsRequestSchema>;
 
 /** Newest first. */
-const keyVersionsSchema = readResultSchema.extend({
+const keyVersionsSchema = kvReadResultSchema.extend({
   versions: z.array(keyVersionSchema),
   hasMore: z.boolean(),
   unread: missingHistorySchema.optional(),
@@ -26,7 +26,7 @@ const keyVersionsSchema = readResultSchema.extend({
 export type KeyVersions = z.infer<typeof keyVersionsSchema>;
 
 /** A key that does not exist at one of the revisions has no lines there. If it exists at neither, the call fails. */
-const diffRequestSchema = readRequestSchema
+const diffRequestSchema = kvReadRequestSchema
   .omit({ revision: true })
   .extend({ key: keySchema, from: revisionSchema, to: revisionSchema });
 export type KeyDiffRequest = z.infer<typeof diffRequestSchema>;
@@ -51,17 +51,20 @@ export function describeEmptyDiff({ missingAt }: ValueDiff): string {
   return `The key does not exist at revision ${missingAt}. At the other revision, its value is empty.`;
 }
 
-const keyRestoreSchema = keyChangeSchema.extend({
+const keyRestoreSchema = keyWriteRequestSchema.extend({
   /** The value that the key had at this revision is written again. */
   revision: revisionSchema,
   /** `modRevision` that the operator saw. 0: the key is deleted. */
   seenRevision: z.number().int().min(0),
   archive: archiveAccessSchema.optional(),
 });
-export type KeyRestore = z.infer<typeof keyRestoreSchema>;
+export type KeyRestoreRequest = z.infer<typeof keyRestoreSchema>;
 
 /** A restored value gets the lease that the key has now. */
-export function leaseWarnings(restored: { lease: string | null }, now: { lease: string | null } | undefined): string[] {
+export function keyRestoreLeaseWarnings(
+  restored: { lease: string | null },
+  now: { lease: string | null } | undefined,
+): string[] {
   const lease = now?.lease ?? null;
   if (lease === restored.lease) return [];
   if (lease === null) return ['The key had a lease. It is restored without a lease, so it will not expire.'];
@@ -72,5 +75,5 @@ export const keyHistoryCalls = {
   versions: baseCall.input(versionsRequestSchema).output(keyVersionsSchema),
   diff: baseCall.input(diffRequestSchema).output(valueDiffSchema),
   /** Fails like `put`. The key keeps its present lease, so a deleted key comes back without one. */
-  restore: baseCall.input(keyRestoreSchema).output(keyChangedSchema),
+  restore: baseCall.input(keyRestoreSchema).output(keyWriteResultSchema),
 };

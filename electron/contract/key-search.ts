@@ -1,46 +1,46 @@
 /** Queries for which a node scans all keys of a prefix. */
 import * as z from 'zod';
-import { MAX_SHOWN_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { MAX_LISTED_KEY_VALUE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { baseCall } from './call.ts';
 import { keyBytes } from './key-text.ts';
-import { prefixSchema, readRequestSchema, readResultSchema, revisionSchema } from './kv.ts';
+import { keyPrefixSchema, kvReadRequestSchema, kvReadResultSchema, revisionSchema } from './kv.ts';
 
 /** Written like a key. ASCII letters match in either case. */
-export const searchTextSchema = prefixSchema.refine(
-  (text) => (keyBytes(text)?.length ?? 0) <= MAX_SHOWN_BYTES,
+export const keySearchTextSchema = keyPrefixSchema.refine(
+  (text) => (keyBytes(text)?.length ?? 0) <= MAX_LISTED_KEY_VALUE_BYTES,
   'the search text can be at most 2,048 bytes long',
 );
 /** The previous response's `next`. It is not a key in the form of `keyText`. null: from the beginning. */
-export const cursorSchema = z.base64().nullable();
+export const keyCursorSchema = z.base64().nullable();
 
-const keySearchSchema = readRequestSchema.extend({
-  prefix: prefixSchema,
-  text: searchTextSchema,
+const keySearchSchema = kvReadRequestSchema.extend({
+  prefix: keyPrefixSchema,
+  text: keySearchTextSchema,
   /** The text may also be in the value. */
   inValues: z.boolean(),
   /** Only deleted keys whose last value is still in the history. */
   deleted: z.boolean(),
-  from: cursorSchema,
+  from: keyCursorSchema,
   limit: z.number().int().min(1).max(10_000),
 });
 export type KeySearch = z.infer<typeof keySearchSchema>;
 
-const keysFoundSchema = readResultSchema.extend({
+const keysFoundSchema = kvReadResultSchema.extend({
   /** Sorted. For a deleted key, `version` is 0 and `modRevision` is the revision of its deletion. */
   found: z.array(z.object({ key: z.string(), modRevision: revisionSchema, version: z.number().int() })),
   /** The number of keys scanned for this response. */
   looked: z.number().int(),
-  next: cursorSchema,
+  next: keyCursorSchema,
 });
-export type KeysFound = z.infer<typeof keysFoundSchema>;
+export type KeySearchResult = z.infer<typeof keysFoundSchema>;
 
-const sizesRequestSchema = readRequestSchema.extend({ prefix: prefixSchema, delimiter: z.string().min(1).max(8) });
+const sizesRequestSchema = kvReadRequestSchema.extend({ prefix: keyPrefixSchema, delimiter: z.string().min(1).max(8) });
 export type KeySizesRequest = z.infer<typeof sizesRequestSchema>;
 
 /** Bytes of keys and values, without history. */
 const sizeSchema = z.object({ keys: z.number().int(), bytes: z.number().int() });
 export type KeySize = z.infer<typeof sizeSchema>;
-const keySizesSchema = readResultSchema.extend({
+const keySizesSchema = kvReadResultSchema.extend({
   total: sizeSchema,
   /** The largest folders directly below the prefix, largest first. */
   folders: z.array(sizeSchema.extend({ prefix: z.string() })),

@@ -1,11 +1,11 @@
 /** Undoes key changes with new writes. The console and the command line share these calls, steps and texts. */
 import * as z from 'zod';
-import { inspectionCalls, MAX_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { inspectionCalls, MAX_INSPECTION_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import {
-  changeFilterSchema,
+  keyChangeFilterSchema,
   type UndoOutcome,
   skippedUndoOutcomes,
-  listedChangeSchema,
+  listedKeyChangeSchema,
   type UndoCounts,
   undoCountsSchema,
   writtenUndoOutcomes,
@@ -13,7 +13,13 @@ import {
 import { revisionSpansSchema } from '../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { baseCall } from './call.ts';
 import { formatKeyCount } from './change-list.ts';
-import { archiveAccessSchema, keyChangeSchema, patternsSchema, prefixSchema, revisionSchema } from './kv.ts';
+import {
+  archiveAccessSchema,
+  keyWriteRequestSchema,
+  keyPatternsSchema,
+  keyPrefixSchema,
+  revisionSchema,
+} from './kv.ts';
 import { clusterIdSchema } from './model.ts';
 import { changePreviewSchema } from './preview.ts';
 
@@ -22,21 +28,21 @@ const count = z.number().int().min(0);
 const undoPreviewRequestSchema = z.object({
   clusterId: clusterIdSchema,
   /** Only keys with this prefix are touched. */
-  prefix: prefixSchema,
+  prefix: keyPrefixSchema,
   /** Globs. If there are any, only keys that match one of them are touched. */
-  match: patternsSchema.optional(),
+  match: keyPatternsSchema.optional(),
   archive: archiveAccessSchema.optional(),
   target: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('revisions'), spans: revisionSpansSchema.min(1) }),
     /** The matching changes after this time, up to the revision `seen`. */
-    changeFilterSchema
+    keyChangeFilterSchema
       .pick({ by: true, onlyDeletions: true })
       .extend({ kind: z.literal('since'), atUnixMs: z.number().min(0).max(8e15) }),
   ]),
   /** The revision of an earlier preview, to go on with that undo. null: now. */
   seen: revisionSchema.nullable(),
 });
-export type UndoPreviewRequest = z.infer<typeof undoPreviewRequestSchema>;
+export type KeyUndoPreviewRequest = z.infer<typeof undoPreviewRequestSchema>;
 
 /**
  * The plan that the operator confirms. A key is skipped if it was modified after its changes in `spans`. No span ends
@@ -44,8 +50,8 @@ export type UndoPreviewRequest = z.infer<typeof undoPreviewRequestSchema>;
  */
 const undoPlanSchema = z.object({
   title: z.string().max(10_000),
-  prefix: prefixSchema,
-  match: patternsSchema.optional(),
+  prefix: keyPrefixSchema,
+  match: keyPatternsSchema.optional(),
   hidesTestKeys: z.boolean().optional(),
   spans: revisionSpansSchema,
   seen: revisionSchema,
@@ -54,14 +60,14 @@ const undoPlanSchema = z.object({
   /** False: the preview warned of the weaker guarantee of older nodes. Missing: use whatever the node supports. */
   isAtomic: z.boolean().optional(),
 });
-export type UndoPlan = z.infer<typeof undoPlanSchema>;
+export type KeyUndoPlan = z.infer<typeof undoPlanSchema>;
 
 const undoPreviewSchema = changePreviewSchema.extend({
   plan: undoPlanSchema,
   /** Keys are in the form of `keyText`. */
   tallies: undoCountsSchema,
   /** What is undone, if it is one revision. */
-  change: listedChangeSchema.nullable(),
+  change: listedKeyChangeSchema.nullable(),
   /** This console ran an earlier undo after the target time, so this undo may revert that one too. */
   coversUndo: z.boolean(),
   /** The authors of the changes that were selected by author or as deletions. */
@@ -69,7 +75,7 @@ const undoPreviewSchema = changePreviewSchema.extend({
   /** Sentences on what was selected, and where it was read. */
   notes: z.array(z.string()).optional(),
 });
-export type UndoPreview = z.infer<typeof undoPreviewSchema>;
+export type KeyUndoPreview = z.infer<typeof undoPreviewSchema>;
 
 const undoProgressSchema = z.object({
   undoId: z.string().regex(/^a-[a-z0-9]{1,32}$/),
@@ -86,19 +92,19 @@ const undoProgressSchema = z.object({
   /** The revision of the last transaction. null: there was none, or the undo is complete. */
   wroteAt: revisionSchema.nullable(),
   /** The size of the next transaction. */
-  pageBytes: count.max(MAX_PAGE_BYTES),
+  pageBytes: count.max(MAX_INSPECTION_PAGE_BYTES),
   /** The undo's progress, in a sentence. */
   outcome: z.string(),
 });
-export type UndoProgress = z.infer<typeof undoProgressSchema>;
+export type KeyUndoProgress = z.infer<typeof undoProgressSchema>;
 
-const undoRequestSchema = keyChangeSchema
+const undoRequestSchema = keyWriteRequestSchema
   .omit({ key: true })
   .extend({ plan: undoPlanSchema, archive: archiveAccessSchema.optional() });
-export type UndoRequest = z.infer<typeof undoRequestSchema>;
+export type KeyUndoRequest = z.infer<typeof undoRequestSchema>;
 /** `before`: the answer to the step before. null: this is the first. */
 const undoStepSchema = undoRequestSchema.extend({ before: undoProgressSchema.nullable() });
-export type UndoStep = z.infer<typeof undoStepSchema>;
+export type KeyUndoStep = z.infer<typeof undoStepSchema>;
 
 export const keyUndoCalls = {
   /** Fails with `noSuchRevision` if the history does not have the state before. */
@@ -108,11 +114,11 @@ export const keyUndoCalls = {
 };
 
 /** Runs the steps in order. A caller that stops iterating stops the undo between two steps. */
-export async function* runUndo(
-  step: (order: UndoStep) => Promise<UndoProgress>,
-  order: UndoRequest,
-): AsyncGenerator<UndoProgress> {
-  for (let before: UndoProgress | null = null; before?.next !== null; ) {
+export async function* runKeyUndo(
+  step: (order: KeyUndoStep) => Promise<KeyUndoProgress>,
+  order: KeyUndoRequest,
+): AsyncGenerator<KeyUndoProgress> {
+  for (let before: KeyUndoProgress | null = null; before?.next !== null; ) {
     before = await step({ ...order, before });
     yield before;
   }
@@ -120,11 +126,11 @@ export async function* runUndo(
 
 const sumOf = (tallies: UndoCounts, some: readonly UndoOutcome[]) =>
   some.reduce((sum, one) => sum + tallies[one].count, 0);
-export const keysToWrite = (tallies: UndoCounts): number => sumOf(tallies, writtenUndoOutcomes);
+export const undoWriteCount = (tallies: UndoCounts): number => sumOf(tallies, writtenUndoOutcomes);
 export const skippedKeyCount = (tallies: UndoCounts): number => sumOf(tallies, skippedUndoOutcomes);
 
 /** Why keys are skipped. Each phrase is printed after a count, such as "3 keys". */
-export const skipReasons = {
+export const undoSkipReasons = {
   writtenSince: 'written or deleted again since then',
   lock: 'used by a lock or an election',
   liveLease: 'with an active lease',
@@ -138,7 +144,7 @@ export function describeSkippedKeys(tallies: UndoCounts): string[] {
     .filter((fate) => tallies[fate].count > 0)
     .map(
       (fate) =>
-        `Skipped: ${formatKeyCount(tallies[fate].count)} ${skipReasons[fate]} (${formatExampleKeys(tallies[fate])}).`,
+        `Skipped: ${formatKeyCount(tallies[fate].count)} ${undoSkipReasons[fate]} (${formatExampleKeys(tallies[fate])}).`,
     );
 }
 

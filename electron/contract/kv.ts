@@ -2,9 +2,9 @@
 import * as z from 'zod';
 import { leaseIdSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import {
-  MAX_PATTERNS,
-  patternProblem,
-  TOO_MANY_PATTERNS,
+  MAX_KEY_PATTERNS,
+  keyPatternProblem,
+  TOO_MANY_PATTERNS_MESSAGE,
 } from '../../cluster-node/shared/contract/clients/key-selection.ts';
 import { baseCall } from './call.ts';
 import { keyBytes } from './key-text.ts';
@@ -13,24 +13,24 @@ import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
 /** Largest value that `put` takes, and the default limit of a node (etcd's). */
 export const MAX_VALUE_BYTES = 1.5 * 2 ** 20;
 /** No node holds a larger value, whatever its settings, and wherever its keys came from. */
-export const MAX_STORED_BYTES = 11 * 2 ** 20;
+export const MAX_STORED_VALUE_BYTES = 11 * 2 ** 20;
 
 /** In the form of `keyText`. */
-export const prefixSchema = z
+export const keyPrefixSchema = z
   .string()
   .max(8192)
   .refine((text) => keyBytes(text) !== null, String.raw`write a backslash as \\ and a byte as \x with two hex digits`);
-export const keySchema = prefixSchema.min(1, 'specify a key of at least one character');
+export const keySchema = keyPrefixSchema.min(1, 'specify a key of at least one character');
 
-export const patternsSchema = z
-  .array(prefixSchema.refine((pattern) => patternProblem(pattern) === null, 'specify a valid glob'))
-  .max(MAX_PATTERNS, TOO_MANY_PATTERNS);
+export const keyPatternsSchema = z
+  .array(keyPrefixSchema.refine((pattern) => keyPatternProblem(pattern) === null, 'specify a valid glob'))
+  .max(MAX_KEY_PATTERNS, TOO_MANY_PATTERNS_MESSAGE);
 
 /** Lets a call read compacted history from the archived log. `identity`: the text of age's file of secret keys. */
 export const archiveAccessSchema = z.object({ identity: z.string().max(65_536).optional() });
 export type ArchiveAccess = z.infer<typeof archiveAccessSchema>;
 /** Replaces the node's name in an answer from the archived log. */
-export const ARCHIVE_SOURCE = 'archive';
+export const ARCHIVE_SOURCE_NAME = 'archive';
 
 /** The parts of the history that a list does not cover. */
 export const missingHistorySchema = z.object({
@@ -42,7 +42,7 @@ export const missingHistorySchema = z.object({
 export type MissingHistory = z.infer<typeof missingHistorySchema>;
 
 export const revisionSchema = z.number().int().min(1);
-export const readRequestSchema = z.object({
+export const kvReadRequestSchema = z.object({
   clusterId: clusterIdSchema,
   /** The node whose local, possibly stale state is read. null: read all acknowledged writes, which needs a majority. */
   asKnownBy: nodeIdSchema.nullable(),
@@ -51,14 +51,14 @@ export const readRequestSchema = z.object({
   archive: archiveAccessSchema.optional(),
 });
 /** The node that answered, and the revision that was read. */
-export const readResultSchema = z.object({ nodeId: nodeIdSchema, node: nameSchema, revision: revisionSchema });
+export const kvReadResultSchema = z.object({ nodeId: nodeIdSchema, node: nameSchema, revision: revisionSchema });
 
-const keyListRequestSchema = readRequestSchema.extend({
-  prefix: prefixSchema,
+const keyListRequestSchema = kvReadRequestSchema.extend({
+  prefix: keyPrefixSchema,
   /** Keys that share a prefix up to this text are listed as one folder. null: list every key. */
   delimiter: z.string().min(1).max(8).nullable(),
   /** `next` of the previous page. null: the first page. */
-  from: prefixSchema.nullable(),
+  from: keyPrefixSchema.nullable(),
   /** Maximum number of entries. */
   limit: z.number().int().min(1).max(10_000),
 });
@@ -71,7 +71,7 @@ const keyEntrySchema = z.discriminatedUnion('kind', [
 ]);
 export type KeyEntry = z.infer<typeof keyEntrySchema>;
 
-const keyListSchema = readResultSchema.extend({
+const keyListSchema = kvReadResultSchema.extend({
   /** Sorted by key. */
   entries: z.array(keyEntrySchema),
   /** Number of keys with the prefix, from `from` on, including those in folders. */
@@ -81,10 +81,10 @@ const keyListSchema = readResultSchema.extend({
 });
 export type KeyList = z.infer<typeof keyListSchema>;
 
-const keyReadRequestSchema = readRequestSchema.extend({
+const keyReadRequestSchema = kvReadRequestSchema.extend({
   key: keySchema,
   /** Longer values are truncated to this length. */
-  valueBytesUpTo: z.number().int().min(0).max(MAX_STORED_BYTES),
+  valueBytesUpTo: z.number().int().min(0).max(MAX_STORED_VALUE_BYTES),
 });
 export type KeyReadRequest = z.infer<typeof keyReadRequestSchema>;
 
@@ -102,28 +102,28 @@ const keyValueSchema = z.object({
 });
 export type KeyValue = z.infer<typeof keyValueSchema>;
 /** `found` null: there is no such key. */
-const keyReadSchema = readResultSchema.extend({ found: keyValueSchema.nullable() });
-export type KeyRead = z.infer<typeof keyReadSchema>;
+const keyReadSchema = kvReadResultSchema.extend({ found: keyValueSchema.nullable() });
+export type KeyReadResult = z.infer<typeof keyReadSchema>;
 
-export const keyChangeSchema = z.object({
+export const keyWriteRequestSchema = z.object({
   clusterId: clusterIdSchema,
   key: keySchema,
   why: z.string().max(500).nullable(),
 });
-const keyPutSchema = keyChangeSchema.extend({
+const keyPutSchema = keyWriteRequestSchema.extend({
   value: z.base64().max(Math.ceil(MAX_VALUE_BYTES / 3) * 4, 'a value can be at most 1.5 MiB'),
   /** `modRevision` that the operator saw. 0: there was no such key. */
   seenRevision: z.number().int().min(0),
 });
-export type KeyPut = z.infer<typeof keyPutSchema>;
-const keyDeleteSchema = keyChangeSchema.extend({
+export type KeyPutRequest = z.infer<typeof keyPutSchema>;
+const keyDeleteSchema = keyWriteRequestSchema.extend({
   seenRevision: revisionSchema,
   /** Must repeat the key. */
   confirmKey: z.string(),
 });
-export type KeyDelete = z.infer<typeof keyDeleteSchema>;
+export type KeyDeleteRequest = z.infer<typeof keyDeleteSchema>;
 /** The revision that the change created. */
-export const keyChangedSchema = z.object({ revision: revisionSchema });
+export const keyWriteResultSchema = z.object({ revision: revisionSchema });
 
 export const kvCalls = {
   list: baseCall.input(keyListRequestSchema).output(keyListSchema),
@@ -132,6 +132,6 @@ export const kvCalls = {
    * `put` and `delete` change a key only if it is still as the operator saw it, and fail with `changedSince` otherwise.
    * `changeUnknown`: the change may have happened. After any other failure nothing was changed.
    */
-  put: baseCall.input(keyPutSchema).output(keyChangedSchema),
-  delete: baseCall.input(keyDeleteSchema).output(keyChangedSchema),
+  put: baseCall.input(keyPutSchema).output(keyWriteResultSchema),
+  delete: baseCall.input(keyDeleteSchema).output(keyWriteResultSchema),
 };

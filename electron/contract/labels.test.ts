@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { changedLabels, labelOf, readLabels, formatLabels } from './labels.ts';
+import { applyLabelsChange, labelOf, parseLabelList, formatLabels } from './labels.ts';
 
 it('reads labels in any case, and shows the site first', () => {
-  const labels = readLabels(' Feed=A,rack=R1  site=dc-1.east ');
+  const labels = parseLabelList(' Feed=A,rack=R1  site=dc-1.east ');
   expect(typeof labels === 'string' ? labels : formatLabels({ labels })).toEqual([
     'site=dc-1.east',
     'rack=r1',
@@ -21,10 +21,10 @@ it.for([
   'rack=a rack=b',
   `rack=${'x'.repeat(33)}`,
   nine,
-])('refuses %s', (text) => expect(readLabels(text)).toBeTypeOf('string'));
+])('refuses %s', (text) => expect(parseLabelList(text)).toBeTypeOf('string'));
 
 it('changes only the labels that are named', () => {
-  expect(changedLabels({ rack: 'r1', site: 'a' }, { rack: null, feed: 'b' })).toEqual({ site: 'a', feed: 'b' });
-  expect(changedLabels({ rack: 'r1' }, { rack: null })).toBeUndefined();
+  expect(applyLabelsChange({ rack: 'r1', site: 'a' }, { rack: null, feed: 'b' })).toEqual({ site: 'a', feed: 'b' });
+  expect(applyLabelsChange({ rack: 'r1' }, { rack: null })).toBeUndefined();
   expect(labelOf({ labels: {} }, 'constructor')).toBeUndefined();
 });

@@ -1,8 +1,8 @@
 /** Labels of hosts, such as `rack=r1`. Each names a failure domain: hosts that can fail together. */
 import * as z from 'zod';
-import { labelValueSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { hostLabelValueSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 
-export const MAX_LABELS = 8;
+export const MAX_HOST_LABELS = 8;
 
 export const labelKeySchema = z
   .string()
@@ -12,12 +12,15 @@ export const labelKeySchema = z
   );
 
 export const labelsSchema = z
-  .record(labelKeySchema, labelValueSchema)
-  .refine((labels) => Object.keys(labels).length <= MAX_LABELS, `a host can have at most ${MAX_LABELS} labels`);
+  .record(labelKeySchema, hostLabelValueSchema)
+  .refine(
+    (labels) => Object.keys(labels).length <= MAX_HOST_LABELS,
+    `a host can have at most ${MAX_HOST_LABELS} labels`,
+  );
 export type Labels = z.infer<typeof labelsSchema>;
 
 /** An absent key stays as it is, and null removes it. */
-export const labelsChangeSchema = z.record(labelKeySchema, labelValueSchema.nullable());
+export const labelsChangeSchema = z.record(labelKeySchema, hostLabelValueSchema.nullable());
 export type LabelsChange = z.infer<typeof labelsChangeSchema>;
 
 export interface Labelled {
@@ -43,7 +46,7 @@ export function groupByLabel<T extends Labelled>(all: readonly T[], key: string)
 }
 
 /** undefined: no label is left. */
-export function changedLabels(before: Labels | undefined, change: LabelsChange): Labels | undefined {
+export function applyLabelsChange(before: Labels | undefined, change: LabelsChange): Labels | undefined {
   const left = Object.entries({ ...before, ...change }).flatMap(([key, value]) =>
     value === null ? [] : [[key, value] as const],
   );
@@ -56,15 +59,15 @@ export function formatLabels(one: Labelled): string[] {
 }
 
 /** Reads `KEY=VALUE`s, separated by commas or spaces. Case does not matter. Returns a sentence if one is wrong. */
-export function readLabels(text: string): Labels | string {
+export function parseLabelList(text: string): Labels | string {
   const found = new Map<string, string>();
   for (const word of text.toLowerCase().match(/[^\s,]+/g) ?? []) {
     const [, key, value] = /^([^=]*)=(.*)$/.exec(word) ?? [];
     if (key === undefined || value === undefined) return `write "${word}" as KEY=VALUE, such as rack=r1`;
-    const { error } = z.tuple([labelKeySchema, labelValueSchema]).safeParse([key, value]);
+    const { error } = z.tuple([labelKeySchema, hostLabelValueSchema]).safeParse([key, value]);
     if (error) return `"${word}" is not a valid label: ${error.issues[0]?.message}`;
     if ((found.get(key) ?? value) !== value) return `${key} is specified twice`;
     found.set(key, value);
   }
-  return found.size > MAX_LABELS ? `a host can have at most ${MAX_LABELS} labels` : Object.fromEntries(found);
+  return found.size > MAX_HOST_LABELS ? `a host can have at most ${MAX_HOST_LABELS} labels` : Object.fromEntries(found);
 }

@@ -3,64 +3,64 @@ import * as z from 'zod';
 import { revokeIfUnchangedCall } from '../../cluster-node/shared/contract/clients/console-writes.ts';
 import {
   leaseIdSchema,
-  leaseSchema,
+  listedLeaseSchema,
   type ListedLease,
-  lockSchema,
-  MAX_SHOWN_WAITERS,
+  listedLockSchema,
+  MAX_LISTED_LOCK_WAITERS,
 } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { authorName } from '../../cluster-node/shared/contract/clients/stamp.ts';
 import { baseCall } from './call.ts';
 import { clientLeaseCalls } from './client-leases.ts';
-import { searchTextSchema } from './key-search.ts';
-import { keyChangeSchema, keyChangedSchema, readRequestSchema, readResultSchema } from './kv.ts';
+import { keySearchTextSchema } from './key-search.ts';
+import { keyWriteRequestSchema, keyWriteResultSchema, kvReadRequestSchema, kvReadResultSchema } from './kv.ts';
 
 export const MAX_LEASE_ROWS = 200;
 
-const nowSchema = readRequestSchema.omit({ revision: true });
+const nowSchema = kvReadRequestSchema.omit({ revision: true });
 const windowSchema = nowSchema.extend({
-  text: searchTextSchema,
+  text: keySearchTextSchema,
   offset: z.number().int().min(0),
   limit: z.number().int().min(1).max(MAX_LEASE_ROWS),
 });
 export type LeasePageRequest = z.infer<typeof windowSchema>;
 /** `total`: all that match, also outside the window. */
-const countedSchema = readResultSchema.extend({ total: z.number().int() });
+const countedSchema = kvReadResultSchema.extend({ total: z.number().int() });
 
-const leaseListSchema = countedSchema.extend({ leases: z.array(leaseSchema) });
+const leaseListSchema = countedSchema.extend({ leases: z.array(listedLeaseSchema) });
 export type LeaseList = z.infer<typeof leaseListSchema>;
 
 const lockPageRequestSchema = windowSchema.extend({
   /** `text` is the name, and not only a part of it. */
   isWholeName: z.boolean().default(false),
   /** The maximum number of waiters listed for each lock. */
-  placesUpTo: z.number().int().min(0).max(MAX_SHOWN_WAITERS),
+  placesUpTo: z.number().int().min(0).max(MAX_LISTED_LOCK_WAITERS),
 });
 export type LockPageRequest = z.infer<typeof lockPageRequestSchema>;
-const lockListSchema = countedSchema.extend({ locks: z.array(lockSchema) });
+const lockListSchema = countedSchema.extend({ locks: z.array(listedLockSchema) });
 export type LockList = z.infer<typeof lockListSchema>;
 
 const leaseRequestSchema = nowSchema.extend({ lease: leaseIdSchema });
-export type LeaseRequest = z.infer<typeof leaseRequestSchema>;
+export type LeaseReadRequest = z.infer<typeof leaseRequestSchema>;
 /** The consent to a revocation: the state that its preview showed. */
 const planSchema = revokeIfUnchangedCall.request.pick({ generation: true, attachedUpTo: true });
-const leaseReadSchema = readResultSchema.extend({
+const leaseReadSchema = kvReadResultSchema.extend({
   /** null: there is no such lease. */
-  found: leaseSchema.nullable(),
+  found: listedLeaseSchema.nullable(),
   /** The locks that the lease holds or waits for. */
-  locks: z.array(lockSchema),
+  locks: z.array(listedLockSchema),
   /** What revoking the lease would do, in sentences. `plan` is missing for nodes before 0.6.0, which cannot check it. */
   revocation: z.object({ runs: z.array(z.string()), warnings: z.array(z.string()), plan: planSchema.optional() }),
 });
-export type LeaseRead = z.infer<typeof leaseReadSchema>;
+export type LeaseReadResult = z.infer<typeof leaseReadSchema>;
 
-const leaseRevokeSchema = keyChangeSchema.omit({ key: true }).extend({
+const leaseRevokeSchema = keyWriteRequestSchema.omit({ key: true }).extend({
   lease: leaseIdSchema,
   /** Must repeat the id. */
   confirmLease: z.string(),
   /** The preview's plan. Without it, the lease is revoked whatever keys it has. */
   plan: planSchema.optional(),
 });
-export type LeaseRevoke = z.infer<typeof leaseRevokeSchema>;
+export type RevokeLeaseRequest = z.infer<typeof leaseRevokeSchema>;
 
 export const grantorText = ({ grantedBy }: ListedLease): string => (grantedBy ? authorName(grantedBy) : 'unknown');
 
@@ -72,7 +72,7 @@ export const leaseCalls = {
    * Revokes a lease and deletes its keys. Fails with `consentOutdated` if the lease has gained a key since the preview.
    * After `changeUnknown`, it may have been revoked.
    */
-  revoke: baseCall.input(leaseRevokeSchema).output(keyChangedSchema),
+  revoke: baseCall.input(leaseRevokeSchema).output(keyWriteResultSchema),
   ...clientLeaseCalls,
   /** Locks and elections by name. `text` is in the name. */
   locks: baseCall.input(lockPageRequestSchema).output(lockListSchema),

@@ -35,10 +35,10 @@ function jumpProblem(jumps: string): string | null {
 }
 
 /** Synod's own SSH client, or the OpenSSH client on the engine's computer. */
-export const transportSchema = z.enum(['builtin', 'openssh']);
+export const sshTransportSchema = z.enum(['builtin', 'openssh']);
 
 /** A host in the SSH configuration, with the settings that ssh would use. */
-export const configuredHostSchema = z.object({
+export const sshConfigHostSchema = z.object({
   alias: z.string(),
   address: z.string(),
   port: z.number().int(),
@@ -52,7 +52,7 @@ export const configuredHostSchema = z.object({
   /** Lines for this host that were ignored, each with file and line. */
   warnings: z.array(z.string()).readonly().optional(),
 });
-export type ConfiguredHost = z.infer<typeof configuredHostSchema>;
+export type SshConfigHost = z.infer<typeof sshConfigHostSchema>;
 
 /** The name in the fleet for an alias: lower-case letters, digits and hyphens. */
 export function hostNameFrom(alias: string): string {
@@ -67,7 +67,7 @@ export function hostNameFrom(alias: string): string {
  * A question to the operator. A login, or a command that needs root, waits for the answer. No call ever returns the
  * answer.
  */
-export const promptSchema = z.object({
+export const operatorPromptSchema = z.object({
   promptId: z.string(),
   kind: z.enum(['passphrase', 'password', 'questions', 'sudo']),
   /** The key file, or "user@address:port" with its jump hosts. Prompts with the same value share an answer. */
@@ -82,4 +82,4 @@ export const promptSchema = z.object({
   /** The answer can be saved in the operating system's keyring. */
   canKeep: z.boolean(),
 });
-export type Prompt = z.infer<typeof promptSchema>;
+export type OperatorPrompt = z.infer<typeof operatorPromptSchema>;

@@ -1,8 +1,8 @@
 /** Maintenance and reboots of hosts. A cluster's view says who is in maintenance. */
 import * as z from 'zod';
 import {
-  DEFAULT_MAINTENANCE_MS,
-  maintenanceBounds,
+  DEFAULT_MAINTENANCE_TTL_MS,
+  maintenanceTtlBounds,
   lockWaitBounds,
 } from '../../cluster-node/shared/contract/services/maintenance.ts';
 import { baseCall } from './call.ts';
@@ -12,12 +12,12 @@ export const REBOOT_WAIT_MS = 15 * 60_000;
 export const MAINTENANCE_EXIT_WAIT_MS = 60_000;
 export const rebootWaitBounds = { ...lockWaitBounds, min: 10_000 };
 
-const within = ({ min, max }: typeof maintenanceBounds) => z.number().int().min(min).max(max);
+const within = ({ min, max }: typeof maintenanceTtlBounds) => z.number().int().min(min).max(max);
 const why = z.string().max(500).nullable().default(null);
-const forMs = within(maintenanceBounds).default(DEFAULT_MAINTENANCE_MS);
+const forMs = within(maintenanceTtlBounds).default(DEFAULT_MAINTENANCE_TTL_MS);
 const started = z.object({ operationId: operationIdSchema });
 
-export const rebootSchema = z.object({
+export const rebootRequestSchema = z.object({
   hostIds: z.array(hostIdSchema).min(1).max(1000),
   /** For `/bin/sh`, as root, before each reboot. */
   command: z
@@ -35,7 +35,7 @@ export const rebootSchema = z.object({
   allowsDegraded: z.boolean().default(false),
   why,
 });
-export type RebootRequest = z.infer<typeof rebootSchema>;
+export type RebootRequest = z.infer<typeof rebootRequestSchema>;
 
 export const enterMaintenanceSchema = z.object({
   hostId: hostIdSchema,
@@ -55,5 +55,5 @@ export const maintenanceCalls = {
   /** Waits until the host's nodes have caught up, unless `isForced`. */
   exit: baseCall.input(exitMaintenanceSchema).output(started),
   /** Continues an unfinished reboot with the same hosts and command. */
-  reboot: baseCall.input(rebootSchema).output(started),
+  reboot: baseCall.input(rebootRequestSchema).output(started),
 };

@@ -15,7 +15,7 @@ const newNode = {
 };
 const ofCluster = { clusterId: clusterIdSchema };
 
-export const membersChangeSchema = z.discriminatedUnion('kind', [
+export const membershipChangeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('add'), ...ofCluster, ...newNode }),
   z.object({ kind: z.literal('remove'), ...ofCluster, nodeId: nodeIdSchema }),
   /** Removes `nodeId`, even if its host does not answer, and adds a node on `hostId`. */
@@ -30,7 +30,7 @@ export const membersChangeSchema = z.discriminatedUnion('kind', [
   /** Moves the node's data to another folder. null: the default one. */
   z.object({ kind: z.literal('move'), ...ofCluster, nodeId: nodeIdSchema, dataFolder: folderSchema.nullable() }),
 ]);
-export type MembersChange = z.infer<typeof membersChangeSchema>;
+export type MembershipChange = z.infer<typeof membershipChangeSchema>;
 
 const quorumAtStageSchema = z.object({
   when: z.enum(['now', 'during', 'after']),
@@ -44,7 +44,7 @@ const quorumAtStageSchema = z.object({
 });
 export type QuorumAtStage = z.infer<typeof quorumAtStageSchema>;
 
-export const membersPreviewSchema = changePreviewSchema.extend({
+export const membershipPreviewSchema = changePreviewSchema.extend({
   quorums: z.array(quorumAtStageSchema),
   /** Fault tolerance after the change. Its risks also appear in `warnings`. Missing: the hosts have no labels. */
   survival: z.array(domainToleranceSchema).optional(),
@@ -53,4 +53,4 @@ export const membersPreviewSchema = changePreviewSchema.extend({
   /** Pass this back with the request. Engines of earlier releases do not report this. */
   consent: consentSchema.optional(),
 });
-export type MembersPreview = z.infer<typeof membersPreviewSchema>;
+export type MembershipPreview = z.infer<typeof membershipPreviewSchema>;

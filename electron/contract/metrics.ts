@@ -12,7 +12,7 @@ const latest: Merge = (_, later) => later;
  * and a `high` value. Where there is room for only one, a quantity keeps `high` and a state keeps `low`, so that neither
  * a spike nor an outage is lost. A state has no mean.
  */
-export interface MergeRule {
+export interface SampleMergeRule {
   readonly isState: boolean;
   readonly low: Merge;
   readonly high: Merge;
@@ -23,9 +23,9 @@ const mergeRules = {
   latest: { isState: true, low: latest, high: latest },
   lowest: { isState: true, low: Math.min, high: latest },
   zeroOrLatest: { isState: true, low: (earlier, later) => (earlier === 0 ? 0 : later), high: latest },
-} satisfies Record<string, MergeRule>;
+} satisfies Record<string, SampleMergeRule>;
 
-export interface Metric {
+export interface MetricDefinition {
   /** The metric's name on every screen. Missing: it has no chart of its own. */
   readonly title?: string;
   readonly unit: 'ratio' | 'ms' | 'bytes' | 'bytesPerSecond' | 'perSecond' | 'count' | 'celsius' | 'id';
@@ -37,7 +37,7 @@ export interface Metric {
 }
 
 /** A series belongs to a host ("h-…"), to one of its disks ("h-…:/srv/data"), to a node ("n-…") or to a cluster ("c-…"). */
-export const metrics = {
+export const metricDefinitions = {
   host: {
     cpuRatio: { title: 'Host CPU', unit: 'ratio', help: 'Utilization of all CPUs.' },
     memoryUsedRatio: { title: 'Host memory', unit: 'ratio', help: 'Fraction of memory that is not available.' },
@@ -153,16 +153,16 @@ export const metrics = {
       merge: 'lowest',
     },
   },
-} as const satisfies Record<string, Record<string, Metric>>;
+} as const satisfies Record<string, Record<string, MetricDefinition>>;
 
-export type MetricSubjectKind = keyof typeof metrics;
+export type MetricSubjectKind = keyof typeof metricDefinitions;
 export type MetricName<Kind extends MetricSubjectKind = MetricSubjectKind> = Kind extends unknown
-  ? keyof (typeof metrics)[Kind]
+  ? keyof (typeof metricDefinitions)[Kind]
   : never;
-export const subjectKinds = Object.keys(metrics) as MetricSubjectKind[];
+export const metricSubjectKinds = Object.keys(metricDefinitions) as MetricSubjectKind[];
 
 /** Returns null for an invalid subject. */
-export function subjectKindOf(subject: string): MetricSubjectKind | null {
+export function metricSubjectKindOf(subject: string): MetricSubjectKind | null {
   if (/^h-[a-z0-9]{8}:\//.test(subject)) return 'disk';
   const found = /^([hnc])-[a-z0-9]{8}$/.exec(subject)?.[1];
   if (found === 'h') return 'host';
@@ -171,29 +171,29 @@ export function subjectKindOf(subject: string): MetricSubjectKind | null {
 }
 
 /** In the order of the stored values. */
-export function metricsOf(kind: MetricSubjectKind): readonly (readonly [string, Metric])[] {
-  return Object.entries(metrics[kind]);
+export function metricsOf(kind: MetricSubjectKind): readonly (readonly [string, MetricDefinition])[] {
+  return Object.entries(metricDefinitions[kind]);
 }
 
-const metricsByName = new Map(subjectKinds.toReversed().flatMap(metricsOf));
+const metricsByName = new Map(metricSubjectKinds.toReversed().flatMap(metricsOf));
 
 /** A cluster's total has the name, the unit and the merge rule of its nodes' metric. */
-export function metricNamed(name: string): Metric | undefined {
+export function metricNamed(name: string): MetricDefinition | undefined {
   return metricsByName.get(name);
 }
 
-export function mergeRuleOf(metric: string): MergeRule {
+export function sampleMergeRuleOf(metric: string): SampleMergeRule {
   return mergeRules[metricNamed(metric)?.merge ?? 'range'];
 }
 
 /** The one value that stands for two samples. A known value wins over null. */
-export function mergeValues(metric: string, earlier: number | null, later: number | null): number | null {
+export function mergeSampleValues(metric: string, earlier: number | null, later: number | null): number | null {
   if (earlier === null || later === null) return later ?? earlier;
-  const { isState, low, high } = mergeRuleOf(metric);
+  const { isState, low, high } = sampleMergeRuleOf(metric);
   return isState ? low(earlier, later) : high(earlier, later);
 }
 
-export function diskSubject(hostId: string, mountPoint: string): string {
+export function diskMetricSubject(hostId: string, mountPoint: string): string {
   return `${hostId}:${mountPoint}`;
 }
 
@@ -205,8 +205,8 @@ export function splitSeriesKey(key: string): { readonly subject: string; readonl
 
 export function isSeriesKey(key: string): boolean {
   const { subject, metric } = splitSeriesKey(key);
-  const kind = subjectKindOf(subject);
-  return kind !== null && Object.hasOwn(metrics[kind], metric);
+  const kind = metricSubjectKindOf(subject);
+  return kind !== null && Object.hasOwn(metricDefinitions[kind], metric);
 }
 
 export const seriesKeySchema = z

@@ -8,7 +8,7 @@ import {
   nodeSampleSchema,
   serviceStateSchema,
 } from '../../cluster-node/shared/contract/calls/sample.ts';
-import { clientsViewSchema } from '../../cluster-node/shared/contract/clients/client-service.ts';
+import { clientServiceViewSchema } from '../../cluster-node/shared/contract/clients/client-service.ts';
 import { exitReasonSchema } from '../../cluster-node/shared/contract/common/exit-codes.ts';
 import { faultKindSchema, linkSchema } from '../../cluster-node/shared/contract/faults/fault.ts';
 import { faultLayerSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
@@ -17,17 +17,17 @@ import { alertViewFields } from './alert-view.ts';
 import { nodeStopSchema } from './authors.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
 import {
-  cautionSchema,
+  healthCautionSchema,
   diagnosisSchema,
   healthSchema,
-  managedChangeSchema,
+  managedChangeStatusSchema,
   recommendedStepSchema,
 } from './diagnoses.ts';
 import type { FailureKind } from './failure-kinds.ts';
 import { hostFactsSchema } from './host-facts.ts';
-import { networkInputSchema, hostNetworkSchema } from './host-network.ts';
+import { hostNetworkInputSchema, hostNetworkSchema } from './host-network.ts';
 import { labelsSchema } from './labels.ts';
-import { jumpHostsInputSchema, hostAuthSchema, jumpHostsSchema, transportSchema } from './login.ts';
+import { jumpHostsInputSchema, hostAuthSchema, jumpHostsSchema, sshTransportSchema } from './login.ts';
 import { remediesSchema } from './remedies.ts';
 import { backupsViewSchema } from './scheduled-backups.ts';
 import { configuredSettingsSchema } from './settings.ts';
@@ -95,7 +95,7 @@ export const hostAddressSchema = z.object({
    * Jump hosts, instead of those in the SSH configuration. `none`: connect directly. null: use the SSH configuration.
    */
   via: jumpHostsSchema.nullable().default(null),
-  transport: transportSchema.default('builtin'),
+  transport: sshTransportSchema.default('builtin'),
   /** Such as its rack and site. Missing: none. */
   labels: labelsSchema.optional(),
   ...hostNetworkSchema.shape,
@@ -103,7 +103,7 @@ export const hostAddressSchema = z.object({
 export const hostInputSchema = hostAddressSchema.extend({
   address: addressInputSchema,
   via: jumpHostsInputSchema.nullable().default(null),
-  ...networkInputSchema.shape,
+  ...hostNetworkInputSchema.shape,
 });
 /** The input type: fields with a default are optional. */
 export type NewHost = z.input<typeof hostAddressSchema>;
@@ -281,12 +281,12 @@ export const clusterViewSchema = z.object({
   /** The keys of the incident symptoms that the health headline describes. */
   symptomKeys: z.array(z.string()).optional(),
   /** Whether clients are served. `health` includes it. Engines of earlier releases do not report this. */
-  clients: clientsViewSchema.optional(),
+  clients: clientServiceViewSchema.optional(),
   /** The most serious first. Engines of earlier releases do not report this. */
   diagnoses: z.array(diagnosisSchema).optional(),
   /** Missing: there is nothing to do. */
   wayOut: recommendedStepSchema.optional(),
-  change: managedChangeSchema.optional(),
+  change: managedChangeStatusSchema.optional(),
   quorum: z.object({
     voters: z.number().int(),
     size: z.number().int(),
@@ -327,7 +327,7 @@ export const clusterViewSchema = z.object({
   /** Engines of earlier releases do not report this. */
   backups: backupsViewSchema.optional(),
   /** What will hurt later: nodes that a logout or a reboot would leave down, alerts that would not arrive. */
-  cautions: z.array(cautionSchema).optional(),
+  cautions: z.array(healthCautionSchema).optional(),
   /** Fault tolerance with the nodes that work now. It does not affect the health. Missing: no labels or no quorum. */
   survival: z.array(domainToleranceSchema).optional(),
   /** Missing: no site is preferred. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { periodNotice } from './period.ts';
+import { historyRangeNotice } from './period.ts';
 
 const NOW = 1_800_000_000_000;
 const day = (count: number) => NOW + count * 86_400_000;
@@ -12,5 +12,5 @@ test.for([
   [-500, 0, 'is limited to the 400 days'],
   [-500, -420, 'is older than the 400 days'],
 ] as const)('a period from day %i to day %i: %s', ([from, to, words]) => {
-  expect(periodNotice({ fromUnixMs: day(from), toUnixMs: day(to) }, NOW) ?? 'no notice').toContain(words);
+  expect(historyRangeNotice({ fromUnixMs: day(from), toUnixMs: day(to) }, NOW) ?? 'no notice').toContain(words);
 });

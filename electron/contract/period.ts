@@ -15,7 +15,7 @@ const KEPT_MS = HISTORY_RETENTION_DAYS * DAY_MS;
 const DOUBT_MS = 10_000;
 
 /** Why the history shows less than this period, in a sentence. null: it can hold all of it. */
-export function periodNotice({ fromUnixMs, toUnixMs }: Period, nowUnixMs: number): string | null {
+export function historyRangeNotice({ fromUnixMs, toUnixMs }: Period, nowUnixMs: number): string | null {
   const oldestUnixMs = nowUnixMs - KEPT_MS - DOUBT_MS;
   if (fromUnixMs >= toUnixMs) return 'The period is empty: its end is not after its start.';
   if (fromUnixMs > nowUnixMs + DOUBT_MS) return 'The period has not started yet.';

@@ -2,11 +2,11 @@
 import * as z from 'zod';
 import { alertChangeSchema } from './alerts.ts';
 import { baseCall } from './call.ts';
-import { rotationRequestSchema } from './certificates.ts';
-import { enterMaintenanceSchema, exitMaintenanceSchema, rebootSchema } from './maintenance.ts';
+import { certificateRotationRequestSchema } from './certificates.ts';
+import { enterMaintenanceSchema, exitMaintenanceSchema, rebootRequestSchema } from './maintenance.ts';
 import { clusterIdSchema } from './model.ts';
 import { changePreviewSchema } from './preview.ts';
-import { backupChangeSchema } from './scheduled-backups.ts';
+import { backupSettingsChangeSchema } from './scheduled-backups.ts';
 
 const clusterId = clusterIdSchema;
 
@@ -14,15 +14,15 @@ const orderSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('restart'), clusterId }),
   z.object({ kind: z.literal('deleteSetAside'), clusterId }),
   z.object({ kind: z.literal('alertSettings'), clusterId, changes: z.array(alertChangeSchema).min(1).max(64) }),
-  backupChangeSchema.extend({ kind: z.literal('backupSettings'), clusterId }),
-  rotationRequestSchema.omit({ why: true }).extend({ kind: z.literal('rotation'), clusterId }),
+  backupSettingsChangeSchema.extend({ kind: z.literal('backupSettings'), clusterId }),
+  certificateRotationRequestSchema.omit({ why: true }).extend({ kind: z.literal('rotation'), clusterId }),
   enterMaintenanceSchema.extend({ kind: z.literal('enterMaintenance') }),
   exitMaintenanceSchema.extend({ kind: z.literal('endMaintenance') }),
-  rebootSchema.extend({ kind: z.literal('reboot') }),
+  rebootRequestSchema.extend({ kind: z.literal('reboot') }),
 ]);
 export type PlannedStepsRequest = z.input<typeof orderSchema>;
 
-export const planCalls = {
+export const plannedStepsCalls = {
   /** Changes nothing. Conflicts with running operations are temporary, so only the change's own call checks them. */
   steps: baseCall
     .input(orderSchema)

@@ -1,7 +1,7 @@
 /** Input for checking hosts before nodes are created on them. */
 import * as z from 'zod';
 import { baseCall } from './call.ts';
-import { checkItemSchema, linkCheckResultSchema } from './checks.ts';
+import { hostCheckResultSchema, linkCheckResultSchema } from './checks.ts';
 import { hostIdSchema, hostViewSchema } from './model.ts';
 import { operationStartedSchema } from './operations.ts';
 
@@ -23,11 +23,11 @@ export type PreflightRequest = z.infer<typeof preflightRequestSchema>;
 export const preflightCalls = {
   check: baseCall
     .input(z.object({ hostId: hostIdSchema }))
-    .output(z.object({ host: hostViewSchema, items: z.array(checkItemSchema) })),
+    .output(z.object({ host: hostViewSchema, items: z.array(hostCheckResultSchema) })),
   /** Checks several hosts, compares them, and tests the connections between them on a cluster's ports. */
   preflight: baseCall.input(preflightRequestSchema).output(
     z.object({
-      hosts: z.array(z.object({ host: hostViewSchema, items: z.array(checkItemSchema) })),
+      hosts: z.array(z.object({ host: hostViewSchema, items: z.array(hostCheckResultSchema) })),
       links: z.array(linkCheckResultSchema),
     }),
   ),

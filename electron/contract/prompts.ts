@@ -2,11 +2,11 @@
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { baseCall } from './call.ts';
-import { promptSchema } from './login.ts';
+import { operatorPromptSchema } from './login.ts';
 
 export const promptCalls = {
   /** Open questions to the operator, now and after each change. While no client watches, the engine asks nothing. */
-  watch: baseCall.output(eventIterator(z.array(promptSchema))),
+  watch: baseCall.output(eventIterator(z.array(operatorPromptSchema))),
   /**
    * `answers`: one for each field; null: declined. `keep`: save them in the operating system's keyring, if there is
    * one.

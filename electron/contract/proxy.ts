@@ -48,7 +48,7 @@ export const newProxySchema = z
 export type NewProxy = z.infer<typeof newProxySchema>;
 
 /** The entry `proxy` of a cluster file. */
-export const proxyEntry = z.union([
+export const clusterFileProxySchema = z.union([
   z.string().check((context) => {
     const message = context.value === 'off' ? undefined : urlSchema.safeParse(context.value).error?.issues[0]?.message;
     if (message !== undefined) context.issues.push({ code: 'custom', message, input: context.value });

@@ -8,7 +8,7 @@ export interface ParseFailure {
 }
 
 /** The values that the caller takes, in the unit of the result. */
-export interface Bounds {
+export interface QuantityBounds {
   readonly min?: number;
   readonly max?: number;
   /** The value must be a multiple of this. */
@@ -69,9 +69,9 @@ const percentage: Quantity = {
 };
 
 /** In milliseconds. `bare`: the unit of a number without one, which is refused otherwise. */
-export function readDuration(
+export function parseDurationInput(
   text: string,
-  wanted: Bounds & { readonly bare?: 'ms' | 's' } = {},
+  wanted: QuantityBounds & { readonly bare?: 'ms' | 's' } = {},
 ): number | ParseFailure {
   if (/\d\s*(mo|months?|y|yrs?|years?)\b/i.test(text))
     return { kind: 'ambiguous', message: 'months and years differ in length: use days, such as 60d' };
@@ -81,13 +81,16 @@ export function readDuration(
 }
 
 /** In whole bytes, which is also what a number without a unit means. 2G and 2GiB count in 1024s, 2GB in 1000s. */
-export function readSize(text: string, wanted: Bounds = {}): number | ParseFailure {
+export function parseSizeInput(text: string, wanted: QuantityBounds = {}): number | ParseFailure {
   const bytes = sumOf(text, size, 'b');
   return within(typeof bytes === 'number' ? Math.round(bytes) : bytes, size, wanted);
 }
 
 /** In whole bytes a second. `bare`: the unit of a number without one, which is refused otherwise. */
-export function readBandwidth(text: string, wanted: Bounds & { readonly bare?: 'kib' } = {}): number | ParseFailure {
+export function parseBandwidthInput(
+  text: string,
+  wanted: QuantityBounds & { readonly bare?: 'kib' } = {},
+): number | ParseFailure {
   if (/[kKmMgG]b\b|Bps|BPS/.test(text))
     return { kind: 'ambiguous', message: 'that may mean bits or bytes: use 10Mbit/s or 10MB/s' };
   const bytes = sumOf(text.replace(/(?<=[a-z])\/s\s*$/i, ''), bandwidth, wanted.bare);
@@ -95,7 +98,10 @@ export function readBandwidth(text: string, wanted: Bounds & { readonly bare?: '
 }
 
 /** As a ratio: "30%" is 0.3. `bare`: a number without the sign is a percentage too, and is refused otherwise. */
-export function readPercent(text: string, wanted: Bounds & { readonly bare?: '%' } = {}): number | ParseFailure {
+export function parsePercentInput(
+  text: string,
+  wanted: QuantityBounds & { readonly bare?: '%' } = {},
+): number | ParseFailure {
   return within(sumOf(text, percentage, wanted.bare), percentage, wanted);
 }
 
@@ -122,7 +128,7 @@ function sumOf(typed: string, { name, examples, units }: Quantity, bare = ''): n
   return withoutNoise(sum);
 }
 
-function within(value: number | ParseFailure, { format }: Quantity, bounds: Bounds): number | ParseFailure {
+function within(value: number | ParseFailure, { format }: Quantity, bounds: QuantityBounds): number | ParseFailure {
   if (typeof value !== 'number') return value;
   const { min = 0, max = Number.MAX_SAFE_INTEGER, step } = bounds;
   if (value < min) return { kind: 'outOfRange', message: `it must be at least ${format(min)}` };

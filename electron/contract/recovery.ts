@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { baseCall } from './call.ts';
 import { recoveryConsentSchema } from './consent.ts';
-import { acceptDowngrade } from './downgrade.ts';
+import { acceptedDowngradeSchema } from './downgrade.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
 import { operationStartedSchema } from './operations.ts';
 import { changePreviewSchema } from './preview.ts';
@@ -62,7 +62,7 @@ const recoverySchema = z.object({
   /** Nodes to leave out of the recovered cluster although their hosts answer. Their disks are used unless the logs differ. */
   without: z.array(nodeIdSchema).max(63).default([]),
 });
-export type RecoveryChoice = z.infer<typeof recoverySchema>;
+export type RecoveryPreviewRequest = z.infer<typeof recoverySchema>;
 
 const recoveryRequestSchema = recoverySchema.extend({
   /** As in the preview. The recovery is refused if the survivors have changed since. */
@@ -80,5 +80,7 @@ export const recoveryCalls = {
   /** Reads every disk that is left, and reports the data loss. Changes nothing. */
   preview: baseCall.input(recoverySchema).output(recoveryPreviewSchema),
   /** Also continues an interrupted recovery. */
-  run: baseCall.input(recoveryRequestSchema.extend({ acceptDowngrade })).output(operationStartedSchema),
+  run: baseCall
+    .input(recoveryRequestSchema.extend({ acceptDowngrade: acceptedDowngradeSchema }))
+    .output(operationStartedSchema),
 };

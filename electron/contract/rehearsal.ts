@@ -1,6 +1,10 @@
 /** A restore rehearsal: the latest recovery point is restored on the engine's computer, and then discarded. */
 import * as z from 'zod';
-import { formatDuration, plural, roundDuration } from '../../cluster-node/shared/contract/common/wording.ts';
+import {
+  formatDuration,
+  pluralizeWithCommas,
+  roundDuration,
+} from '../../cluster-node/shared/contract/common/wording.ts';
 
 export const restoreRehearsalSchema = z.object({
   clusterId: z.string(),
@@ -47,8 +51,8 @@ export function describeRehearsal(rehearsal: RestoreRehearsal, timeOf: (unixMs: 
   const result = rehearsal.warning === undefined ? 'succeeded.' : `restored the data, but ${rehearsal.warning}`;
   return [
     `The restore rehearsal of ${clusterName} ${problems.length === 0 ? result : 'failed.'}`,
-    `Restored revision ${revision} with ${plural(keys, 'key')} in ${(durationMs / 1000).toFixed(1)} s. No host was changed.`,
+    `Restored revision ${revision} with ${pluralizeWithCommas(keys, 'key')} in ${(durationMs / 1000).toFixed(1)} s. No host was changed.`,
     `Recovery point: ${timeOf(recoveryPointUnixMs)} (${age} old).`,
-    `Checksums verified: ${rehearsal.backup} and ${plural(rehearsal.segments, 'segment')} in ${rehearsal.destination}.`,
+    `Checksums verified: ${rehearsal.backup} and ${pluralizeWithCommas(rehearsal.segments, 'segment')} in ${rehearsal.destination}.`,
   ];
 }

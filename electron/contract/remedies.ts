@@ -107,7 +107,7 @@ export const remedySchema = z.object({
 export type Remedy = z.infer<typeof remedySchema>;
 
 /** Omits the remedies that start nodes or heal faults. A status offers those separately, if writes have stopped. */
-export function withoutUndoRemedies(remedies: readonly Remedy[] = []): Remedy[] {
+export function withoutStartOrHealRemedies(remedies: readonly Remedy[] = []): Remedy[] {
   return remedies.filter(({ kind }) => kind !== 'startNode' && kind !== 'healFaults');
 }
 

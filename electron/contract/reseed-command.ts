@@ -17,7 +17,7 @@ export const reseedCommandSchema = z.discriminatedUnion('kind', [
 ]);
 export type ReseedCommand = z.infer<typeof reseedCommandSchema>;
 
-export function isSameCommand(one: ReseedCommand, other: ReseedCommand): boolean {
+export function isSameReseedCommand(one: ReseedCommand, other: ReseedCommand): boolean {
   return identityOf(one) === identityOf(other);
 }
 

@@ -6,14 +6,14 @@ import {
   type BackupContent,
   backupContentSchema,
   backupManifestSchema,
-  fetchRequestSchema,
+  backupFetchRequestSchema,
   localPathSchema,
   revisionBumpSchema,
   DEFAULT_REVISION_BUMP,
 } from './backup.ts';
 import { baseCall } from './call.ts';
 import { restoreConsentSchema } from './consent.ts';
-import { acceptDowngrade } from './downgrade.ts';
+import { acceptedDowngradeSchema } from './downgrade.ts';
 import { clusterIdSchema, nameSchema } from './model.ts';
 import { operationStartedSchema } from './operations.ts';
 import { changePreviewSchema } from './preview.ts';
@@ -35,12 +35,12 @@ const restoreInPlaceSchema = z.object({
   /** Added to the highest known revision. It has a minimum, because it must cover writes that the console has not seen. */
   revisionBump: revisionBumpSchema.min(DEFAULT_REVISION_BUMP).default(DEFAULT_REVISION_BUMP),
 });
-export type RestoreInPlace = z.infer<typeof restoreInPlaceSchema>;
+export type InPlaceRestoreRequest = z.infer<typeof restoreInPlaceSchema>;
 
 const count = z.number().int().min(0);
 /** Numbers of keys, by what the restore does to them. */
 const keyChangesSchema = z.object({ added: count, changed: count, removed: count, unchanged: count });
-export type KeyChanges = z.infer<typeof keyChangesSchema>;
+export type KeyChangeCounts = z.infer<typeof keyChangesSchema>;
 
 const restorePreviewSchema = changePreviewSchema.extend({
   /** What is restored and what that changes, as sentences. */
@@ -80,20 +80,20 @@ const setAsideDataSchema = z.object({
   /** Hosts that do not answer. They may have further copies. */
   unknownOn: z.array(z.string()),
 });
-export type SetAsideData = z.infer<typeof setAsideDataSchema>;
+export type OldGenerationData = z.infer<typeof setAsideDataSchema>;
 
-const replayRequestSchema = fetchRequestSchema.omit({ from: true }).extend({
+const replayRequestSchema = backupFetchRequestSchema.omit({ from: true }).extend({
   target: restoreTargetSchema,
   /** The time as typed, so that repeating "10m" resumes the same restore although it now means a later time. */
   typed: z.string().max(200).optional(),
   /** An S3 URL, `HOST:/FOLDER`, a local folder, or a backup in one of these. Missing: the cluster's destination. */
-  from: fetchRequestSchema.shape.from.optional(),
+  from: backupFetchRequestSchema.shape.from.optional(),
   /** Name or id of the source cluster. Missing: `into`, or else the only one. */
   cluster: z.string().max(100).optional(),
   /** Name of the cluster that is to get the data. It need not exist. */
   into: nameSchema.optional(),
 });
-export type ReplayRequest = z.input<typeof replayRequestSchema>;
+export type ArchiveReplayRequest = z.input<typeof replayRequestSchema>;
 
 /** `path` and `name` can be used as a restore source of the kind `backup`. The file is kept for an hour. */
 const replayedBackupSchema = z.object({ path: z.string(), name: z.string(), manifest: backupManifestSchema });
@@ -101,15 +101,15 @@ export type ReplayedBackup = z.infer<typeof replayedBackupSchema>;
 
 /** `fraction`: the progress of the current stage. null: unknown. */
 const progressSchema = z.object({ kind: z.literal('progress'), text: z.string(), fraction: z.number().nullable() });
-export type ReplayProgress = z.infer<typeof progressSchema>;
-export type ReplayEvent<Result> = ReplayProgress | (Result & { kind: 'done' });
+export type ArchiveReplayProgress = z.infer<typeof progressSchema>;
+export type ArchiveReplayEvent<Result> = ArchiveReplayProgress | (Result & { kind: 'done' });
 
 const done = { kind: z.literal('done') };
 const replayEventSchema = z.discriminatedUnion('kind', [progressSchema, replayedBackupSchema.extend(done)]);
 const rehearsalEventSchema = z.discriminatedUnion('kind', [progressSchema, restoreRehearsalSchema.extend(done)]);
 
 const rehearsalRequestSchema = replayRequestSchema.pick({ from: true, cluster: true, login: true, identity: true });
-export type RehearsalRequest = z.input<typeof rehearsalRequestSchema>;
+export type RestoreRehearsalRequest = z.input<typeof rehearsalRequestSchema>;
 
 /** Describes a backup that was made for a point-in-time restore. null: it is an ordinary backup. */
 export function describeRestorePoint(content: BackupContent, timeOf: (unixMs: number) => string): string | null {
@@ -124,8 +124,8 @@ export function describeRestorePoint(content: BackupContent, timeOf: (unixMs: nu
 
 /** Follows `restores.replay` or `restores.rehearse` to its result. */
 export async function awaitReplayResult<Done extends { kind: 'done' }>(
-  events: Promise<AsyncIterable<ReplayProgress | Done>>,
-  onProgress?: (progress: ReplayProgress) => void,
+  events: Promise<AsyncIterable<ArchiveReplayProgress | Done>>,
+  onProgress?: (progress: ArchiveReplayProgress) => void,
 ): Promise<Omit<Done, 'kind'>> {
   for await (const event of await events) {
     if (event.kind !== 'progress') {
@@ -155,7 +155,13 @@ export const restoreCalls = {
    * name. `consent` comes from the preview. Without it, the state at the time of the call is accepted.
    */
   run: baseCall
-    .input(restoreInPlaceSchema.extend({ ...confirmed, consent: restoreConsentSchema.optional(), acceptDowngrade }))
+    .input(
+      restoreInPlaceSchema.extend({
+        ...confirmed,
+        consent: restoreConsentSchema.optional(),
+        acceptDowngrade: acceptedDowngradeSchema,
+      }),
+    )
     .output(operationStartedSchema),
   /** Asks the hosts which data of earlier generations they keep. */
   setAside: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(setAsideDataSchema),

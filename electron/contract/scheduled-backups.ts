@@ -4,7 +4,7 @@ import type { ClusterSettings } from '../../cluster-node/shared/contract/cluster
 import {
   formatDuration,
   formatList,
-  plural,
+  pluralizeWithCommas,
   roundDuration,
 } from '../../cluster-node/shared/contract/common/wording.ts';
 import {
@@ -13,14 +13,14 @@ import {
   backupReportSchema,
   backupSettingsSchema,
   backupDestinationSchema,
-  DEFAULT_RETENTION,
-  type BackupHandling,
-  backupHandlingOf,
-  backupHandlingSchema,
-  type Retention,
-  retentionSchema,
-  locationOf,
-  s3StoreSchema,
+  DEFAULT_BACKUP_RETENTION,
+  type BackupSettingsSummary,
+  summarizeBackupSettings,
+  backupSettingsSummarySchema,
+  type BackupRetention,
+  backupRetentionSchema,
+  formatBackupDestination,
+  s3DestinationSchema,
 } from '../../cluster-node/shared/contract/services/backups.ts';
 import {
   type RestoreGap,
@@ -29,7 +29,10 @@ import {
 } from '../../cluster-node/shared/contract/services/periods.ts';
 
 /** `everyMs` null: off. A field that is missing is unknown. */
-const backupScheduleSchema = z.object({ everyMs: z.number().nullish(), handling: backupHandlingSchema.optional() });
+const backupScheduleSchema = z.object({
+  everyMs: z.number().nullish(),
+  handling: backupSettingsSummarySchema.optional(),
+});
 export type BackupSchedule = z.infer<typeof backupScheduleSchema>;
 
 /** The data that would be lost if all hosts were lost now. */
@@ -89,14 +92,14 @@ const sessionTokenSchema = z
   .trim()
   .regex(/^[!-~]{1,16384}$/, 'specify only the session token, on one line');
 
-export const s3LoginSchema = s3StoreSchema
+export const s3LoginSchema = s3DestinationSchema
   .omit({ kind: true, url: true, sse: true, sseKmsKeyId: true })
   .extend({ secretKey: secretKeySchema, sessionToken: sessionTokenSchema.optional() });
 export type S3Login = z.input<typeof s3LoginSchema>;
 
 /** An absent setting stays as it is, and null removes it. */
-export const backupChangeSchema = z.object({
-  keep: retentionSchema.nullish(),
+export const backupSettingsChangeSchema = z.object({
+  keep: backupRetentionSchema.nullish(),
   recipients: backupSettingsSchema.shape.recipients.nullish(),
   store: backupDestinationSchema.nullish(),
   /** For S3. Absent: keeps the current key, if endpoint and access key stay the same. */
@@ -104,7 +107,7 @@ export const backupChangeSchema = z.object({
   /** For a temporary login. Absent: keeps the current token, if the secret key stays the same too. */
   sessionToken: sessionTokenSchema.optional(),
 });
-export type BackupChange = z.infer<typeof backupChangeSchema>;
+export type BackupSettingsChange = z.infer<typeof backupSettingsChangeSchema>;
 
 const scheduledBackupSchema = backupMetadataSchema.extend({
   /** The backup has writes that the cluster has discarded in a fork. */
@@ -136,44 +139,46 @@ export type ScheduledBackups = z.infer<typeof scheduledBackupsSchema>;
 export const RETENTION_FORMATS = 'hours, days and weeks, such as 24h,7d,4w';
 
 /** null: the text is not as `RETENTION_FORMATS` says. A unit that is left out keeps none. */
-export function parseRetention(text: string): Retention | null {
+export function parseRetention(text: string): BackupRetention | null {
   const [whole, hours = 0, days = 0, weeks = 0] =
     /^(?:(\d+)h)?,?(?:(\d+)d)?,?(?:(\d+)w)?$/.exec(text.replaceAll(' ', '').toLowerCase()) ?? [];
   if (whole === undefined || !/\d/.test(whole)) return null;
-  return retentionSchema.safeParse({ hours: Number(hours), days: Number(days), weeks: Number(weeks) }).data ?? null;
+  return (
+    backupRetentionSchema.safeParse({ hours: Number(hours), days: Number(days), weeks: Number(weeks) }).data ?? null
+  );
 }
 
-export function formatRetention({ hours, days, weeks }: Retention = DEFAULT_RETENTION): string {
+export function formatRetention({ hours, days, weeks }: BackupRetention = DEFAULT_BACKUP_RETENTION): string {
   return `${hours}h,${days}d,${weeks}w`;
 }
 
 /** Such as "keeping 24 hourly, 7 daily and 4 weekly, encrypted, sent to /mnt/backups". */
 export function describeBackupSettings(settings: BackupSettings): string {
   const sse = settings.store?.kind === 's3' && settings.store.sse;
-  return `${describeHandling(backupHandlingOf(settings))}${sse ? ` with server-side encryption (${sse})` : ''}`;
+  return `${describeHandling(summarizeBackupSettings(settings))}${sse ? ` with server-side encryption (${sse})` : ''}`;
 }
 
-function describeKeep({ hours, days, weeks }: Retention = DEFAULT_RETENTION): string {
+function describeKeep({ hours, days, weeks }: BackupRetention = DEFAULT_BACKUP_RETENTION): string {
   const kept = Object.entries({ hourly: hours, daily: days, weekly: weeks }).filter(([, count]) => count > 0);
   return kept.length === 0 ? 'only the newest' : formatList(kept.map(([age, count]) => `${count} ${age}`));
 }
 
-function describeHandling({ keep, isEncrypted, location }: BackupHandling): string {
+function describeHandling({ keep, isEncrypted, location }: BackupSettingsSummary): string {
   const where = location === null ? 'on the hosts only' : `sent to ${location}`;
   return `keeping ${describeKeep(keep)}, ${isEncrypted ? 'encrypted' : 'not encrypted'}, ${where}`;
 }
 
 /** Such as "every 6 h, keeping 7 daily, encrypted, sent to /mnt/backups". */
-export function describeSchedule({ everyMs, handling }: BackupSchedule): string {
+export function describeBackupSchedule({ everyMs, handling }: BackupSchedule): string {
   if (everyMs === null) return 'off';
   const often = everyMs === undefined ? 'on' : `every ${formatDuration(everyMs)}`;
   return `${often}, ${handling ? describeHandling(handling) : 'with earlier settings'}`;
 }
 
 /** Describes the schedules in effect. If the nodes follow different schedules, names the nodes of each. */
-export function describeActiveSchedule({ inEffect = [] }: BackupsView): string {
+export function describeActiveBackupSchedule({ inEffect = [] }: BackupsView): string {
   return inEffect
-    .map((one) => `${describeSchedule(one)}${inEffect.length > 1 ? ` (${formatList(one.nodes)})` : ''}`)
+    .map((one) => `${describeBackupSchedule(one)}${inEffect.length > 1 ? ` (${formatList(one.nodes)})` : ''}`)
     .join('; ');
 }
 
@@ -218,7 +223,7 @@ function describeCost({ sinceUnixMs, revisions }: Extract<DataAtRisk, { kind: 's
   if (revisions === 0) return 'no key changes';
   const last = `the last ${timeSince(sinceUnixMs, nowUnixMs)}`;
   if (revisions === null) return `writes from ${last}`;
-  return `${plural(revisions, 'revision')}, written in ${last}`;
+  return `${pluralizeWithCommas(revisions, 'revision')}, written in ${last}`;
 }
 
 export const ENABLE_ARCHIVING_ADVICE =
@@ -237,7 +242,7 @@ export function couldArchiveLog({
 }
 
 /** The text that is shown after a period's revisions. */
-export function describeOrigin(period: RestorablePeriod): string {
+export function restorablePeriodSuffix(period: RestorablePeriod): string {
   return `${period.generation > 1 ? `, generation ${period.generation}` : ''}${describeRestoreCaveats(period)}`;
 }
 
@@ -248,13 +253,13 @@ export function describeRestoreCaveats({
   return `${isDiscarded ? ', discarded history' : ''}${isUnverified ? ', unverified' : ''}`;
 }
 
-export function describeGap({ cause, to }: RestoreGap): string {
+export function describeRestoreGap({ cause, to }: RestoreGap): string {
   if (cause === 'newGeneration') return 'a restore or a recovery started a new generation';
   return to === null ? 'part of the log is missing, and there is no later backup yet' : 'part of the log is missing';
 }
 
 /** Such as "db1, db2, S3". */
-export function describeCopies({ copies }: Pick<ScheduledBackup, 'copies'>): string {
+export function describeBackupCopies({ copies }: Pick<ScheduledBackup, 'copies'>): string {
   const names = copies.map(({ kind, host }) => (kind === 'host' ? host : kind === 's3' ? 'S3' : 'directory'));
   return [...new Set(names)].join(', ');
 }
@@ -267,9 +272,9 @@ export function describeOffHostBackups({
   problem,
 }: BackupsView): string {
   if (store === undefined) return 'There is no off-host copy.';
-  const stay = `The backups in ${locationOf(store)} are kept`;
+  const stay = `The backups in ${formatBackupDestination(store)} are kept`;
   if (ownDiskOfHost !== undefined) return `${stay}, but that directory is on ${ownDiskOfHost}'s own disk.`;
   if (problem !== undefined) return `${stay}, but may not be restorable: ${problem.text}`;
-  const isUsed = inEffect.some(({ handling }) => handling?.location === locationOf(store));
+  const isUsed = inEffect.some(({ handling }) => handling?.location === formatBackupDestination(store));
   return isUsed ? `${stay}.` : `${stay}, but no node sends new backups there.`;
 }

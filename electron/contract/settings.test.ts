@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { changedSettings, newClusterSettings, readSetting, settingTexts } from './settings.ts';
+import { applySettingsChange, newClusterSettings, parseSetting, settingTexts } from './settings.ts';
 
 test.for([
   ['autoCompaction', 'periodic:90m', { mode: 'periodic', retentionMs: 5_400_000 }, 'periodic:90m'],
@@ -34,10 +34,10 @@ test.for([
   ],
   ['tlsSans', 'none', null, 'none'],
 ] as const)('%s: reads %j, and reads what it shows', ([name, text, value, shown]) => {
-  const change = readSetting(name, text);
+  const change = parseSetting(name, text);
   expect(change).toStrictEqual({ [name]: value });
-  expect(settingTexts[name].show(changedSettings({}, typeof change === 'string' ? {} : change))).toBe(shown);
-  expect(readSetting(name, shown)).toStrictEqual(change);
+  expect(settingTexts[name].show(applySettingsChange({}, typeof change === 'string' ? {} : change))).toBe(shown);
+  expect(parseSetting(name, shown)).toStrictEqual(change);
 });
 
 test.for([
@@ -55,21 +55,21 @@ test.for([
     ['', 'lb:2379', 'https://lb', '10.0.0.256', '010.0.0.1', '*.com', 'a.*.b', 'a..b', '-a', 'none,lb', 'büro.example'],
   ],
 ] as const)('%s: refuses what is unclear or out of range', ([name, texts]) => {
-  expect(texts.filter((text) => typeof readSetting(name, text) !== 'string')).toEqual([]);
+  expect(texts.filter((text) => typeof parseSetting(name, text) !== 'string')).toEqual([]);
 });
 
 test('a refusal names the cause, or else what the setting takes', () => {
-  expect(readSetting('autoCompaction', '2 months')).toContain('months and years differ in length');
-  expect(readSetting('autoCompaction', 'Periodic:1M')).toContain('months or minutes');
-  expect(readSetting('quotaBytes', '16M')).toEqual({ quotaBytes: 16 * 2 ** 20 });
-  expect(readSetting('quotaBytes', '2 Gbit')).toContain('"gbit" is not a size unit');
-  expect(readSetting('quotaBytes', '2M')).toContain('at least 8MiB');
+  expect(parseSetting('autoCompaction', '2 months')).toContain('months and years differ in length');
+  expect(parseSetting('autoCompaction', 'Periodic:1M')).toContain('months or minutes');
+  expect(parseSetting('quotaBytes', '16M')).toEqual({ quotaBytes: 16 * 2 ** 20 });
+  expect(parseSetting('quotaBytes', '2 Gbit')).toContain('"gbit" is not a size unit');
+  expect(parseSetting('quotaBytes', '2M')).toContain('at least 8MiB');
 });
 
 test('a change keeps the settings that it does not name', () => {
-  const settings = changedSettings(newClusterSettings, { quotaBytes: 2e9, autoCompaction: undefined });
+  const settings = applySettingsChange(newClusterSettings, { quotaBytes: 2e9, autoCompaction: undefined });
   expect(settings).toStrictEqual({ ...newClusterSettings, quotaBytes: 2e9 });
-  expect(changedSettings(settings, { autoCompaction: null })).toStrictEqual({
+  expect(applySettingsChange(settings, { autoCompaction: null })).toStrictEqual({
     quotaBytes: 2e9,
     backupEveryMs: 21_600_000,
     recordChanges: true,

@@ -5,12 +5,12 @@ import {
   type ClusterSettings,
   clusterSettingsSchema,
   DEFAULT_MAX_CONNECTIONS,
-  DEFAULT_REQUEST_BYTES,
-  DEFAULT_TXN_OPS,
+  DEFAULT_MAX_REQUEST_BYTES,
+  DEFAULT_MAX_TXN_OPS,
   DEFAULT_WATCH_PROGRESS_MS,
   MAX_TLS_SANS,
 } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { readDuration, readSize, type ParseFailure } from './quantities.ts';
+import { parseDurationInput, parseSizeInput, type ParseFailure } from './quantities.ts';
 
 export {
   type ClusterSettings,
@@ -34,7 +34,7 @@ export const settingsChangeSchema = z.strictObject(
 );
 export type SettingsChange = z.infer<typeof settingsChangeSchema>;
 
-export function changedSettings(before: ClusterSettings = {}, change: SettingsChange = {}): ClusterSettings {
+export function applySettingsChange(before: ClusterSettings = {}, change: SettingsChange = {}): ClusterSettings {
   const entries = settingNames.map((name) => [name, change[name] === undefined ? before[name] : change[name]]);
   return clusterSettingsSchema.parse(Object.fromEntries(entries.filter(([, value]) => value != null)));
 }
@@ -82,7 +82,7 @@ const rows = {
       if (text === 'off') return null;
       const revisions = /^revision:(\d+)$/.exec(text)?.[1];
       if (revisions !== undefined) return { mode: 'revision', revisions: Number(revisions) };
-      const ms = readDuration(text.replace(/^periodic:/, ''));
+      const ms = parseDurationInput(text.replace(/^periodic:/, ''));
       return typeof ms === 'number' ? { mode: 'periodic', retentionMs: Math.round(ms) } : ms;
     },
     show: ({ autoCompaction: rule }) => {
@@ -98,9 +98,10 @@ const rows = {
     label: 'Quota',
     meaning: 'memory that keys and their history may use before puts are refused',
     forms: 'a size such as 2GiB (at least 8MiB), or auto to use the memory that the host can spare',
-    read: (text) => (text === 'auto' ? null : readSize(text)),
+    read: (text) => (text === 'auto' ? null : parseSizeInput(text)),
     show: ({ quotaBytes }) => (quotaBytes === undefined ? 'auto' : formatAmount(quotaBytes, sizes)),
-    lossOf: (now, before) => isLower(now.quotaBytes, before.quotaBytes, Infinity) && 'puts are refused above that size',
+    lossOf: (now, before) =>
+      isSettingLowered(now.quotaBytes, before.quotaBytes, Infinity) && 'puts are refused above that size',
     recordFormat: 1,
   },
   watchProgressMs: {
@@ -109,12 +110,12 @@ const rows = {
     meaning: 'how often idle watchers are notified of the current revision',
     forms: 'a duration from 100ms to 1d, such as 5s for Kubernetes',
     read: (text) => {
-      const ms = readDuration(text);
+      const ms = parseDurationInput(text);
       return typeof ms !== 'number' ? ms : ms === DEFAULT_WATCH_PROGRESS_MS ? null : Math.round(ms);
     },
     show: ({ watchProgressMs = DEFAULT_WATCH_PROGRESS_MS }) => formatAmount(watchProgressMs, times),
     lossOf: (now, before) =>
-      isLower(before.watchProgressMs, now.watchProgressMs, DEFAULT_WATCH_PROGRESS_MS) &&
+      isSettingLowered(before.watchProgressMs, now.watchProgressMs, DEFAULT_WATCH_PROGRESS_MS) &&
       'idle watchers receive progress notifications less often',
     recordFormat: 1,
   },
@@ -142,10 +143,10 @@ const rows = {
     label: 'Largest transaction',
     meaning: 'maximum number of entries in each of the compare, success and failure lists of a transaction',
     forms: 'a number from 128 to 65536',
-    read: (text) => unlessDefault(readCount(text), DEFAULT_TXN_OPS),
-    show: ({ maxTxnOps = DEFAULT_TXN_OPS }) => String(maxTxnOps),
+    read: (text) => unlessDefault(readCount(text), DEFAULT_MAX_TXN_OPS),
+    show: ({ maxTxnOps = DEFAULT_MAX_TXN_OPS }) => String(maxTxnOps),
     lossOf: (now, before) =>
-      isLower(now.maxTxnOps, before.maxTxnOps, DEFAULT_TXN_OPS) && 'larger transactions are refused',
+      isSettingLowered(now.maxTxnOps, before.maxTxnOps, DEFAULT_MAX_TXN_OPS) && 'larger transactions are refused',
     recordFormat: 1,
   },
   maxRequestBytes: {
@@ -153,10 +154,10 @@ const rows = {
     label: 'Largest request',
     meaning: 'maximum size of a write request',
     forms: 'a size from 64KiB to 10MiB',
-    read: (text) => unlessDefault(readSize(text), DEFAULT_REQUEST_BYTES),
-    show: ({ maxRequestBytes = DEFAULT_REQUEST_BYTES }) => formatAmount(maxRequestBytes, requestSizes),
+    read: (text) => unlessDefault(parseSizeInput(text), DEFAULT_MAX_REQUEST_BYTES),
+    show: ({ maxRequestBytes = DEFAULT_MAX_REQUEST_BYTES }) => formatAmount(maxRequestBytes, requestSizes),
     lossOf: (now, before) =>
-      isLower(now.maxRequestBytes, before.maxRequestBytes, DEFAULT_REQUEST_BYTES) &&
+      isSettingLowered(now.maxRequestBytes, before.maxRequestBytes, DEFAULT_MAX_REQUEST_BYTES) &&
       'larger values can no longer be written',
     recordFormat: 1,
   },
@@ -168,7 +169,7 @@ const rows = {
     read: (text) => unlessDefault(readCount(text), DEFAULT_MAX_CONNECTIONS),
     show: ({ maxConnections = DEFAULT_MAX_CONNECTIONS }) => String(maxConnections),
     lossOf: (now, before) =>
-      isLower(now.maxConnections, before.maxConnections, DEFAULT_MAX_CONNECTIONS) &&
+      isSettingLowered(now.maxConnections, before.maxConnections, DEFAULT_MAX_CONNECTIONS) &&
       'a node refuses clients beyond that limit',
     recordFormat: 1,
   },
@@ -179,12 +180,13 @@ const rows = {
     forms: 'a duration from 1m to 7d, or off',
     read: (text) => {
       if (text === 'off') return null;
-      const ms = readDuration(text);
+      const ms = parseDurationInput(text);
       return typeof ms === 'number' ? Math.round(ms) : ms;
     },
     show: ({ backupEveryMs }) => (backupEveryMs === undefined ? 'off' : formatAmount(backupEveryMs, times)),
     lossOf: (now, before) =>
-      isLower(before.backupEveryMs, now.backupEveryMs, Infinity) && 'more writes are at risk if all disks are lost',
+      isSettingLowered(before.backupEveryMs, now.backupEveryMs, Infinity) &&
+      'more writes are at risk if all disks are lost',
     recordFormat: 2,
   },
   recordChanges: {
@@ -238,7 +240,7 @@ export const settingTexts: Readonly<Record<SettingName, Setting>> = rows;
 export const settingNames = Object.keys(settingTexts) as SettingName[];
 
 /** The change that the text asks for, or what is wrong with the text. */
-export function readSetting(name: SettingName, text: string): SettingsChange | string {
+export function parseSetting(name: SettingName, text: string): SettingsChange | string {
   const { read, forms, isList } = settingTexts[name];
   // A final M keeps its case: in a duration it may mean months.
   const value = read(text.replace(/\s/g, isList ? ',' : '').replace(/[^M]|M(?!$)/g, (letter) => letter.toLowerCase()));
@@ -259,8 +261,8 @@ export function describeSettings(settings: ClusterSettings = {}): string {
     .join(', ');
 }
 
-export type ConfigurableName = 'heartbeatMs' | 'electionTimeoutMs' | SettingName;
-const configuredNames: readonly ConfigurableName[] = ['heartbeatMs', 'electionTimeoutMs', ...settingNames];
+export type SettingOrTimeoutName = 'heartbeatMs' | 'electionTimeoutMs' | SettingName;
+const configuredNames: readonly SettingOrTimeoutName[] = ['heartbeatMs', 'electionTimeoutMs', ...settingNames];
 
 export function settingValuesOf({ heartbeatMs, electionTimeoutMs, settings }: ConfiguredSettings) {
   return { ...settings, heartbeatMs, electionTimeoutMs };
@@ -268,7 +270,7 @@ export function settingValuesOf({ heartbeatMs, electionTimeoutMs, settings }: Co
 
 /** Such as "backup every 2m". */
 export function describeSetting(
-  name: ConfigurableName,
+  name: SettingOrTimeoutName,
   { heartbeatMs, electionTimeoutMs, settings = {} }: ConfiguredSettings,
 ): string {
   if (name === 'heartbeatMs') return `heartbeat ${heartbeatMs} ms`;
@@ -276,7 +278,7 @@ export function describeSetting(
   return `${settingTexts[name].label.toLowerCase()} ${settingTexts[name].show(settings)}`;
 }
 
-export function changedSettingNames(before: ConfiguredSettings, after: ConfiguredSettings): ConfigurableName[] {
+export function changedSettingNames(before: ConfiguredSettings, after: ConfiguredSettings): SettingOrTimeoutName[] {
   return configuredNames.filter((name) => describeSetting(name, before) !== describeSetting(name, after));
 }
 
@@ -305,7 +307,7 @@ function bracketed(address: string): string {
   return address.includes(':') ? `[${address}]` : address;
 }
 
-export function isLower(now: number | undefined, before: number | undefined, standard: number): boolean {
+export function isSettingLowered(now: number | undefined, before: number | undefined, standard: number): boolean {
   return (now ?? standard) < (before ?? standard);
 }
 

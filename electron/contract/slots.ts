@@ -1,7 +1,7 @@
 /** A cluster's log slot by slot: what each acceptor has on disk, and whether a value is chosen. */
 import * as z from 'zod';
 import {
-  acceptorFrontiersSchema,
+  acceptorProgressSchema,
   storedSlotSchema,
   storedSlotValueSchema,
   slotWindowSchema,
@@ -20,7 +20,7 @@ export const acceptorViewSchema = z.object({
   name: nameSchema,
   memberSlot: z.number().int(),
   /** The progress of the node's log. null: it did not answer, and `reason` says why. */
-  frontiers: acceptorFrontiersSchema.nullable(),
+  frontiers: acceptorProgressSchema.nullable(),
   reason: z.string().nullable(),
   /** When the node last answered. null: never, in this console. */
   heardAtUnixMs: z.number().nullable(),

@@ -1,7 +1,7 @@
 /** Tables as data, shared by the console and the command line. The console may render a cell differently. */
 import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { ListedCertificate } from './access.ts';
-import { certificateName, certificateStates } from './access-words.ts';
+import { certificateLabel, certificateStateLabels } from './access-words.ts';
 import type { ClusterAdoption } from './adoption.ts';
 import type { AuditEntry } from './audit.ts';
 import { describeAuthor } from './authors.ts';
@@ -13,7 +13,7 @@ import type { RecoveredNode } from './recovery.ts';
 export type TableCell = string | number | null;
 
 /** Each column's title, and how it reads its cell from a row. */
-export type Columns<Row, Shown = TableCell> = Record<string, (row: Row) => Shown>;
+export type TableColumns<Row, Shown = TableCell> = Record<string, (row: Row) => Shown>;
 
 export const utcDay = (unixMs: number): string => new Date(unixMs).toISOString().slice(0, 10);
 export const formatInSeconds = (ms: number): string => `${(ms / 1000).toFixed(3)} s`;
@@ -26,46 +26,46 @@ export const auditColumns = {
   result: (one) => one.result,
   commands: (one) => (one.isOfOtherConsole ? null : one.commands.length),
   why: (one) => one.why ?? '',
-} satisfies Columns<AuditEntry>;
+} satisfies TableColumns<AuditEntry>;
 
-export const adoptedColumns = {
+export const adoptedNodeColumns = {
   node: (one) => one.name,
   address: (one) => one.address,
   host: (one) => (one.hostId === null ? `${one.host} will be added to the fleet` : one.host),
   state: (one) => ({ seen: 'found', absent: 'missing', unknown: 'unknown: host not reached' })[one.state],
-} satisfies Columns<ClusterAdoption['members'][number]>;
+} satisfies TableColumns<ClusterAdoption['members'][number]>;
 
-export const recoveredColumns = {
+export const recoveredNodeColumns = {
   node: (one) => one.name,
   host: (one) => one.host,
   afterwards: (one) => (one.survives ? 'serves' : one.staysMember ? 'not started' : 'former member'),
   disk: (one) => one.found,
-} satisfies Columns<RecoveredNode>;
+} satisfies TableColumns<RecoveredNode>;
 
 export const certificateColumns = {
-  certificate: certificateName,
+  certificate: certificateLabel,
   until: ({ validity }) => validity && utcDay(validity.untilUnixMs),
-  state: (one) => certificateStates[one.state],
+  state: (one) => certificateStateLabels[one.state],
   file: (one) => one.path,
-} satisfies Columns<ListedCertificate>;
+} satisfies TableColumns<ListedCertificate>;
 
-export const expectationColumns: Columns<DrillExpectation> = {
+export const expectationColumns: TableColumns<DrillExpectation> = {
   expectation: (one) => one.name,
   expected: (one) => one.wanted,
   observed: (one) => one.seen,
   met: (one) => expectationLabel(one.holds),
 };
 
-export const stepColumns: Columns<DrillOutcome['steps'][number]> = {
+export const drillStepColumns: TableColumns<DrillOutcome['steps'][number]> = {
   at: (one) => formatInSeconds(one.startedAtMs),
   step: (one) => one.step,
   outcome: (one) => one.outcome,
 };
 
 /** Only the row of a single folder has a `prefix`. */
-export type SizeRow = KeySize & { readonly name: string; readonly prefix?: string };
+export type KeySizeRow = KeySize & { readonly name: string; readonly prefix?: string };
 
-export function sizeRows({ folders, otherFolders, loose }: KeySizes): SizeRow[] {
+export function keySizeRows({ folders, otherFolders, loose }: KeySizes): KeySizeRow[] {
   return [
     ...folders.map((one) => ({ ...one, name: one.prefix })),
     { ...otherFolders, name: '(other prefixes)' },
@@ -73,8 +73,8 @@ export function sizeRows({ folders, otherFolders, loose }: KeySizes): SizeRow[] 
   ].filter(({ keys }) => keys > 0);
 }
 
-export const sizeColumns = {
+export const keySizeColumns = {
   prefix: (one) => one.name,
   keys: (one) => one.keys,
   size: (one) => formatBytes(one.bytes),
-} satisfies Columns<SizeRow>;
+} satisfies TableColumns<KeySizeRow>;

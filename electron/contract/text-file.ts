@@ -1,7 +1,7 @@
 /** Decodes the text files that people give Synod, whichever editor or shell saved them. */
 
 /** A file with a password, a token or a secret key. */
-export const SECRET_FILE_BYTES = 65_536;
+export const MAX_SECRET_FILE_BYTES = 65_536;
 /** The maximum size of a block. It exceeds the size of any value that a cluster accepts. */
 const MAX_BLOCK_BYTES = 32 * 2 ** 20;
 
@@ -25,7 +25,7 @@ export interface FileSource {
   read(offset: number, length: number): Promise<Uint8Array>;
 }
 
-export function sourceOfBlob(blob: Blob): FileSource {
+export function fileSourceOfBlob(blob: Blob): FileSource {
   return {
     size: blob.size,
     read: async (offset, length) => new Uint8Array(await blob.slice(offset, offset + length).arrayBuffer()),
@@ -33,7 +33,7 @@ export function sourceOfBlob(blob: Blob): FileSource {
 }
 
 /** Like `decodeText`, for large files. Each block begins at an ASCII character, so no character or line end is split. */
-export async function* decodeBlocks(file: FileSource, blockBytes = 64 * 1024): AsyncGenerator<string, void> {
+export async function* decodeTextChunks(file: FileSource, blockBytes = 64 * 1024): AsyncGenerator<string, void> {
   const encoding = encodingOf(await file.read(0, 4));
   for (let offset = 0, length = blockBytes; offset < file.size; ) {
     const bytes = await file.read(offset, length);

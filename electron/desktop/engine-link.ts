@@ -13,7 +13,7 @@ import {
   utilityProcess,
 } from 'electron';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import type { SecretFile } from './secret-file.ts';
+import type { EncryptedSecretsFile } from './secret-file.ts';
 import { type ToEngineMessage, type ToShellMessage, toShellMessageSchema } from './shell-messages.ts';
 
 /** After more deaths than this within a minute, a dialog asks before the next start. */
@@ -25,7 +25,7 @@ export interface EngineOptions {
   readonly script: string;
   readonly stateDir: string;
   readonly distDir: string;
-  readonly secrets: SecretFile;
+  readonly secrets: EncryptedSecretsFile;
 }
 
 export class EngineProcess {

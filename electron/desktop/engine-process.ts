@@ -5,16 +5,16 @@
 import { RPCHandler } from '@orpc/server/message-port';
 import type { MessagePortMain } from 'electron';
 import type { WebSocket } from 'ws';
-import { engineLog } from '../cli/log.ts';
-import { loadResources } from '../cli/resources.ts';
+import { createEngineLogger } from '../cli/log.ts';
+import { loadEngineResources } from '../cli/resources.ts';
 import { createEngine, type EngineResources } from '../engine/engine.ts';
 import type { SecretStore } from '../engine/hosts/registry/secrets.ts';
 import { adoptLoginPath } from '../engine/state/computer/programs.ts';
-import { dialEngine, holdEngine } from '../serve/engine-socket.ts';
-import { joinOrOpen } from '../serve/join-or-open.ts';
+import { openEngineWebSocket, keepEngineAlive } from '../serve/engine-socket.ts';
+import { retryJoinOrOpenEngine } from '../serve/join-or-open.ts';
 import { openEngineSocket } from '../serve/socket-server.ts';
 import { type ToEngineMessage, type ToShellMessage, toEngineMessageSchema } from './shell-messages.ts';
-import { shellSecrets } from './shell-secrets.ts';
+import { createDesktopSecretsClient } from './shell-secrets.ts';
 
 interface ShellEvent {
   readonly data: unknown;
@@ -27,9 +27,9 @@ const tell = (message: ToShellMessage) => shell.postMessage(message);
 
 async function main(): Promise<void> {
   await adoptLoginPath();
-  const resources = loadResources(distDir);
-  const secrets = shellSecrets({ tell, persistent: keepsSecrets === 'keeps-secrets' });
-  const engine = await joinOrOpen<ServedEngine>(
+  const resources = loadEngineResources(distDir);
+  const secrets = createDesktopSecretsClient({ tell, persistent: keepsSecrets === 'keeps-secrets' });
+  const engine = await retryJoinOrOpenEngine<ServedEngine>(
     () => joinEngine({ stateDir, version: resources.nodeBundleVersion, onEnd: () => process.exit(0) }),
     () => openOwnEngine({ stateDir, resources, secrets: secrets.store }),
   );
@@ -66,7 +66,7 @@ async function openOwnEngine(options: {
 }): Promise<ServedEngine> {
   const { stateDir, resources, secrets } = options;
   const startedAs = 'the desktop application';
-  const engine = await createEngine({ stateDir, resources, log: engineLog(), secrets, startedAs });
+  const engine = await createEngine({ stateDir, resources, log: createEngineLogger(), secrets, startedAs });
   const socket = await openEngineSocket(engine, stateDir);
   const rpc = new RPCHandler(engine.router);
   return {
@@ -96,7 +96,7 @@ interface Joining {
  * another version.
  */
 async function joinEngine({ stateDir, version, onEnd }: Joining): Promise<ServedEngine | null> {
-  const life = await holdEngine(stateDir, version);
+  const life = await keepEngineAlive(stateDir, version);
   if (life === null) return null;
   life.on('close', onEnd);
   return {
@@ -110,7 +110,7 @@ async function joinEngine({ stateDir, version, onEnd }: Joining): Promise<Served
 }
 
 async function connect(port: MessagePortMain, { stateDir, onEnd }: Pick<Joining, 'stateDir' | 'onEnd'>): Promise<void> {
-  const socket = await dialEngine(stateDir);
+  const socket = await openEngineWebSocket(stateDir);
   if (socket === null) onEnd();
   else relay(port, socket, onEnd);
 }

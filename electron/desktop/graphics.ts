@@ -8,7 +8,7 @@ import { app, type BrowserWindow } from 'electron';
 import { NO_GPU_DRIVER_SWITCH } from '../cli/electron-line.ts';
 import { cacheDir } from '../engine/state/computer/folders.ts';
 import { makePrivateFolder } from '../engine/state/computer/private-files.ts';
-import { isStartedByCommand, reportToCommand } from './command.ts';
+import { isStartedByCli, reportWindowStateToCli } from './command.ts';
 import { quitNow } from './quitting.ts';
 
 /** The least time that the driver gets to draw a loaded page. */
@@ -19,7 +19,7 @@ const memory = join(cacheDir(), 'draws-without-driver');
 const isRestarted = app.commandLine.hasSwitch(NO_GPU_DRIVER_SWITCH);
 
 /** Must run before the application is ready. */
-export function chooseGraphics(): void {
+export function disableGpuIfNeeded(): void {
   if (isRestarted || isRemembered()) app.disableHardwareAcceleration();
 }
 
@@ -54,8 +54,8 @@ function restart(): void {
   process.stderr.write(
     'The graphics driver is not rendering anything. Synod is restarting its window without the driver.\n',
   );
-  reportToCommand('blank');
-  void quitNow(isStartedByCommand ? {} : { restartWith: NO_GPU_DRIVER_SWITCH });
+  reportWindowStateToCli('blank');
+  void quitNow(isStartedByCli ? {} : { restartWith: NO_GPU_DRIVER_SWITCH });
 }
 
 function isRemembered(): boolean {

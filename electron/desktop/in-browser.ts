@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { app, BrowserWindow, clipboard, dialog, type MessageBoxOptions, shell } from 'electron';
 import { WINDOW_LATE_AFTER_MS } from '../cli/electron-line.ts';
-import { loadResources } from '../cli/resources.ts';
+import { loadEngineResources } from '../cli/resources.ts';
 import { desktopConventions } from '../engine/state/computer/system.ts';
 import { quitNow } from './quitting.ts';
 
@@ -11,7 +11,7 @@ import { quitNow } from './quitting.ts';
 export const IN_BROWSER_SWITCH = 'synod-in-browser';
 
 /** Asks in a dialog of the system, which needs neither the page nor the graphics driver. */
-export function offerBrowserIfLate(): { withdraw(): void } {
+export function offerBrowserIfWindowLate(): { withdraw(): void } {
   const withdrawn = new AbortController();
   const timer = setTimeout(() => void offerBrowser(withdrawn.signal), WINDOW_LATE_AFTER_MS);
   return {
@@ -47,7 +47,7 @@ async function offerBrowser(signal: AbortSignal): Promise<void> {
  */
 export function openInBrowser(distDir: string, stateDir: string): void {
   const words = [join(distDir, 'cli/synod.js'), '--state', stateDir, 'start', '--browser'];
-  const command = spawn(loadResources(distDir).nodeExecutable, words, { stdio: ['ignore', 'pipe', 'pipe'] });
+  const command = spawn(loadEngineResources(distDir).nodeExecutable, words, { stdio: ['ignore', 'pipe', 'pipe'] });
   let said = '';
   command.stderr.on('data', (text: Buffer) => {
     process.stderr.write(text);

@@ -10,17 +10,17 @@ import { app, type BrowserWindow, dialog, ipcMain, Menu, safeStorage } from 'ele
 import { resolveStateDir } from '../cli/state-dir.ts';
 import { makePrivateFolder } from '../engine/state/computer/private-files.ts';
 import { desktopConventions } from '../engine/state/computer/system.ts';
-import { isStartedByCommand, reportToCommand } from './command.ts';
+import { isStartedByCli, reportWindowStateToCli } from './command.ts';
 import { EngineProcess } from './engine-link.ts';
-import { chooseGraphics, restartIfBlank } from './graphics.ts';
-import { IN_BROWSER_SWITCH, offerBrowserIfLate, openInBrowser } from './in-browser.ts';
+import { disableGpuIfNeeded, restartIfBlank } from './graphics.ts';
+import { IN_BROWSER_SWITCH, offerBrowserIfWindowLate, openInBrowser } from './in-browser.ts';
 import { menuTemplate } from './menu.ts';
 import { quitGracefully } from './quitting.ts';
-import { hasOverlongLink, screenLinkIn } from './screen-link.ts';
+import { hasOverlongDeepLink, findDeepLink } from './screen-link.ts';
 import { type SecretCipher, secretCipherOf } from './sealing.ts';
-import { SecretFile } from './secret-file.ts';
+import { EncryptedSecretsFile } from './secret-file.ts';
 import { lockDownSession, registerAppProtocol } from './security.ts';
-import { followTheme } from './theme.ts';
+import { followThemeSetting } from './theme.ts';
 import { createWindow, raiseWindow, whenDrawn } from './window.ts';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
@@ -31,8 +31,8 @@ function start(sealing: SecretCipher | null, firstLink: string | null): BrowserW
   const appDir = join(here, '../app');
   registerAppProtocol(appDir);
   lockDownSession(appDir);
-  followTheme();
-  const secrets = new SecretFile(join(stateDir, 'secrets.json'), sealing);
+  followThemeSetting();
+  const secrets = new EncryptedSecretsFile(join(stateDir, 'secrets.json'), sealing);
   const engine = new EngineProcess({ script: join(here, 'engine.js'), stateDir, distDir, secrets });
   const open = (link: string | null) =>
     createWindow({
@@ -54,8 +54,8 @@ function start(sealing: SecretCipher | null, firstLink: string | null): BrowserW
   if (app.isPackaged && desktopConventions.registersOwnLinks) app.setAsDefaultProtocolClient('synod');
   quitGracefully(engine, () => window);
   ipcMain.on('synod:show', () => show(null));
-  app.on('second-instance', (_event, words) => show(screenLinkIn(words)));
-  app.on('open-url', (_event, url) => show(screenLinkIn([url])));
+  app.on('second-instance', (_event, words) => show(findDeepLink(words)));
+  app.on('open-url', (_event, url) => show(findDeepLink([url])));
   app.on('activate', () => show(null));
   return window;
 }
@@ -93,13 +93,13 @@ function main(): void {
     void app.whenReady().then(() => openInBrowser(distDir, stateDir));
     return;
   }
-  if (hasOverlongLink(process.argv)) {
+  if (hasOverlongDeepLink(process.argv)) {
     app.quit();
     return;
   }
   try {
     if (!claimStateFolder()) {
-      reportToCommand('quit');
+      reportWindowStateToCli('quit');
       app.quit();
       return;
     }
@@ -108,20 +108,20 @@ function main(): void {
     return;
   }
   app.enableSandbox();
-  chooseGraphics();
+  disableGpuIfNeeded();
   useKeyring();
-  let link = screenLinkIn(process.argv);
+  let link = findDeepLink(process.argv);
   // A Mac sends the link that starts the application as an event, before Electron is ready.
-  app.once('open-url', (_event, url) => (link = screenLinkIn([url])));
+  app.once('open-url', (_event, url) => (link = findDeepLink([url])));
   void app.whenReady().then(async () => {
     // If a `synod` command has started the application, that command offers the browser in its terminal.
-    const offer = isStartedByCommand ? null : offerBrowserIfLate();
+    const offer = isStartedByCli ? null : offerBrowserIfWindowLate();
     const window = start(await secretCipherOf(safeStorage, desktopConventions), link);
     const drawn = whenDrawn(window);
     restartIfBlank(window, drawn);
     await drawn;
     offer?.withdraw();
-    reportToCommand('drawn');
+    reportWindowStateToCli('drawn');
   });
 }
 

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { app, type BrowserWindow, dialog, type MessageBoxOptions } from 'electron';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { reportToCommand } from './command.ts';
+import { reportWindowStateToCli } from './command.ts';
 import type { EngineProcess } from './engine-link.ts';
 
 /** Signals quit without a question. */
@@ -19,7 +19,7 @@ export async function quitNow({ restartWith }: { restartWith?: string } = {}): P
   if (isEnding) return;
   isEnding = true;
   await stop();
-  reportToCommand('quit');
+  reportWindowStateToCli('quit');
   if (restartWith !== undefined) {
     app.releaseSingleInstanceLock();
     // Avoid app.relaunch(): on Linux, the sandbox helper then lacks its privileges, and Electron crashes if it needs them.

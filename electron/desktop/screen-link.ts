@@ -4,11 +4,11 @@ import { APP_ORIGIN } from './origin.ts';
 /** If a second instance is started with longer arguments, Chromium crashes the running application. */
 const MAX_LENGTH = 2000;
 
-export function hasOverlongLink(words: readonly string[]): boolean {
+export function hasOverlongDeepLink(words: readonly string[]): boolean {
   return words.some((word) => word.startsWith(APP_ORIGIN) && word.length > MAX_LENGTH);
 }
 
 /** Finds the link among the application's arguments. */
-export function screenLinkIn(words: readonly string[]): string | null {
+export function findDeepLink(words: readonly string[]): string | null {
   return words.find((word) => word.startsWith(`${APP_ORIGIN}/#/`)) ?? null;
 }

@@ -10,7 +10,7 @@ import type { SecretCipher } from './sealing.ts';
 
 const fileSchema = z.record(z.string(), z.string());
 
-export class SecretFile {
+export class EncryptedSecretsFile {
   readonly #path: string;
   readonly #sealing: SecretCipher | null;
 

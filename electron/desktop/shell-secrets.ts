@@ -14,14 +14,17 @@ interface Asked {
   readonly reject: (error: Error) => void;
 }
 
-export interface ShellSecrets {
+export interface DesktopSecretsClient {
   readonly store: SecretStore;
   /** Handles the shell's answers and ignores other messages. */
   settle(message: ToEngineMessage): void;
 }
 
 /** `persistent`: the operating system offers encryption, so secrets outlive the engine. */
-export function shellSecrets(shell: { tell: (message: ToShellMessage) => void; persistent: boolean }): ShellSecrets {
+export function createDesktopSecretsClient(shell: {
+  tell: (message: ToShellMessage) => void;
+  persistent: boolean;
+}): DesktopSecretsClient {
   const waiting = new Map<number, Asked>();
   let lastId = 0;
   const ask = (question: Question) =>

@@ -6,7 +6,7 @@ import { app, ipcMain, nativeTheme } from 'electron';
 const themeIn = (given: unknown) => (given === 'dark' || given === 'light' ? given : 'system');
 
 /** Must run before a window is made, or its first frames have the system's theme. */
-export function followTheme(): void {
+export function followThemeSetting(): void {
   const path = join(app.getPath('userData'), 'theme');
   try {
     nativeTheme.themeSource = themeIn(readFileSync(path, 'utf8'));

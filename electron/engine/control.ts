@@ -6,27 +6,27 @@ import pLimit from 'p-limit';
 import type { ActionContext } from './changes/actions/actions.ts';
 import { suspendLeaderPlacement } from './changes/actions/leader-holds.ts';
 import { faultTraitsOf } from './changes/actions/registry.ts';
-import { RecordSyncer } from './changes/adoption/follower.ts';
+import { ClusterRecordSyncer } from './changes/adoption/follower.ts';
 import { alertHandlers } from './changes/alerts/alert-calls.ts';
 import { FetchedBackups } from './changes/backup/fetched.ts';
 import { clusterHandlers } from './changes/clusters/cluster-calls.ts';
-import { abandonChanges, provisioningParts, recallReturningHosts } from './changes/clusters/clusters.ts';
-import { previewAbandonment } from './changes/generations/abandon.ts';
-import type { HostChangeParts } from './changes/host-address/host-change.ts';
+import { abandonChanges, createProvisioningDeps, monitorReturningHosts } from './changes/clusters/clusters.ts';
+import { previewAbandonGeneration } from './changes/generations/abandon.ts';
+import type { HostChangeDeps } from './changes/host-address/host-change.ts';
 import { storedDuties } from './changes/install/cluster/duties.ts';
-import { destroyClusterChange, forgetCluster, previewDestruction } from './changes/install/cluster/removal.ts';
-import type { ProvisioningParts } from './changes/install/cluster/rollout.ts';
+import { destroyClusterChange, forgetCluster, previewClusterDestruction } from './changes/install/cluster/removal.ts';
+import type { ProvisioningDeps } from './changes/install/cluster/rollout.ts';
 import type { ApplyContext } from './changes/install/host/context.ts';
 import { HostRuntimes } from './changes/install/host/runtimes.ts';
 import { SeedSnapshots } from './changes/install/host/seeds.ts';
 import { ProgramUploader } from './changes/install/host/program-uploader.ts';
-import { LogArchives, archiveParts } from './changes/kv/archive/archives.ts';
+import { LogArchives, createLogArchiveDeps } from './changes/kv/archive/archives.ts';
 import { disarmAlarms } from './changes/kv/disarm.ts';
 import { createNodeSelector } from './changes/kv/nodes-to-ask.ts';
-import { previewRemoval } from './changes/maintenance/host-removal.ts';
+import { previewHostRemoval } from './changes/maintenance/host-removal.ts';
 import { forgetNodesOn } from './changes/members/gone-host.ts';
 import { blockedPathsTo } from './changes/preflight/new-address.ts';
-import { AuditCopies } from './changes/cluster-record/audit-copies.ts';
+import { AuditLogReplicator } from './changes/cluster-record/audit-copies.ts';
 import { FormerMemberMonitor } from './changes/recover/former-member-monitor.ts';
 import { PointInTimeRestores } from './changes/restore/point-in-time/restores.ts';
 import { restoreHandlers } from './changes/restore/restore-calls.ts';
@@ -35,13 +35,13 @@ import {
   backupHandlers,
   hostChangeHandlers,
   maintenanceHandlers,
-  planHandlers,
+  plannedStepsHandlers,
   recoveryHandlers,
 } from './changes/routes.ts';
-import { conflictOf } from './changes/runner/conflicts.ts';
-import { markInterrupted } from './changes/runner/progress.ts';
+import { findConflictingOperation } from './changes/runner/conflicts.ts';
+import { markChangesInterrupted } from './changes/runner/progress.ts';
 import { beginChange } from './changes/runner/runner.ts';
-import { recordSyncingCalls } from './following-calls.ts';
+import { withClusterRecordSync } from './following-calls.ts';
 import { ClientRoutes } from './hosts/registry/client-routes.ts';
 import type { PromptQueue } from './hosts/registry/prompts.ts';
 import { hostHandlers } from './hosts/routes.ts';
@@ -56,11 +56,11 @@ import { pollBriefSamples } from './monitoring/telemetry/glances.ts';
 import { LeaderChanges } from './monitoring/telemetry/leader-changes.ts';
 import { ChartMarkStore } from './monitoring/telemetry/marks.ts';
 import { ObservationStore } from './monitoring/telemetry/observations.ts';
-import { Timeline } from './monitoring/telemetry/timeline.ts';
+import { TimelineRecorder } from './monitoring/telemetry/timeline.ts';
 import { fleetHandlers } from './routes.ts';
 import { AuditLog } from './state/audit/audit.ts';
 import { CertificateDates } from './state/certificates/certificate-dates.ts';
-import { ClusterKeys } from './state/certificates/cluster-keys.ts';
+import { ClusterTlsKeys } from './state/certificates/cluster-keys.ts';
 import { CaStore } from './state/certificates/ca-store.ts';
 import { OperationManager } from './state/operations/operations.ts';
 import { auditHandlers, operationHandlers } from './state/routes.ts';
@@ -85,14 +85,14 @@ export function composeControlPlane(outside: EngineEnvironment) {
   );
   const ledger = new FaultLedger({ store, agents, natureOf: faultTraitsOf, log, clock });
   const leaders = new LeaderChanges(clock);
-  const timeline = new Timeline({ store, leaders });
+  const timeline = new TimelineRecorder({ store, leaders });
   const clustersDir = folder.file('clusters');
   const cas = new CaStore({ dir: folder.file('cas'), clock });
   const keysOf = (clusterId: string) =>
-    new ClusterKeys({ clustersDir, cas, clock, clusterId, stored: () => store.getCluster(clusterId) });
+    new ClusterTlsKeys({ clustersDir, cas, clock, clusterId, stored: () => store.getCluster(clusterId) });
   // `fleet` is asked only after all parts exist.
   const observed = (clusterId: string): ObservedCluster => fleet.observed(clusterId);
-  const shared: ProvisioningParts = provisioningParts({
+  const shared: ProvisioningDeps = createProvisioningDeps({
     ...outside,
     operations,
     audit,
@@ -111,17 +111,17 @@ export function composeControlPlane(outside: EngineEnvironment) {
     uploader: new ProgramUploader({ resources, runtimes: new HostRuntimes(resources) }),
     seeds: new SeedSnapshots({ store, clustersDir }),
   });
-  const auditCopies = new AuditCopies(shared);
+  const auditCopies = new AuditLogReplicator(shared);
   const health = new HostHealthMonitor(shared);
-  const follower = new RecordSyncer({ ...shared, auditCopies }, () => outside.prompts.isAsking());
+  const follower = new ClusterRecordSyncer({ ...shared, auditCopies }, () => outside.prompts.isAsking());
   const otherConsoles = (clusterId: string) => follower.otherConsoles(clusterId);
   const fleet = new LiveFleet({ ...shared, health, otherConsoles, probes: outside.probes });
   const formerWatch = new FormerMemberMonitor(shared, follower);
-  for (const { clusterId } of store.listClusters()) markInterrupted(store, clusterId);
-  recallReturningHosts(shared);
+  for (const { clusterId } of store.listClusters()) markChangesInterrupted(store, clusterId);
+  monitorReturningHosts(shared);
   const scheduled = { ...shared, dutiesOf: (clusterId: string) => storedDuties(shared, clusterId) };
   const fetched = new FetchedBackups(scheduled, folder.file('fetched'));
-  const archives = new LogArchives(archiveParts({ ...scheduled, fetched }));
+  const archives = new LogArchives(createLogArchiveDeps({ ...scheduled, fetched }));
   const commands = new CommandFaults(shared);
   const faults = { agents, ledger, commands, observations, clock, observed };
   const data = { nodesFor: createNodeSelector(shared), audit };
@@ -130,27 +130,27 @@ export function composeControlPlane(outside: EngineEnvironment) {
     faults,
     abandon: (clusterId, given, run) => abandonChanges(shared, { clusterId, given }, run),
     disarm: async (clusterId) => disarmAlarms(await data.nodesFor({ clusterId })),
-    previewDestruction: (clusterId) => previewDestruction(shared, clusterId),
-    previewAbandonment: (clusterId) => previewAbandonment(store.cluster(clusterId)),
+    previewDestruction: (clusterId) => previewClusterDestruction(shared, clusterId),
+    previewAbandonment: (clusterId) => previewAbandonGeneration(store.cluster(clusterId)),
     destroyCluster: ({ clusterId, confirmName }) =>
       beginChange(shared, destroyClusterChange, { order: { clusterId }, confirmName }),
   };
-  const changing: HostChangeParts = {
+  const changing: HostChangeDeps = {
     ...shared,
     hostChanges: pLimit(1),
     closedPathsTo: (...to) => blockedPathsTo(shared, ...to),
   };
   const forgetting = { ...shared, forgetCluster: (clusterId: string) => forgetCluster(shared, clusterId) };
-  const following = recordSyncingCalls(store, follower);
+  const following = withClusterRecordSync(store, follower);
   const {
     remove,
     previewRemoval: previewOfRemoval,
     ...ofLogins
   } = hostHandlers({
     ...shared,
-    conflictOn: (cluster) => conflictOf(operations, { cluster }),
+    conflictOn: (cluster) => findConflictingOperation(operations, { cluster }),
     forgetNodesOn: (hostId, confirmName) => forgetNodesOn(forgetting, { hostId, confirmName }),
-    previewRemoval: (hostId) => previewRemoval(shared, hostId),
+    previewRemoval: (hostId) => previewHostRemoval(shared, hostId),
   });
   const handlers = {
     fleet: fleetHandlers({ fleet, store, follower }),
@@ -161,7 +161,7 @@ export function composeControlPlane(outside: EngineEnvironment) {
     ...following.router({
       maintenance: maintenanceHandlers(shared),
       clusters: clusterHandlers(shared, follower),
-      plans: planHandlers(shared),
+      plans: plannedStepsHandlers(shared),
       backups: backupHandlers(scheduled, fetched),
       restores: restoreHandlers(shared, new PointInTimeRestores({ ...scheduled, fetched })),
       recoveries: recoveryHandlers(shared),

@@ -12,7 +12,7 @@ import { EngineCallers } from './callers.ts';
 import { accessHandlers } from './changes/access/access-calls.ts';
 import { caHandlers } from './changes/access/ca-calls.ts';
 import { kvHandlers, leaseHandlers } from './changes/kv/kv-calls.ts';
-import { LOCK_TTL_SECONDS } from './changes/cluster-record/lock-file.ts';
+import { OPERATION_LOCK_TTL_SECONDS } from './changes/cluster-record/lock-file.ts';
 import { clusterFileHandlers, labHandlers, preflightHandlers } from './changes/routes.ts';
 import { composeControlPlane, type EngineEnvironment } from './control.ts';
 import { DrillService } from './drills/library/drills.ts';
@@ -20,17 +20,17 @@ import { drillHandlers, whatIfHandlers } from './drills/routes.ts';
 import { AgentPool } from './hosts/agents/agents.ts';
 import { labRootFor } from './hosts/lab/lab-place.ts';
 import { labLayout } from './hosts/lab/lab-state.ts';
-import { hostPort } from './hosts/port/host-port.ts';
+import { createHostAccess } from './hosts/port/host-port.ts';
 import { sshTransport } from './hosts/port/ssh-transport.ts';
 import { HostRegistry } from './hosts/registry/hosts.ts';
 import { HostPrivileges } from './hosts/registry/privileges.ts';
 import { PromptQueue } from './hosts/registry/prompts.ts';
 import { layeredSecretStore, memorySecretStore, type SecretStore } from './hosts/registry/secrets.ts';
 import { inventoryHandlers, promptHandlers, terminalHandlers } from './hosts/routes.ts';
-import { type SshConfigEnvironment, realWorld } from './hosts/ssh/config/world.ts';
+import { type SshConfigEnvironment, localSshConfigEnvironment } from './hosts/ssh/config/world.ts';
 import { Terminals } from './hosts/terminals/terminals.ts';
 import { bundleHandlers } from './incidents/bundles/bundle-calls.ts';
-import { gatherFacts } from './incidents/causes/causes.ts';
+import { gatherIncidentFacts } from './incidents/causes/causes.ts';
 import { CrashMonitor } from './incidents/tracking/crash-monitor.ts';
 import { causeHandlers, incidentHandlers } from './incidents/routes.ts';
 import { IncidentMonitor } from './incidents/tracking/incident-monitor.ts';
@@ -48,7 +48,7 @@ import {
   slotHandlers,
 } from './monitoring/routes.ts';
 import { MetricHistory } from './monitoring/telemetry/history.ts';
-import { openHistory } from './monitoring/telemetry/open-history.ts';
+import { openHistoryStore } from './monitoring/telemetry/open-history.ts';
 import { consoleHandlers, createRouter, type EngineRouter } from './routes.ts';
 import type { EngineResources } from './state/computer/resources.ts';
 import { eventHandlers } from './state/routes.ts';
@@ -73,7 +73,7 @@ export interface EngineOptions {
   readonly isOnDemand?: boolean;
   /** For tests: a different home folder and different SSH configuration files. */
   readonly sshWorld?: Partial<SshConfigEnvironment>;
-  /** Seconds until an operation lock on a host expires, unless it is renewed. Default: LOCK_TTL_SECONDS. */
+  /** Seconds until an operation lock on a host expires, unless it is renewed. Default: OPERATION_LOCK_TTL_SECONDS. */
   readonly lockSeconds?: number;
   /** For tests: the timeouts of a new cluster whose request specifies none. */
   readonly timeouts?: EngineEnvironment['timeouts'];
@@ -104,7 +104,7 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
 }
 
 function compose(options: EngineOptions, folder: StateFolder, clock: () => number): Engine {
-  const { log, resources, lockSeconds = LOCK_TTL_SECONDS } = options;
+  const { log, resources, lockSeconds = OPERATION_LOCK_TTL_SECONDS } = options;
   const labRoot = labRootFor(folder.path);
   const store = new FleetStore({ path: folder.file('fleet.db'), clock });
   const secrets = layeredSecretStore(options.secrets ?? memorySecretStore(), (reason) => {
@@ -112,7 +112,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     store.appendEvent({ clusterId: null, hostId: null, nodeId: null, level: 'warn', subject: 'The keyring', text });
   });
   const prompts = new PromptQueue();
-  const world = realWorld(options.sshWorld);
+  const world = localSshConfigEnvironment(options.sshWorld);
   const hosts = new HostRegistry({
     store,
     prompts,
@@ -125,7 +125,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     clock,
   });
   const privileges = new HostPrivileges({ hosts, secrets, prompts });
-  const port = hostPort(hosts, sshTransport(hosts, privileges));
+  const port = createHostAccess(hosts, sshTransport(hosts, privileges));
   const agents = new AgentPool({
     open: (target, signal) => privileges.channel(target.hostId, target, signal),
     hostOf: (nodeId) => store.getMember(nodeId)?.hostId,
@@ -133,7 +133,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     clock,
   });
   const historyPath = folder.file('history.db');
-  const history = new MetricHistory(openHistory({ store, clock, log }, resources.historyThreadPath, historyPath));
+  const history = new MetricHistory(openHistoryStore({ store, clock, log }, resources.historyThreadPath, historyPath));
   const control = composeControlPlane({
     folder,
     store,
@@ -161,7 +161,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const crashes = new CrashMonitor(judging);
   const postMortems = new PostMortems({
     ...judging,
-    gather: (period) => probes.settle(period.clusterId).then(() => gatherFacts(judging, period)),
+    gather: (period) => probes.settle(period.clusterId).then(() => gatherIncidentFacts(judging, period)),
     isReachable: (hostId) => agents.stateOf(hostId)?.kind === 'ready',
     isMonitored: (clusterId) => fleet.monitored().some((one) => one.clusterId === clusterId),
   });

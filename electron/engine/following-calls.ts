@@ -1,7 +1,7 @@
 /** Syncs the clusters that a call's input names, so that the call answers and plans from current records. */
 import { os } from '@orpc/server';
 import * as z from 'zod';
-import type { RecordSyncer } from './changes/adoption/follower.ts';
+import type { ClusterRecordSyncer } from './changes/adoption/follower.ts';
 import type { FleetStore } from './state/store/store.ts';
 
 const namesSchema = z
@@ -12,7 +12,7 @@ const inputSchema = namesSchema.extend({ change: namesSchema.optional().catch(un
 /** Calls that screens poll. They begin no change, so they force no sync: a record as recent as the last samples is enough. */
 const REPEATED = new Set(['preview', 'previewMembers', 'offers', 'series', 'list', 'scheduled', 'lastRehearsals']);
 
-export function recordSyncingCalls(store: FleetStore, follower: RecordSyncer) {
+export function withClusterRecordSync(store: FleetStore, follower: ClusterRecordSyncer) {
   return os.use(async ({ next, path }, input) => {
     const isForced = !REPEATED.has(path.at(-1) ?? '');
     const { change, ...given } = inputSchema.safeParse(input).data ?? {};

@@ -5,23 +5,23 @@
  */
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, Failure, HostView, Operation } from '../contract/model.ts';
-import { damageFoundAt } from './changes/restore/point-in-time/last-rehearsals.ts';
+import { backupDamageFoundAt } from './changes/restore/point-in-time/last-rehearsals.ts';
 import { agentTarget } from './hosts/agents/agents.ts';
-import { isPlannedKind } from './incidents/tracking/pure/planned.ts';
+import { isPlannedOperationKind } from './incidents/tracking/pure/planned.ts';
 import type { HostHealthMonitor } from './monitoring/health/host-health.ts';
 import type { PortProbes } from './monitoring/health/port-probes.ts';
-import type { LiveContext } from './monitoring/live/context.ts';
+import type { LiveFleetContext } from './monitoring/live/context.ts';
 import { clusterStatusOf } from './monitoring/status/cluster-status.ts';
 import {
   isBlockingFailure,
   type ObservedCluster,
-  type OtherConsoles,
+  type OtherConsoleActivity,
   type IncidentTrends,
 } from './monitoring/status/observed-cluster.ts';
 import { clusterView, type HostObservation, hostView } from './monitoring/status/views.ts';
 import { saveMemberships } from './monitoring/telemetry/memberships.ts';
 import { failureOf } from './state/failures/failure.ts';
-import { latest } from './state/basics/latest.ts';
+import { streamLatestValues } from './state/basics/latest.ts';
 import { generationOf, type StoredCluster } from './state/store/records.ts';
 import { unfinishedChangesOf } from './state/store/unfinished-change.ts';
 
@@ -33,9 +33,9 @@ const LATE_MS = 1500;
 const RECOVERY_MS = 8000;
 const ENDED_OPERATIONS_SHOWN = 20;
 
-interface LiveFleetOptions extends LiveContext {
+interface LiveFleetOptions extends LiveFleetContext {
   readonly health: HostHealthMonitor;
-  readonly otherConsoles: (clusterId: string) => OtherConsoles;
+  readonly otherConsoles: (clusterId: string) => OtherConsoleActivity;
   readonly probes: Pick<PortProbes, 'paths'>;
 }
 
@@ -207,7 +207,7 @@ export class LiveFleet {
   }
 
   #noticeChange({ operationId, kind, clusterId, title, endedAtUnixMs }: Operation): void {
-    if (endedAtUnixMs === null && (isPlannedKind(kind) || kind === 'clusterDestroy'))
+    if (endedAtUnixMs === null && (isPlannedOperationKind(kind) || kind === 'clusterDestroy'))
       this.#runningChanges.set(operationId, { clusterId, title });
     else this.#runningChanges.delete(operationId);
   }
@@ -280,7 +280,8 @@ export class LiveFleet {
       operations: audit.logs.operations(cluster.clusterId),
       stops: audit.logs.stops(cluster.clusterId),
       storedChanges: unfinishedChangesOf(store, cluster.clusterId, clock()),
-      backupDamageFoundAtUnixMs: cluster.duties?.backups?.store && damageFoundAt(this.#options, cluster.clusterId),
+      backupDamageFoundAtUnixMs:
+        cluster.duties?.backups?.store && backupDamageFoundAt(this.#options, cluster.clusterId),
       isConsoleSlow: this.#isLate(clock()) || clock() < this.#slowUntilUnixMs,
       trends: this.#trends.get(cluster.clusterId),
       isNew: cluster.lifecycle === 'provisioning' && !this.#established.has(cluster.clusterId),
@@ -359,7 +360,7 @@ export class LiveFleet {
 
   /** The snapshot now and after changes. */
   watch(signal?: AbortSignal, minIntervalMs = SNAPSHOT_INTERVAL_MS): AsyncGenerator<FleetSnapshot, void, void> {
-    return latest({
+    return streamLatestValues({
       read: () => this.snapshot(),
       subscribe: (onChange) => {
         this.#listeners.add(onChange);

@@ -4,7 +4,7 @@ import { type ConsoleInfo, consoleCalls } from '../contract/about.ts';
 import { toJsonDiffs } from '../contract/json-diff.ts';
 import { type Contract, contract } from '../contract/contract.ts';
 import { fleetCalls } from '../contract/fleet.ts';
-import type { RecordSyncer } from './changes/adoption/follower.ts';
+import type { ClusterRecordSyncer } from './changes/adoption/follower.ts';
 import type { LiveFleet } from './live-fleet.ts';
 import { failureMiddleware } from './state/failures/failed-calls.ts';
 import type { FleetStore } from './state/store/store.ts';
@@ -27,7 +27,7 @@ export function fleetHandlers({
 }: {
   fleet: LiveFleet;
   store: FleetStore;
-  follower: RecordSyncer;
+  follower: ClusterRecordSyncer;
 }) {
   const os = implement(fleetCalls);
   return os.router({

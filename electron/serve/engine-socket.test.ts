@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { WebSocketServer } from 'ws';
 import type { Engine } from '../engine/engine.ts';
-import { connectToEngine, dialEngine } from './engine-socket.ts';
+import { connectToEngine, openEngineWebSocket } from './engine-socket.ts';
 import { engineSocketPath, openEngineSocket } from './socket-server.ts';
 
 it.each(['Application Support', `"it's"`, 'zoë', 'a:b', 'a#b?c'])(
@@ -18,7 +18,7 @@ it.each(['Application Support', `"it's"`, 'zoë', 'a:b', 'a#b?c'])(
       await close();
       rmSync(stateDir, { recursive: true });
     });
-    expect(await dialEngine(stateDir)).not.toBeNull();
+    expect(await openEngineWebSocket(stateDir)).not.toBeNull();
   },
 );
 

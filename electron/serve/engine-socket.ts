@@ -13,7 +13,7 @@ import type { Contract } from '../contract/contract.ts';
 import type { EngineCaller } from '../engine/state/computer/caller.ts';
 import { connectPrivately } from '../engine/state/computer/private-socket.ts';
 import { FailureError } from '../engine/state/failures/failure.ts';
-import { ADDRESS_PATH, INTRODUCES_HEADER, OPENED_BY_HEADER } from './socket-protocol.ts';
+import { CONSOLE_ADDRESS_PATH, CALLER_INTRODUCTION_HEADER, ENGINE_OPENED_BY_HEADER } from './socket-protocol.ts';
 import { engineSocketPath } from './socket-server.ts';
 
 // A normal import of `node:http` would also load Node's `fetch`, which takes a tenth of a command's startup time.
@@ -33,7 +33,7 @@ const consoleCaller = (canAnswer: boolean): EngineCaller => ({ isConsole: true, 
 export async function addressOfRunningConsole(stateDir: string): Promise<string | null> {
   try {
     const socket = await connectPrivately(engineSocketPath(stateDir), CONSOLE_PATIENCE_MS);
-    const asked = get({ createConnection: () => socket, path: ADDRESS_PATH, timeout: CONSOLE_PATIENCE_MS });
+    const asked = get({ createConnection: () => socket, path: CONSOLE_ADDRESS_PATH, timeout: CONSOLE_PATIENCE_MS });
     asked.on('timeout', () => asked.destroy());
     const [answer] = (await once(asked, 'response')) as [IncomingMessage];
     const body = await text(answer);
@@ -43,7 +43,7 @@ export async function addressOfRunningConsole(stateDir: string): Promise<string 
   }
 }
 
-export interface JoinedEngine {
+export interface EngineSocketConnection {
   readonly client: EngineClient;
   readonly close: () => void;
   /** The connection is closed, so calls fail with errors of the transport. */
@@ -58,7 +58,10 @@ export interface JoinedEngine {
  * Connects to the engine that uses this state folder. Returns null when none runs. Throws FailureError when it does not
  * answer.
  */
-export async function connectToEngine(stateDir: string, caller = consoleCaller(false)): Promise<JoinedEngine | null> {
+export async function connectToEngine(
+  stateDir: string,
+  caller = consoleCaller(false),
+): Promise<EngineSocketConnection | null> {
   const dialed = await dial(stateDir, caller);
   if (dialed === null) return null;
   const { socket, ...about } = dialed;
@@ -72,7 +75,7 @@ export async function connectToEngine(stateDir: string, caller = consoleCaller(f
 }
 
 /** Like `connectToEngine`, but returns the open WebSocket, for a page of the console. */
-export async function dialEngine(stateDir: string): Promise<WebSocket | null> {
+export async function openEngineWebSocket(stateDir: string): Promise<WebSocket | null> {
   return (await dial(stateDir, consoleCaller(true)))?.socket ?? null;
 }
 
@@ -80,7 +83,7 @@ export async function dialEngine(stateDir: string): Promise<WebSocket | null> {
  * A connection that stays open while a console uses another program's engine: it keeps the engine running, and tells
  * when it ends. `version`: the engine must have the console's, or its calls would not match. Throws FailureError.
  */
-export async function holdEngine(stateDir: string, version: string): Promise<WebSocket | null> {
+export async function keepEngineAlive(stateDir: string, version: string): Promise<WebSocket | null> {
   const engine = await connectToEngine(stateDir);
   if (engine === null) return null;
   try {
@@ -96,7 +99,7 @@ export async function holdEngine(stateDir: string, version: string): Promise<Web
   }
 }
 
-type Dialed = Pick<JoinedEngine, 'isOfCommand' | 'isEarlier'> & { readonly socket: WebSocket };
+type Dialed = Pick<EngineSocketConnection, 'isOfCommand' | 'isEarlier'> & { readonly socket: WebSocket };
 
 async function dial(stateDir: string, caller: EngineCaller): Promise<Dialed | null> {
   const path = engineSocketPath(stateDir);
@@ -122,12 +125,12 @@ async function introduce(connection: Socket, caller: EngineCaller, handshakeTime
   const socket = new WebSocket('ws://localhost/rpc', {
     createConnection: () => connection,
     handshakeTimeout,
-    headers: { [INTRODUCES_HEADER]: 'yes' },
+    headers: { [CALLER_INTRODUCTION_HEADER]: 'yes' },
   });
   const upgraded = Promise.withResolvers<IncomingMessage>();
   socket.once('upgrade', upgraded.resolve);
   await new Promise((resolve, reject) => socket.once('open', resolve).on('error', reject));
-  const openedBy = (await upgraded.promise).headers[OPENED_BY_HEADER];
+  const openedBy = (await upgraded.promise).headers[ENGINE_OPENED_BY_HEADER];
   if (openedBy !== undefined) socket.send(JSON.stringify(caller));
   return { socket, isOfCommand: openedBy === 'command', isEarlier: openedBy === undefined };
 }

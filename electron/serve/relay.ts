@@ -1,9 +1,9 @@
 /** Connects a browser to another program's engine, and relays messages without parsing them. */
 import type { WebSocket } from 'ws';
-import { dialEngine } from './engine-socket.ts';
+import { openEngineWebSocket } from './engine-socket.ts';
 
 export function relayToEngine(browser: WebSocket, stateDir: string): void {
-  const dialed = dialEngine(stateDir).catch(() => null);
+  const dialed = openEngineWebSocket(stateDir).catch(() => null);
   browser.on('error', () => browser.terminate());
   browser.on('message', (data, binary) => void dialed.then((engine) => engine?.send(data, { binary })));
   browser.on('close', () => void dialed.then((engine) => engine?.terminate()));

@@ -5,10 +5,10 @@ import type { WebSocket } from 'ws';
 import { type EngineCaller, onBehalfOf } from '../engine/state/computer/caller.ts';
 
 /** The largest message from a client is an imported value of 10 MiB in base64. */
-export const MAX_MESSAGE_BYTES = 16 << 20;
+export const MAX_RPC_MESSAGE_BYTES = 16 << 20;
 
 /** Closes the connection of a client that violates the protocol. */
-export function admitClient(socket: WebSocket, rpc: RPCHandler<Context>, caller?: EngineCaller): void {
+export function serveRpcClient(socket: WebSocket, rpc: RPCHandler<Context>, caller?: EngineCaller): void {
   // Without a listener a malformed frame would end the process.
   socket.on('error', () => socket.terminate());
   // Resolves when the message has been sent, so that a stream waits for a slow reader and then sends the newest value,

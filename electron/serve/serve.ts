@@ -13,10 +13,10 @@ import type { AddressInfo, Socket } from 'node:net';
 import { extname, join, normalize, sep } from 'node:path';
 import { RPCHandler } from '@orpc/server/ws';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { BUNDLE_PAGE, BUNDLE_PATH } from '../contract/bundle.ts';
+import { BUNDLE_PAGE_QUERY, BUNDLE_URL_PATH } from '../contract/bundle.ts';
 import type { Engine } from '../engine/engine.ts';
 import { contentSecurityPolicy } from '../shared/content-policy.ts';
-import { admitClient, MAX_MESSAGE_BYTES } from './rpc-client.ts';
+import { serveRpcClient, MAX_RPC_MESSAGE_BYTES } from './rpc-client.ts';
 import { BrowserSessions } from './session.ts';
 
 const contentTypes: Record<string, string> = {
@@ -35,16 +35,16 @@ export interface ConsoleServer {
   readonly close: () => Promise<void>;
 }
 
-export type AdmitBrowser = (browser: WebSocket) => void;
+export type BrowserSocketHandler = (browser: WebSocket) => void;
 
-export function browserAdmitter({ router }: Engine): AdmitBrowser {
+export function createBrowserSocketHandler({ router }: Engine): BrowserSocketHandler {
   const rpc = new RPCHandler(router);
-  return (browser) => admitClient(browser, rpc);
+  return (browser) => serveRpcClient(browser, rpc);
 }
 
-export interface ConsoleOptions {
+export interface ConsoleServerOptions {
   /** An engine, or a function that connects a browser to one. null: the server only shows `bundle`. */
-  readonly engine: Engine | AdmitBrowser | null;
+  readonly engine: Engine | BrowserSocketHandler | null;
   readonly bundle?: Uint8Array;
   /** Folder of the built renderer. */
   readonly appDir: string;
@@ -55,7 +55,7 @@ export interface ConsoleOptions {
 }
 
 /** Listens on 127.0.0.1 only. Rejects when the port is in use. */
-export async function serveConsole(options: ConsoleOptions): Promise<ConsoleServer> {
+export async function serveConsole(options: ConsoleServerOptions): Promise<ConsoleServer> {
   const server = createServer();
   await listen(server, options.port);
   const port = (server.address() as AddressInfo).port;
@@ -69,9 +69,9 @@ export async function serveConsole(options: ConsoleOptions): Promise<ConsoleServ
     else answerPage({ ...options, request, response, sessions });
   });
 
-  const sockets = new WebSocketServer({ noServer: true, maxPayload: MAX_MESSAGE_BYTES });
+  const sockets = new WebSocketServer({ noServer: true, maxPayload: MAX_RPC_MESSAGE_BYTES });
   const { engine } = options;
-  const admit = engine === null || typeof engine === 'function' ? engine : browserAdmitter(engine);
+  const admit = engine === null || typeof engine === 'function' ? engine : createBrowserSocketHandler(engine);
   server.on('upgrade', (request, socket, head) => {
     // Node.js removes its own error listener before an upgrade. Without one a connection reset would end the process.
     socket.on('error', () => socket.destroy());
@@ -111,14 +111,14 @@ function listen(server: Server, port: number): Promise<void> {
 }
 
 function answerPage(
-  call: ConsoleOptions & {
+  call: ConsoleServerOptions & {
     request: IncomingMessage;
     response: ServerResponse;
     sessions: BrowserSessions;
   },
 ): void {
   const { request, response, sessions, bundle } = call;
-  const location = bundle ? `/${BUNDLE_PAGE}` : '/';
+  const location = bundle ? `/${BUNDLE_PAGE_QUERY}` : '/';
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     response.writeHead(405).end();
     return;
@@ -141,7 +141,7 @@ function answerPage(
     return;
   }
   if (token !== null) response.writeHead(303, { location }).end();
-  else if (bundle && url.pathname === BUNDLE_PATH)
+  else if (bundle && url.pathname === BUNDLE_URL_PATH)
     response.writeHead(200, { 'content-type': 'application/gzip', 'cache-control': 'no-store' }).end(bundle);
   else void sendFile(response, call.appDir, url.pathname);
 }

@@ -5,13 +5,13 @@ import { RPCHandler } from '@orpc/server/ws';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { Engine } from '../engine/engine.ts';
 import { type EngineCaller, engineCallerSchema } from '../engine/state/computer/caller.ts';
-import { admitClient, MAX_MESSAGE_BYTES } from './rpc-client.ts';
-import { ADDRESS_PATH, INTRODUCES_HEADER, OPENED_BY_HEADER } from './socket-protocol.ts';
+import { serveRpcClient, MAX_RPC_MESSAGE_BYTES } from './rpc-client.ts';
+import { CONSOLE_ADDRESS_PATH, CALLER_INTRODUCTION_HEADER, ENGINE_OPENED_BY_HEADER } from './socket-protocol.ts';
 
 // An import of this module would also load Node's `fetch`.
 const { createServer } = process.getBuiltinModule('node:http');
 
-export interface SocketOptions {
+export interface EngineSocketOptions {
   /** Returns a new address of the console for a browser. null: there is no such console. */
   readonly newUrl?: () => string | null;
   /** A command opened the engine. An operation is then stopped when its command exits, because nobody would see it. */
@@ -19,27 +19,29 @@ export interface SocketOptions {
 }
 
 /** Resolves when the guest has left and its operations have ended. */
-export type GuestHandler = (socket: Socket) => Promise<void>;
+export type EngineSocketHandler = (socket: Socket) => Promise<void>;
 
-export function createGuestHandler(
+export function createEngineSocketHandler(
   { router, callers }: Engine,
-  { newUrl, isOfCommand = false }: SocketOptions,
-): GuestHandler {
+  { newUrl, isOfCommand = false }: EngineSocketOptions,
+): EngineSocketHandler {
   const server = createServer((request, response) => {
-    const url = request.url === ADDRESS_PATH ? (newUrl?.() ?? null) : null;
+    const url = request.url === CONSOLE_ADDRESS_PATH ? (newUrl?.() ?? null) : null;
     response.writeHead(url === null ? 404 : 200).end(url ?? '');
   });
   const rpc = new RPCHandler(router);
   const admitted = new WeakMap<Socket, EngineCaller>();
-  const sockets = new WebSocketServer({ server, maxPayload: MAX_MESSAGE_BYTES });
-  sockets.on('headers', (headers) => headers.push(`${OPENED_BY_HEADER}: ${isOfCommand ? 'command' : 'console'}`));
+  const sockets = new WebSocketServer({ server, maxPayload: MAX_RPC_MESSAGE_BYTES });
+  sockets.on('headers', (headers) =>
+    headers.push(`${ENGINE_OPENED_BY_HEADER}: ${isOfCommand ? 'command' : 'console'}`),
+  );
   sockets.on('connection', (webSocket, { headers, socket }) => {
     const admit = (caller: EngineCaller): void => {
       admitted.set(socket, caller);
       callers.admit(caller);
-      admitClient(webSocket, rpc, caller);
+      serveRpcClient(webSocket, rpc, caller);
     };
-    if (INTRODUCES_HEADER in headers) onIntroduction(webSocket, admit);
+    if (CALLER_INTRODUCTION_HEADER in headers) onIntroduction(webSocket, admit);
     else admit({ isConsole: true, canAnswer: false, environment: process.env });
   });
   return async (socket) => {

@@ -1,11 +1,11 @@
 /**
- * The handshake on the engine's socket. A guest that sends `INTRODUCES_HEADER` and gets `OPENED_BY_HEADER` back
+ * The handshake on the engine's socket. A guest that sends `CALLER_INTRODUCTION_HEADER` and gets `ENGINE_OPENED_BY_HEADER` back
  * describes itself as an `EngineCaller` in its first message. Earlier releases send neither header.
  */
 
-export const INTRODUCES_HEADER = 'synod-introduces';
+export const CALLER_INTRODUCTION_HEADER = 'synod-introduces';
 /** Says what opened the engine: `command` or `console`. */
-export const OPENED_BY_HEADER = 'synod-opened-by';
+export const ENGINE_OPENED_BY_HEADER = 'synod-opened-by';
 
 /** HTTP path that returns a new address of the console. */
-export const ADDRESS_PATH = '/console-address';
+export const CONSOLE_ADDRESS_PATH = '/console-address';

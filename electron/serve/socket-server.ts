@@ -5,9 +5,9 @@
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Engine } from '../engine/engine.ts';
-import { MAX_SOCKET_PATH, listenPrivately } from '../engine/state/computer/private-socket.ts';
+import { MAX_SOCKET_PATH_BYTES, listenPrivately } from '../engine/state/computer/private-socket.ts';
 import { FailureError } from '../engine/state/failures/failure.ts';
-import type { GuestHandler, SocketOptions } from './socket-guests.ts';
+import type { EngineSocketHandler, EngineSocketOptions } from './socket-guests.ts';
 
 export const engineSocketPath = (stateDir: string): string => join(stateDir, 'engine.sock');
 
@@ -23,15 +23,17 @@ export interface EngineSocket {
 export async function openEngineSocket(
   engine: Engine,
   stateDir: string,
-  options: SocketOptions = {},
+  options: EngineSocketOptions = {},
 ): Promise<EngineSocket> {
   const path = engineSocketPath(stateDir);
   refuseLongPath(path);
   const guests = new Map<Socket, Promise<unknown>>();
-  let reception: Promise<GuestHandler> | undefined;
+  let reception: Promise<EngineSocketHandler> | undefined;
   const server = await listenPrivately(path, (socket) => {
     socket.on('error', () => socket.destroy());
-    reception ??= import('./socket-guests.ts').then(({ createGuestHandler }) => createGuestHandler(engine, options));
+    reception ??= import('./socket-guests.ts').then(({ createEngineSocketHandler: createGuestHandler }) =>
+      createGuestHandler(engine, options),
+    );
     // A guest that cannot be served sees its connection end, and reports that.
     const visit = reception.then((receive) => receive(socket)).catch(() => socket.destroy());
     guests.set(
@@ -54,7 +56,7 @@ export async function openEngineSocket(
 }
 
 function refuseLongPath(path: string): void {
-  const tooMany = Buffer.byteLength(path) - MAX_SOCKET_PATH;
+  const tooMany = Buffer.byteLength(path) - MAX_SOCKET_PATH_BYTES;
   if (tooMany <= 0) return;
   throw new FailureError({
     kind: 'stateFolderUnusable',

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import { etcdctlCall } from './client-call.ts';
+import { etcdctlStatusCommand } from './client-call.ts';
 
 it('is a read-only command in one line, with quoted paths', () => {
   const endpoints = ['10.0.0.1:2379', '10.0.0.2:2379'];
-  expect(etcdctlCall({ endpoints, tls: null })).toBe(
+  expect(etcdctlStatusCommand({ endpoints, tls: null })).toBe(
     'ETCDCTL_API=3 etcdctl --endpoints 10.0.0.1:2379,10.0.0.2:2379 endpoint status -w table',
   );
   const tls = { ca: '/srv/ca.pem', cert: '/srv/my clusters/op.pem', key: "/srv/ann's/op.key" };
-  expect(etcdctlCall({ endpoints, tls })).toContain(
+  expect(etcdctlStatusCommand({ endpoints, tls })).toContain(
     "--cacert /srv/ca.pem --cert '/srv/my clusters/op.pem' --key '/srv/ann'\\''s/op.key' endpoint status",
   );
 });

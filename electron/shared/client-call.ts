@@ -6,7 +6,7 @@ export interface ClientAccess {
 }
 
 /** A read-only etcdctl command for a shell. The reader replaces `endpoint status` with another command. */
-export function etcdctlCall({ endpoints, tls }: ClientAccess): string {
+export function etcdctlStatusCommand({ endpoints, tls }: ClientAccess): string {
   const files = tls === null ? [] : ['--cacert', tls.ca, '--cert', tls.cert, '--key', tls.key];
   const words = ['etcdctl', '--endpoints', endpoints.join(','), ...files, 'endpoint', 'status', '-w', 'table'];
   return `ETCDCTL_API=3 ${words.map(quoted).join(' ')}`;

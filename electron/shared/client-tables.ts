@@ -5,9 +5,9 @@ import {
   callOutcomes,
   clientName,
   handshakeRefusals,
-  outcomeNames,
-  refusalNames,
-  totalOf,
+  callOutcomeNames,
+  handshakeRefusalNames,
+  sumCounts,
   type ApiUsage,
 } from '../../cluster-node/shared/contract/clients/client-calls.ts';
 import { topResourceUsers } from '../../cluster-node/shared/contract/clients/resource-use.ts';
@@ -18,12 +18,12 @@ import {
   trafficRankings,
 } from '../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatBytes, formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { TrafficReport } from '../contract/clients.ts';
+import type { ClientTrafficReport } from '../contract/clients.ts';
 
 export type TrafficRanking = keyof typeof trafficRankings;
-export const rankingNames = Object.keys(trafficRankings) as TrafficRanking[];
+export const trafficRankingNames = Object.keys(trafficRankings) as TrafficRanking[];
 
-export interface ClientTable {
+export interface ClientReportTable {
   readonly title: string;
   readonly headers: readonly string[];
   readonly rows: readonly (readonly string[])[];
@@ -37,7 +37,7 @@ const counts = new Intl.NumberFormat('en-US');
 
 /** The first `count` rows of each list. */
 export function topTrafficRows(
-  report: TrafficReport,
+  report: ClientTrafficReport,
   { by, count }: { readonly by: TrafficRanking; readonly count: number },
 ) {
   const first = <Row extends ApiUsage>(rows: readonly Row[]) => rankRows(rows, trafficRankings[by]).slice(0, count);
@@ -52,9 +52,9 @@ export function topTrafficRows(
   };
 }
 
-export function trafficTables(report: TrafficReport, timeOf: (unixMs: number) => string) {
+export function trafficTables(report: ClientTrafficReport, timeOf: (unixMs: number) => string) {
   const usage = ['requests', 'received', 'sent', 'errors'];
-  const requests = (title: string, list: readonly NotableRequest[]): ClientTable => ({
+  const requests = (title: string, list: readonly NotableRequest[]): ClientReportTable => ({
     title,
     headers: ['at', 'method', 'prefix', 'client', 'took', 'received', 'sent', 'outcome'],
     rows: list.map((one) => [
@@ -108,7 +108,7 @@ export function trafficTables(report: TrafficReport, timeOf: (unixMs: number) =>
     },
     slowest: requests('Slowest requests', report.slowest),
     largest: requests('Largest requests', report.largest),
-  } satisfies Record<string, ClientTable>;
+  } satisfies Record<string, ClientReportTable>;
 }
 
 /** The first `count` prefixes. The others share one last row, so that the rows add up to the whole. */
@@ -120,7 +120,7 @@ export function topPrefixSizes(sizes: PrefixSizes, count: number): PrefixSizes {
     : [...sizes.slice(0, count), { prefix: null, keys: sum('keys'), bytes: sum('bytes') }];
 }
 
-export function sizesTable(sizes: PrefixSizes): ClientTable {
+export function prefixSizesTable(sizes: PrefixSizes): ClientReportTable {
   return {
     title: 'Prefixes by size',
     headers: ['prefix', 'keys', 'size'],
@@ -134,7 +134,7 @@ function prefixName(prefix: string | null): string {
 
 /** Nodes count failed connections by address alone, so these get a row of their own beside the named clients. */
 const hasOnlyFailedToConnect = (row: ClientUsage) =>
-  totalOf(row.refusedHandshakes) > 0 && totalOf(row.calls) + row.receivedBytes + row.sentBytes === 0;
+  sumCounts(row.refusedHandshakes) > 0 && sumCounts(row.calls) + row.receivedBytes + row.sentBytes === 0;
 
 type UsageRow = ApiUsage & Partial<Pick<ClientUsage, 'refusedHandshakes'>>;
 
@@ -142,10 +142,10 @@ const hasErrors = (row: UsageRow) => errorsOf(row).length > 0;
 
 function errorsOf(row: UsageRow) {
   const errors = [
-    ...outcomeNames
+    ...callOutcomeNames
       .filter((name) => name !== 'ok' && name !== 'cancelled')
       .map((name) => ({ count: row.calls[name] ?? 0, text: callOutcomes[name].text })),
-    ...refusalNames.map((name) => ({
+    ...handshakeRefusalNames.map((name) => ({
       count: row.refusedHandshakes?.[name] ?? 0,
       text: `not connected (${handshakeRefusals[name].text})`,
     })),

@@ -29,6 +29,6 @@ const advice: Readonly<Record<DeliveryFailureCause, string>> = {
     "Check that the proxy allows and can reach the receiver, or add the receiver to the proxy's exceptions.",
 };
 
-export function deliveryAdvice(cause: DeliveryFailureCause = 'unknown'): string {
+export function alertDeliveryAdvice(cause: DeliveryFailureCause = 'unknown'): string {
   return advice[cause];
 }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import {
   faultSettings,
-  faultTtl,
+  faultTtlSetting,
   type FaultSettingName,
 } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { actionSchema } from '../contract/actions.ts';
@@ -26,7 +26,9 @@ it.each<[FaultSettingName, string, number | string]>([
 });
 
 it('reads a bare lifetime as seconds where it is told to', () => {
-  expect(['30', '30s', '0.5m'].map((text) => parseFaultSetting(faultTtl, text, 's'))).toEqual([30_000, 30_000, 30_000]);
+  expect(['30', '30s', '0.5m'].map((text) => parseFaultSetting(faultTtlSetting, text, 's'))).toEqual([
+    30_000, 30_000, 30_000,
+  ]);
 });
 
 it('gives a missing setting its default', () => {

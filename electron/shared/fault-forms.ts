@@ -1,13 +1,19 @@
 /** Reads a fault's settings as people type them into the console's forms and the command line's options. */
 import type { FaultSetting } from '../../cluster-node/shared/contract/faults/fault-description.ts';
 import {
-  describeFault,
+  faultDescriptionOf,
   type FaultKindName,
   faultSettings,
   type FaultSettingName,
 } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { clientsSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
-import { readBandwidth, readDuration, readPercent, readSize, type ParseFailure } from '../contract/quantities.ts';
+import { faultClientsSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
+import {
+  parseBandwidthInput,
+  parseDurationInput,
+  parsePercentInput,
+  parseSizeInput,
+  type ParseFailure,
+} from '../contract/quantities.ts';
 
 /** `worth`: the value of one default unit, in the unit of the field. */
 const units: Record<FaultSetting['unit'], { bare: string; worth: number; quantity: string }> = {
@@ -18,7 +24,7 @@ const units: Record<FaultSetting['unit'], { bare: string; worth: number; quantit
 };
 
 /** What the help calls a value of the setting. */
-export function settingValueName({ unit }: FaultSetting): string {
+export function faultSettingPlaceholder({ unit }: FaultSetting): string {
   return units[unit].quantity;
 }
 
@@ -42,19 +48,21 @@ export function parseFaultSetting(
   text: string,
   bare: 'ms' | 's' = 'ms',
 ): number | ParseFailure {
-  if (unit === 'bytes') return readSize(text, { min, max });
-  if (unit === 'bytesPerSecond') return readBandwidth(text, { bare: 'kib', min, max });
-  return unit === 'ms' ? readDuration(text, { bare, min, max, step: 1 }) : readPercent(text, { bare: '%', min, max });
+  if (unit === 'bytes') return parseSizeInput(text, { min, max });
+  if (unit === 'bytesPerSecond') return parseBandwidthInput(text, { bare: 'kib', min, max });
+  return unit === 'ms'
+    ? parseDurationInput(text, { bare, min, max, step: 1 })
+    : parsePercentInput(text, { bare: '%', min, max });
 }
 
-export const CLIENTS_HELP = 'affect only clients at these addresses, networks or hosts, separated by commas';
-export const LAYER_HELP =
+export const FAULT_CLIENTS_HELP = 'affect only clients at these addresses, networks or hosts, separated by commas';
+export const FAULT_LAYER_HELP =
   'whether the kernel or the node process disrupts client connections; "kernel" requires a cluster created with --place system (default: kernel if possible)';
 
 /** An empty text is refused: a script's unset variable must not select all clients. */
 export function parseClientAddresses(text: string): string[] | ParseFailure {
   const clients = text.trim().split(/\s*,\s*/);
-  if (clientsSchema.safeParse(clients).success) return clients;
+  if (faultClientsSchema.safeParse(clients).success) return clients;
   return {
     kind: 'malformed',
     message: 'specify up to 64 addresses, networks or hosts, such as 10.0.0.7, 10.1.0.0/16, db1',
@@ -66,7 +74,7 @@ export function faultFields(
   kind: FaultKindName,
   given: Partial<Record<FaultSettingName, number>>,
 ): Record<string, unknown> {
-  const fields = describeFault(kind).settings.map((name) => {
+  const fields = faultDescriptionOf(kind).settings.map((name) => {
     const { field, usual } = faultSettings[name];
     return [field, given[name] ?? usual];
   });

@@ -2,10 +2,10 @@
 import { formatList } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { InventoryHost } from '../contract/inventory.ts';
 import { labelOf } from '../contract/labels.ts';
-import { type ConfiguredHost, hostNameFrom } from '../contract/login.ts';
+import { type SshConfigHost, hostNameFrom } from '../contract/login.ts';
 import type { Failure, HostAddress } from '../contract/model.ts';
 
-export type ImportableHost = ConfiguredHost | InventoryHost;
+export type ImportableHost = SshConfigHost | InventoryHost;
 
 export interface SkippedHost {
   readonly alias: string;
@@ -21,7 +21,7 @@ export function hostLoginOf(host: ImportableHost): HostAddress {
 }
 
 /** A key that is equal for two entries with the same login and route. */
-export function loginKey({ address, port, user, alias, via }: HostAddress): string {
+export function hostLoginIdentity({ address, port, user, alias, via }: HostAddress): string {
   return JSON.stringify([address, port, user, alias, via]);
 }
 

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { Random } from '../../cluster-node/shared/basics/random.ts';
-import { decodeBlocks, decodeText, sourceOfBlob } from '../contract/text-file.ts';
+import { decodeTextChunks, decodeText, fileSourceOfBlob } from '../contract/text-file.ts';
 import { JsonError, JsonReader } from './json-reader.ts';
 import { readKeyFilePairs, validateKeyFile } from './key-file-reader.ts';
 import { isJson } from './value-text.ts';
 
-const sourceOf = (content: string | Buffer<ArrayBuffer>) => sourceOfBlob(new Blob([content]));
+const sourceOf = (content: string | Buffer<ArrayBuffer>) => fileSourceOfBlob(new Blob([content]));
 const keys = Array.from({ length: 5000 }, (_, at) => ({ key: `k${at}`, value: 'secret '.repeat(10) }));
 /** With sorted members, as `jq -S` writes it. Key N is on line 4 N + 5. */
 const text = JSON.stringify({ format: 'synod-keys', keys, version: 1 }, null, 2);
@@ -47,7 +47,7 @@ it('decodes the same text wherever the blocks end', async () => {
   for (const bytes of [Buffer.from(sample), utf16(), utf16().swap16(), utf32, Buffer.from('"café crème"', 'latin1')])
     for (let blockBytes = 4; blockBytes < 64; blockBytes += 4) {
       let joined = '';
-      for await (const block of decodeBlocks(sourceOf(bytes), blockBytes)) joined += block;
+      for await (const block of decodeTextChunks(sourceOf(bytes), blockBytes)) joined += block;
       expect(joined).toBe(decodeText(bytes));
     }
 });
@@ -61,7 +61,7 @@ it(`accepts and refuses what JSON.parse does (seed ${seed})`, async () => {
     const at = random.integer(1, sample.length - 1);
     const edited =
       sample.slice(0, at) + random.pick(Array.from('",:[]{}\\ 0e\n')) + sample.slice(at + random.integer(0, 2));
-    const reader = new JsonReader(decodeBlocks(sourceOf(edited), 4 * random.integer(1, 9)), 1000);
+    const reader = new JsonReader(decodeTextChunks(sourceOf(edited), 4 * random.integer(1, 9)), 1000);
     const reading = reader.value().then((value) => reader.end().then(() => value));
     if (isJson(edited)) valid++;
     expect(await reading.catch((error: unknown) => error instanceof JsonError && 'refused')).toEqual(

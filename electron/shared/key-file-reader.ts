@@ -2,10 +2,10 @@
 import * as z from 'zod';
 import { leaseIdSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { MAX_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { formatBytes, formatBytesApart } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, formatDistinctByteSizes } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { KeyValuePair } from '../contract/key-file.ts';
 import { keyBytes, keyText } from '../contract/key-text.ts';
-import { decodeBlocks, encodingProblem, type FileSource } from '../contract/text-file.ts';
+import { decodeTextChunks, encodingProblem, type FileSource } from '../contract/text-file.ts';
 import { JsonError, JsonReader } from './json-reader.ts';
 import { base64OfBytes } from './value-text.ts';
 
@@ -28,22 +28,22 @@ export class KeyFileError extends Error {
   }
 }
 
-export interface ValidatedFile {
+export interface ValidatedKeyFile {
   readonly source: FileSource;
   /** The number of keys that had a lease. */
   readonly leased: number;
 }
 
 /** Reads the whole file, and keeps eight bytes per key to find duplicates. Throws KeyFileError. */
-export async function validateKeyFile(source: FileSource): Promise<ValidatedFile> {
+export async function validateKeyFile(source: FileSource): Promise<ValidatedKeyFile> {
   if (source.size > MAX_KEY_FILE_BYTES) {
-    const [size, limit] = formatBytesApart(source.size, MAX_KEY_FILE_BYTES);
+    const [size, limit] = formatDistinctByteSizes(source.size, MAX_KEY_FILE_BYTES);
     throw new KeyFileError(`The file is ${size}, and the limit is ${limit}. Export smaller prefixes.`);
   }
   const fingerprints = new Float64Array(Math.ceil(source.size / MIN_ENTRY_BYTES));
   let [count, leased] = [0, 0];
   for await (const { key, lease } of readKeyFilePairs(source)) {
-    fingerprints[count++] = fingerprint(key);
+    fingerprints[count++] = hash53(key);
     if (lease !== null) leased++;
   }
   const suspects = new Set<number>();
@@ -60,12 +60,12 @@ async function refuseDuplicates(source: FileSource, suspects: ReadonlySet<number
   const seen = new Set<string>();
   for await (const { key } of readKeyFilePairs(source)) {
     if (seen.has(key)) throw new KeyFileError(`The key ${key} appears twice in the file.`);
-    if (suspects.has(fingerprint(key))) seen.add(key);
+    if (suspects.has(hash53(key))) seen.add(key);
   }
 }
 
 /** A 53-bit hash. It detects accidents, not forgery. */
-export function fingerprint(text: string): number {
+export function hash53(text: string): number {
   let [low, high] = [1, 2];
   for (let at = 0; at < text.length; at++) {
     low = Math.imul(low ^ (low >>> 15) ^ text.charCodeAt(at), 0x9e3779b1);
@@ -108,7 +108,7 @@ export async function* readKeyFilePairs(source: FileSource): AsyncGenerator<KeyV
 }
 
 async function* readableBlocks(source: FileSource): AsyncGenerator<string, void> {
-  for await (const text of decodeBlocks(source)) {
+  for await (const text of decodeTextChunks(source)) {
     const problem = encodingProblem(text);
     if (problem !== null) throw new KeyFileError(`The file cannot be read: ${problem}.`);
     yield text;

@@ -2,27 +2,27 @@
  * The JSON file of exported keys, and the steps of an export and an import, for the console and the command line alike.
  * A key is in the form of `keyText`. A value is in `value` if it is text, and in `base64` otherwise.
  */
-import { MAX_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { MAX_INSPECTION_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { formatBytes, formatTimeLeft } from '../../cluster-node/shared/contract/common/wording.ts';
 import {
-  type ImportComparison,
-  type ExportPage,
-  type ExportRequest,
-  type ImportBatch,
-  type ImportResult,
-  type ImportPreviewRequest,
-  MAX_IMPORT_BATCH,
+  type KeyImportPreview,
+  type KeyExportPage,
+  type KeyExportRequest,
+  type KeyImportBatch,
+  type KeyImportResult,
+  type KeyImportPreviewRequest,
+  MAX_IMPORT_BATCH_KEYS,
   type KeyValuePair,
-  type ImportCounts,
+  type KeyImportCounts,
 } from '../contract/key-file.ts';
-import { fingerprint, KEY_FILE_FORMAT, KeyFileError, readKeyFilePairs, type ValidatedFile } from './key-file-reader.ts';
+import { hash53, KEY_FILE_FORMAT, KeyFileError, readKeyFilePairs, type ValidatedKeyFile } from './key-file-reader.ts';
 import { bytesOfBase64, decodeIfText } from './value-text.ts';
 
 /** Bytes of JSON in one call. A batch is larger only if its one key is. */
 const BATCH_BYTES = 2 ** 20;
 const EXAMPLES = 20;
 
-export interface ExportPart {
+export interface KeyExportChunk {
   readonly text: string;
   /** The number of keys exported so far. */
   readonly keys: number;
@@ -31,26 +31,26 @@ export interface ExportPart {
   readonly progress: string;
 }
 
-const LEAST_PAGE_BYTES = 64 * 1024;
+const MIN_PAGE_BYTES = 64 * 1024;
 /** Time per page: long compared with the round trips that each page costs, and short enough to show progress. */
 const PAGE_MS = 10_000;
 
 /** The size of the next page, given that `bytes` took `tookMs` to transfer. */
-export function nextPageBytes(bytes: number, tookMs: number): number {
-  return Math.max(LEAST_PAGE_BYTES, Math.min(Math.round((bytes * PAGE_MS) / tookMs), MAX_PAGE_BYTES));
+export function nextTransferPageBytes(bytes: number, tookMs: number): number {
+  return Math.max(MIN_PAGE_BYTES, Math.min(Math.round((bytes * PAGE_MS) / tookMs), MAX_INSPECTION_PAGE_BYTES));
 }
 
 /** The file's text in parts. All keys are of one revision. */
-export async function* exportParts(
-  readPage: (request: ExportRequest) => Promise<ExportPage>,
-  { cluster, ...request }: Omit<ExportRequest, 'from'> & { readonly cluster: string },
-): AsyncGenerator<ExportPart> {
+export async function* exportKeyChunks(
+  readPage: (request: KeyExportRequest) => Promise<KeyExportPage>,
+  { cluster, ...request }: Omit<KeyExportRequest, 'from'> & { readonly cluster: string },
+): AsyncGenerator<KeyExportChunk> {
   const beganAtMs = performance.now();
-  let pageBytes = 2 * LEAST_PAGE_BYTES;
-  const read = async (place: Pick<ExportRequest, 'from' | 'revision'>) => {
+  let pageBytes = 2 * MIN_PAGE_BYTES;
+  const read = async (place: Pick<KeyExportRequest, 'from' | 'revision'>) => {
     const askedAtMs = performance.now();
     const answer = await readPage({ ...request, ...place, pageBytes });
-    pageBytes = nextPageBytes(pageBytes, performance.now() - askedAtMs);
+    pageBytes = nextTransferPageBytes(pageBytes, performance.now() - askedAtMs);
     return answer;
   };
   let page = await read({ revision: request.revision, from: null });
@@ -98,12 +98,12 @@ function plain(json: string): string {
 }
 
 interface ImportSource {
-  readonly file: ValidatedFile;
+  readonly file: ValidatedKeyFile;
   readonly withLeased: boolean;
 }
 
 /** Holds no values: the import reads the file again. */
-export interface ImportPlan extends Omit<ImportComparison, 'existed'>, ImportSource {
+export interface KeyImportPlan extends Omit<KeyImportPreview, 'existed'>, ImportSource {
   readonly batches: readonly { readonly checksum: number; readonly existed: Uint8Array }[];
   readonly total: number;
   /** Keys that had a lease, whether they are left out or not. */
@@ -111,10 +111,10 @@ export interface ImportPlan extends Omit<ImportComparison, 'existed'>, ImportSou
 }
 
 /** Compares the file with the cluster. Throws KeyFileError, and what `compare` throws. */
-export async function previewImport(
-  compare: (question: ImportPreviewRequest) => Promise<ImportComparison>,
+export async function previewKeyImport(
+  compare: (question: KeyImportPreviewRequest) => Promise<KeyImportPreview>,
   { clusterId, ...source }: ImportSource & { readonly clusterId: string },
-): Promise<ImportPlan> {
+): Promise<KeyImportPlan> {
   const batches = [];
   const sum = { revision: 0, tallies: emptyImportCounts, missing: [] as string[], different: [] as string[] };
   for await (const pairs of batchesOf(source)) {
@@ -132,7 +132,7 @@ async function* batchesOf({ file, withLeased }: ImportSource): AsyncGenerator<Ke
   for await (const pair of readKeyFilePairs(file.source)) {
     if (pair.lease !== null && !withLeased) continue;
     const size = 3 * pair.key.length + pair.value.length;
-    if (pairs.length === MAX_IMPORT_BATCH || (pairs.length > 0 && bytes + size > BATCH_BYTES)) {
+    if (pairs.length === MAX_IMPORT_BATCH_KEYS || (pairs.length > 0 && bytes + size > BATCH_BYTES)) {
       yield pairs;
       [pairs, bytes] = [[], 0];
     }
@@ -142,15 +142,15 @@ async function* batchesOf({ file, withLeased }: ImportSource): AsyncGenerator<Ke
   if (pairs.length > 0) yield pairs;
 }
 
-const checksumOf = (pairs: readonly KeyValuePair[]) => fingerprint(JSON.stringify(pairs));
+const checksumOf = (pairs: readonly KeyValuePair[]) => hash53(JSON.stringify(pairs));
 
 /** Writes the batches in order. A caller that stops iterating stops the import between two batches. */
-export async function* runImport(
-  write: (batch: ImportBatch) => Promise<ImportResult>,
-  plan: ImportPlan,
-  { overwrite, ...about }: Pick<ImportBatch, 'clusterId' | 'fileName' | 'why'> & { readonly overwrite: boolean },
-): AsyncGenerator<ImportResult> {
-  let last: ImportResult | null = null;
+export async function* runKeyImport(
+  write: (batch: KeyImportBatch) => Promise<KeyImportResult>,
+  plan: KeyImportPlan,
+  { overwrite, ...about }: Pick<KeyImportBatch, 'clusterId' | 'fileName' | 'why'> & { readonly overwrite: boolean },
+): AsyncGenerator<KeyImportResult> {
+  let last: KeyImportResult | null = null;
   const overwriteUpTo = overwrite ? plan.revision : null;
   const batches = batchesOf(plan);
   for (const { checksum, existed } of plan.batches) {
@@ -160,7 +160,7 @@ export async function* runImport(
         `The file has changed or become unreadable since the preview. ${last?.outcome ?? 'Nothing was changed.'}`,
         'Import the file again. The preview shows what is left to write.',
       );
-    const before: ImportCounts = last?.tallies ?? emptyImportCounts;
+    const before: KeyImportCounts = last?.tallies ?? emptyImportCounts;
     last = await write({
       ...about,
       pairs,
@@ -174,9 +174,9 @@ export async function* runImport(
   }
 }
 
-export const emptyImportCounts: ImportCounts = { missing: 0, same: 0, different: 0 };
-export const totalKeyCount = ({ missing, same, different }: ImportCounts): number => missing + same + different;
+export const emptyImportCounts: KeyImportCounts = { missing: 0, same: 0, different: 0 };
+export const totalKeyCount = ({ missing, same, different }: KeyImportCounts): number => missing + same + different;
 
-export function addImportCounts(a: ImportCounts, b: ImportCounts): ImportCounts {
+export function addImportCounts(a: KeyImportCounts, b: KeyImportCounts): KeyImportCounts {
   return { missing: a.missing + b.missing, same: a.same + b.same, different: a.different + b.different };
 }

@@ -14,7 +14,7 @@ export interface LicenceNotices {
 }
 
 /** In `dist/`, and in `resources/synod` of a desktop package. */
-export const NOTICES_FILE = 'NOTICES.txt';
+export const LICENCE_NOTICES_FILE = 'NOTICES.txt';
 
 /** Beside the renderer's page; its default export is `LicenceNotices`. A module, because the desktop's page may fetch nothing. */
-export const NOTICES_MODULE = 'notices.js';
+export const LICENCE_NOTICES_MODULE = 'notices.js';

@@ -2,7 +2,7 @@
 import type { HealthReason, HostHealthSummary } from '../contract/host-health.ts';
 import type { HostView } from '../contract/model.ts';
 
-export interface DeduplicatedReasons {
+export interface DeduplicatedHostReasons {
   /** The reasons that no earlier host has shown. */
   readonly reasons: readonly HealthReason[];
   /** Names of hosts on the same computer that share one of `reasons`. */
@@ -11,13 +11,13 @@ export interface DeduplicatedReasons {
   readonly reportedBy: string | null;
 }
 
-const nothing: DeduplicatedReasons = { reasons: [], alsoOf: [], reportedBy: null };
+const nothing: DeduplicatedHostReasons = { reasons: [], alsoOf: [], reportedBy: null };
 
 /** Which host shows which reasons, by host id. Earlier `hosts` come first. */
 export function deduplicateHostReasons(
   hosts: readonly HostView[],
   healths: readonly Pick<HostHealthSummary, 'hostId' | 'reasons'>[],
-): ReadonlyMap<string, DeduplicatedReasons> {
+): ReadonlyMap<string, DeduplicatedHostReasons> {
   const reasonsOf = (host: HostView) => healths.find(({ hostId }) => hostId === host.hostId)?.reasons ?? [];
   const has = (host: HostView, subject: string) => reasonsOf(host).some((reason) => reason.subject === subject);
   return new Map(

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isolateMember, majoritiesRing, namedPartition } from './partitions.ts';
+import { isolateMember, majoritiesRingPartition, namedPartition } from './partitions.ts';
 
 const five = [1, 2, 3, 4, 5];
 const text = (links: { from: number; to: number }[]) =>
@@ -25,9 +25,9 @@ describe('partitions', () => {
   });
 
   it('leaves each member of the ring its two neighbours', () => {
-    const cut = majoritiesRing(five);
+    const cut = majoritiesRingPartition(five);
     expect(cut).toHaveLength(10);
     expect(text(cut.filter(({ from }) => from === 1))).toBe('1>3 1>4');
-    expect(majoritiesRing([1, 2, 3])).toEqual([]);
+    expect(majoritiesRingPartition([1, 2, 3])).toEqual([]);
   });
 });

@@ -7,7 +7,7 @@ import { formatList } from '../../cluster-node/shared/contract/common/wording.ts
 import type { Link } from '../../cluster-node/shared/contract/faults/fault.ts';
 
 /** All links between members of different groups, in both directions. Members without a group keep their links. */
-export function linksBetween(groups: readonly (readonly number[])[]): Link[] {
+export function linksBetweenGroups(groups: readonly (readonly number[])[]): Link[] {
   return groups.flatMap((group, at) =>
     groups.flatMap((other, otherAt) =>
       at === otherAt ? [] : group.flatMap((from) => other.map((to) => ({ from, to }))),
@@ -16,7 +16,7 @@ export function linksBetween(groups: readonly (readonly number[])[]): Link[] {
 }
 
 /** "node-3 cut off from node-1 and node-2". `isCut` false: the links between the groups are only impaired. */
-export function groupsTitle(groups: readonly (readonly string[])[], isCut = true): string {
+export function partitionGroupsTitle(groups: readonly (readonly string[])[], isCut = true): string {
   const [smaller = [], larger = []] = groups.toSorted((a, b) => a.length - b.length);
   if (groups.length === 2)
     return isCut
@@ -31,29 +31,29 @@ export function groupsTitle(groups: readonly (readonly string[])[], isCut = true
 
 /** Cuts one member off from all others. */
 export function isolateMember(one: number, members: readonly number[]): Link[] {
-  return linksBetween([[one], members.filter((member) => member !== one)]);
+  return linksBetweenGroups([[one], members.filter((member) => member !== one)]);
 }
 
 /** Two halves. If the number is odd, the first one is larger. */
-export function splitInHalves(members: readonly number[]): Link[] {
+export function halvesPartition(members: readonly number[]): Link[] {
   const middle = Math.ceil(members.length / 2);
-  return linksBetween([members.slice(0, middle), members.slice(middle)]);
+  return linksBetweenGroups([members.slice(0, middle), members.slice(middle)]);
 }
 
 /** Puts the leader into the largest possible minority. */
-export function leaderInMinority(leader: number, members: readonly number[]): Link[] {
+export function leaderMinorityPartition(leader: number, members: readonly number[]): Link[] {
   const others = members.filter((member) => member !== leader);
   const company = Math.ceil(members.length / 2) - 2;
-  return linksBetween([[leader, ...others.slice(0, Math.max(0, company))], others.slice(Math.max(0, company))]);
+  return linksBetweenGroups([[leader, ...others.slice(0, Math.max(0, company))], others.slice(Math.max(0, company))]);
 }
 
 /** Two halves. Only `over` still reaches both. */
 export function bridgePartition(over: number, members: readonly number[]): Link[] {
-  return splitInHalves(members.filter((member) => member !== over));
+  return halvesPartition(members.filter((member) => member !== over));
 }
 
 /** Each member reaches a different majority: its nearest neighbours on a ring. */
-export function majoritiesRing(members: readonly number[]): Link[] {
+export function majoritiesRingPartition(members: readonly number[]): Link[] {
   const count = members.length;
   const reach = Math.ceil(Math.floor(count / 2) / 2);
   return members.flatMap((from, at) =>
@@ -104,17 +104,18 @@ function around(shape: (targets: readonly number[], others: readonly number[]) =
 }
 
 const shapes = {
-  isolate: around((targets, others) => linksBetween([targets, others])),
+  isolate: around((targets, others) => linksBetweenGroups([targets, others])),
   mute: around((targets, others) => targets.flatMap((target) => cutOutgoingLinks(target, others))),
   deafen: around((targets, others) => targets.flatMap((target) => cutIncomingLinks(target, others))),
   /** Targets fill the smaller half first. */
-  halves: (layout) => splitInHalves([...othersOf(layout), ...(layout.targets ?? [])]),
-  'leader-in-minority': ({ members, leader }) => (leader === null ? NO_LEADER : leaderInMinority(leader, members)),
-  bridge: around((_, others) => splitInHalves(others)),
-  ring: ({ members }) => majoritiesRing(members),
+  halves: (layout) => halvesPartition([...othersOf(layout), ...(layout.targets ?? [])]),
+  'leader-in-minority': ({ members, leader }) =>
+    leader === null ? NO_LEADER : leaderMinorityPartition(leader, members),
+  bridge: around((_, others) => halvesPartition(others)),
+  ring: ({ members }) => majoritiesRingPartition(members),
   /** The chain begins with the targets. */
   chain: (layout) => chainPartition([...(layout.targets ?? []), ...othersOf(layout)]),
-  all: ({ members }) => linksBetween(members.map((member) => [member])),
+  all: ({ members }) => linksBetweenGroups(members.map((member) => [member])),
 } satisfies Record<string, (layout: Layout) => Link[] | string>;
 
 export type PartitionName = keyof typeof shapes;

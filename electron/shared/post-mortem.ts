@@ -1,8 +1,8 @@
 /** An explanation as the console and the command line present it, and as Markdown for a ticket. */
 import { formatBytes, formatDuration, formatPercent } from '../../cluster-node/shared/contract/common/wording.ts';
 import type {
-  SignalChange,
-  ClientExperience,
+  IncidentSignalChange,
+  IncidentClientImpact,
   IncidentExplanation,
   CauseFinding,
   IncidentReport,
@@ -15,7 +15,7 @@ export const capitalized = (text: string) =>
   text.replace(/^[a-z](?=[a-z]*[ :])(?![a-z]* at [\da-f]*[.:])/, (letter) => letter.toUpperCase());
 
 /** An explanation of an earlier release has only its sentence. */
-export function reportIn({ report, causes, effect }: IncidentExplanation): IncidentReport {
+export function incidentReportIn({ report, causes, effect }: IncidentExplanation): IncidentReport {
   const cause = causes.find(({ explains }) => explains !== false);
   const links = [...(cause?.evidence ?? []), ...(effect ? [effect] : [])].map(({ link }) => link);
   return (
@@ -38,7 +38,7 @@ const UNRESOLVED_MS = 2000;
  * that still have the same problem, even if theirs began too late to explain the effect. If nothing else happened, it
  * includes a client whose leak has done no harm yet. `stillDown` has those of the `others` whose node must be started.
  */
-export function findingsIn({
+export function incidentFindingsByRole({
   causes,
   effect,
   toUnixMs,
@@ -74,7 +74,7 @@ export function describeIncidentDuration(symptom: Symptom, nowUnixMs: number): s
 }
 
 const amount = (value: number) => value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });
-const unitFormats: Readonly<Record<SignalChange['unit'], (value: number) => string>> = {
+const unitFormats: Readonly<Record<IncidentSignalChange['unit'], (value: number) => string>> = {
   ms: formatDuration,
   ratio: formatPercent,
   count: amount,
@@ -85,12 +85,12 @@ const unitFormats: Readonly<Record<SignalChange['unit'], (value: number) => stri
 };
 
 /** "↑ 12/s". */
-export function summarizeSignalChange({ unit, before, during }: SignalChange): string {
+export function summarizeSignalChange({ unit, before, during }: IncidentSignalChange): string {
   return `${during > before ? '↑' : '↓'} ${unitFormats[unit](during)}`;
 }
 
 /** "from 0/s to 12/s (other nodes: 0.1/s)". */
-export function describeSignalChange({ unit, before, during, others, client }: SignalChange): string {
+export function describeSignalChange({ unit, before, during, others, client }: IncidentSignalChange): string {
   const say = unitFormats[unit];
   const notes = [others !== null && `other nodes: ${say(others)}`, client && `mostly ${client}`].filter(Boolean);
   return `from ${say(before)} to ${say(during)}${notes.length > 0 ? ` (${notes.join('; ')})` : ''}`;
@@ -98,11 +98,11 @@ export function describeSignalChange({ unit, before, during, others, client }: S
 
 const BARS = '▁▂▃▄▅▆▇█';
 const BAR_COUNT = 12;
-export const NO_CHANGE_MESSAGE = 'No recorded signal moved far from its baseline.';
+export const NO_SIGNAL_CHANGE_MESSAGE = 'No recorded signal moved far from its baseline.';
 
 /** One line for each change, which starts with its chart. A dot is a gap in the record. */
-export function changeLines({ changes }: IncidentReport): string[] {
-  if (changes?.length === 0) return [NO_CHANGE_MESSAGE];
+export function signalChangeLines({ changes }: IncidentReport): string[] {
+  if (changes?.length === 0) return [NO_SIGNAL_CHANGE_MESSAGE];
   return (changes ?? []).map((change) => {
     const { values } = change.chart;
     const step = values.length / BAR_COUNT;
@@ -116,7 +116,7 @@ export function changeLines({ changes }: IncidentReport): string[] {
   });
 }
 
-export const experienceColumns: Readonly<Record<string, (row: ClientExperience) => number | null>> = {
+export const clientExperienceColumns: Readonly<Record<string, (row: IncidentClientImpact) => number | null>> = {
   Failed: (row) => row.failed,
   Rejected: (row) => row.rejected,
   Abandoned: (row) => row.abandoned,
@@ -125,9 +125,9 @@ export const experienceColumns: Readonly<Record<string, (row: ClientExperience) 
   'Seconds waiting for locks': (row) => row.lockWaitSeconds,
 };
 
-export function clientLines({ clients = [] }: IncidentReport): string[] {
+export function clientExperienceLines({ clients = [] }: IncidentReport): string[] {
   return clients.map((row) => {
-    const counts = Object.entries(experienceColumns).flatMap(([title, read]) =>
+    const counts = Object.entries(clientExperienceColumns).flatMap(([title, read]) =>
       read(row) ? `${title.toLowerCase()} ${amount(read(row) ?? 0)}` : [],
     );
     return `${row.client}: ${counts.join(', ')}`;
@@ -155,8 +155,8 @@ export function postMortemMarkdown(
   explanation: IncidentExplanation,
   { cluster, timeZone, incident }: { cluster: string; timeZone: string; incident?: Symptom | undefined },
 ): string[] {
-  const { title, figures, timeline } = reportIn(explanation);
-  const { reasons, consequences, others, todo } = findingsIn(explanation);
+  const { title, figures, timeline } = incidentReportIn(explanation);
+  const { reasons, consequences, others, todo } = incidentFindingsByRole(explanation);
   const time = (unixMs: number) => `${formatTime(unixMs, timeZone)} (${timeZone})`;
   const item = (text = '') => `- ${escaped(text)}`;
   const proven = (one: CauseFinding) => [
@@ -165,12 +165,12 @@ export function postMortemMarkdown(
   ];
   const sections = {
     Effect: figures.map(({ label, value, note }) => item(`${label}: ${value}${note && ` (${note})`}`)),
-    Clients: clientLines(reportIn(explanation)).map((text) => item(text)),
+    Clients: clientExperienceLines(incidentReportIn(explanation)).map((text) => item(text)),
     Timeline: timeline.map(({ atUnixMs, text }) => item(`${formatZonedTime(atUnixMs, timeZone)} ${text}`)),
     Cause: reasons.flatMap(proven),
     'What the fault did': consequences.flatMap(proven),
     'What to do': todo.map(({ nextStep }) => item(nextStep)),
-    'What changed': changeLines(reportIn(explanation)).map((text) => item(text)),
+    'What changed': signalChangeLines(incidentReportIn(explanation)).map((text) => item(text)),
     'Also in this period': others.map(({ text }) => item(text)),
     'Not known': explanation.notKnown.map((text) => item(text)),
   };

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findTargets } from './targets.ts';
+import { findTargetNodes } from './targets.ts';
 
 const nodes = [1, 2, 3, 4, 5].map((slot) => ({
   nodeId: `n-${slot}`,
@@ -10,7 +10,7 @@ const nodes = [1, 2, 3, 4, 5].map((slot) => ({
 }));
 
 function find(text: string, down: readonly number[]) {
-  const found = findTargets(text, {
+  const found = findTargetNodes(text, {
     nodes,
     leader: 2,
     runs: ({ memberSlot }) => !down.includes(memberSlot),

@@ -15,13 +15,13 @@ interface Candidates<N extends Target> {
   readonly pick: (choices: readonly N[]) => N;
 }
 
-export const targetRoles = ['leader', 'follower', 'any', 'minority', 'majority', 'all'] as const;
+export const nodeTargetRoles = ['leader', 'follower', 'any', 'minority', 'majority', 'all'] as const;
 
 /**
  * `text` lists roles, labels such as rack=r1, names or ids, separated by commas. Case does not matter. A name wins over a role, and
  * "follower,follower" selects two nodes. Returns a sentence if there are no such nodes.
  */
-export function findTargets<N extends Target>(text: string, among: Candidates<N>): N[] | string {
+export function findTargetNodes<N extends Target>(text: string, among: Candidates<N>): N[] | string {
   const found = new Set<N>();
   for (const word of text.split(',').map((part) => part.trim().toLowerCase())) {
     const named = among.nodes.find(({ name, nodeId }) => word === name || word === nodeId);
@@ -32,9 +32,9 @@ export function findTargets<N extends Target>(text: string, among: Candidates<N>
   return [...found];
 }
 
-/** Like `findTargets`, but takes the first of several equally suitable nodes. */
-export function findTargetsIn({ nodes, leader }: ClusterView, text: string): NodeView[] | string {
-  return findTargets(text, {
+/** Like `findTargetNodes`, but takes the first of several equally suitable nodes. */
+export function findTargetNodesIn({ nodes, leader }: ClusterView, text: string): NodeView[] | string {
+  return findTargetNodes(text, {
     nodes,
     leader: leader?.memberSlot ?? null,
     runs: ({ condition }) => ['leader', 'follower', 'candidate', 'minority'].includes(condition),
@@ -43,7 +43,7 @@ export function findTargetsIn({ nodes, leader }: ClusterView, text: string): Nod
 }
 
 /** The labels of the nodes as targets, such as "rack=r1". */
-export function labelTargets(nodes: readonly Target[]): string[] {
+export function nodeLabelSelectors(nodes: readonly Target[]): string[] {
   return labelKeysOf(nodes).flatMap((key) => groupByLabel(nodes, key).map(({ value }) => `${key}=${value}`));
 }
 
@@ -52,7 +52,7 @@ function withLabel<N extends Target>(word: string, nodes: readonly N[]): N[] | s
   const [key = '', ...value] = word.split('=').map((part) => part.trim());
   const found = nodes.filter((node) => labelOf(node, key) === value.join('='));
   if (found.length > 0) return found;
-  const known = labelTargets(nodes);
+  const known = nodeLabelSelectors(nodes);
   return `no node has the label "${word}"; ${known.length === 0 ? 'their hosts have no labels' : `labels are ${known.join(', ')}`}`;
 }
 
@@ -83,6 +83,6 @@ function withRole<N extends Target>(role: string, among: Candidates<N>, taken: R
     case 'all':
       return running.length > 0 ? running : 'no node is running';
     default:
-      return `there is no node "${role}"; nodes are ${among.nodes.map(({ name }) => name).join(', ')}; roles are ${targetRoles.join(', ')}`;
+      return `there is no node "${role}"; nodes are ${among.nodes.map(({ name }) => name).join(', ')}; roles are ${nodeTargetRoles.join(', ')}`;
   }
 }

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../cluster-node/shared/basics/random.ts';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import { formatTime, formatZonedTime, readPeriodEnd, readTime } from './times.ts';
+import { formatTime, formatZonedTime, parsePeriodEnd, parseTimeInput } from './times.ts';
 
 /** A Saturday, 14:05 in Berlin. */
 const NOW = '2026-06-20T12:05:00Z';
 const inBerlin = (now: string) => ({ nowUnixMs: Date.parse(now), timeZone: 'Europe/Berlin' });
-const read = (text: string, now = NOW) => readTime(text, inBerlin(now));
+const read = (text: string, now = NOW) => parseTimeInput(text, inBerlin(now));
 
 it.each([
   [NOW, ['now', ' NOW\r', '14:05', '0s']],
@@ -91,7 +91,7 @@ it.each([
   ['3d', '14:30', '2026-06-19T12:30Z'],
   ['14:00', '13:30', '2026-06-20T11:30Z'],
 ])('from %s, the end %s is %s', (from, to, end) => {
-  expect(readPeriodEnd(from, to, inBerlin(NOW))).toBe(Date.parse(end));
+  expect(parsePeriodEnd(from, to, inBerlin(NOW))).toBe(Date.parse(end));
 });
 
 const seed = 4;
@@ -120,7 +120,7 @@ it(`reads the same moment however it is spelt, by Synod or by others (seed ${see
     const ageSeconds = random.integer(0, 20 * 3600);
     const date = new Date(seconds * 1000);
     const readAll = (texts: string[]) =>
-      texts.map((text) => [text, readTime(text, { nowUnixMs: (seconds + ageSeconds) * 1000, timeZone })]);
+      texts.map((text) => [text, parseTimeInput(text, { nowUnixMs: (seconds + ageSeconds) * 1000, timeZone })]);
     const inZone = (locale: string, options: Intl.DateTimeFormatOptions) =>
       date.toLocaleString(locale, { timeZone, ...options });
     const clock = inZone('en-GB', { timeStyle: 'medium' });
@@ -164,9 +164,9 @@ it.for(['now-1M', '-2M', '2 M ago', '09:00 -09:30', 'yesterday 09:00:00-10:00', 
 );
 
 it('reads an end without a zone in the zone of the start', () => {
-  expect(readPeriodEnd('2026-06-09 14:00 UTC', '14:05', inBerlin(NOW))).toBe(Date.parse('2026-06-09T14:05Z'));
-  expect(readPeriodEnd('2026-06-09 14:00 (Asia/Tokyo)', '14:05', inBerlin(NOW))).toBe(Date.parse('2026-06-09T05:05Z'));
-  expect(readPeriodEnd('04:02 UTC', '04:10', inBerlin(NOW))).toBe(Date.parse('2026-06-20T04:10Z'));
+  expect(parsePeriodEnd('2026-06-09 14:00 UTC', '14:05', inBerlin(NOW))).toBe(Date.parse('2026-06-09T14:05Z'));
+  expect(parsePeriodEnd('2026-06-09 14:00 (Asia/Tokyo)', '14:05', inBerlin(NOW))).toBe(Date.parse('2026-06-09T05:05Z'));
+  expect(parsePeriodEnd('04:02 UTC', '04:10', inBerlin(NOW))).toBe(Date.parse('2026-06-20T04:10Z'));
 });
 
 it('reads an hour without minutes', () => expect(read('yesterday 2pm')).toBe(read('yesterday 14:00')));
@@ -183,6 +183,6 @@ it.each([
   ['Europe/Dublin', ['13:00 IST']],
   ['Asia/Kolkata', ['17:30 IST']],
 ])('in %s, reads %s as noon UTC', (timeZone, texts) => {
-  const times = texts.map((text) => readTime(`2026-06-10 ${text}`, { nowUnixMs: Date.parse(NOW), timeZone }));
+  const times = texts.map((text) => parseTimeInput(`2026-06-10 ${text}`, { nowUnixMs: Date.parse(NOW), timeZone }));
   expect(times).toEqual(texts.map(() => Date.parse('2026-06-10T12:00Z')));
 });

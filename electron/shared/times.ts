@@ -1,29 +1,29 @@
 /** Reads the times that people type: on the command line and in the console. */
 import { DAY_MS } from '../contract/period.ts';
-import { readDuration, type ParseFailure } from '../contract/quantities.ts';
-import { splitTime, TWO_ZONES_ERROR, type TimeFields } from './written-time.ts';
+import { parseDurationInput, type ParseFailure } from '../contract/quantities.ts';
+import { parseTimeFields, TWO_TIME_ZONES_ERROR, type TimeFields } from './written-time.ts';
 
 /** The longest possible gap between two leap days. */
 const SEARCHED_DAYS = 8 * 366;
 /** Keyed by zone, because they are slow to make. */
 const offsetFormats = new Map<string | undefined, Intl.DateTimeFormat>();
 
-export interface TimeContext {
+export interface TimeParseContext {
   readonly nowUnixMs: number;
   /** The zone of a time that names none, such as "UTC" or "Europe/Berlin". Absent: this computer's. */
   readonly timeZone?: string | undefined;
 }
 
 /** In Unix milliseconds, 0 at the earliest. A time without a day or a year is the last such time. */
-export function readTime(text: string, context: TimeContext): number | ParseFailure {
+export function parseTimeInput(text: string, context: TimeParseContext): number | ParseFailure {
   const time = parse(text, context);
   const unixMs = typeof time === 'number' || 'kind' in time ? time : locate(time, context);
   return typeof unixMs === 'number' ? Math.max(0, unixMs) : unixMs;
 }
 
 /** Reads the end of the period whose start is `from`. */
-export function readPeriodEnd(from: string, to: string, context: TimeContext): number | ParseFailure {
-  const [fromUnixMs, toUnixMs] = [readTime(from, context), readTime(to, context)];
+export function parsePeriodEnd(from: string, to: string, context: TimeParseContext): number | ParseFailure {
+  const [fromUnixMs, toUnixMs] = [parseTimeInput(from, context), parseTimeInput(to, context)];
   const [start, end] = [parse(from, context), parse(to, context)];
   if (typeof fromUnixMs !== 'number' || !isTimeOfDay(end)) return toUnixMs;
   // An end without a zone is in the zone of the start.
@@ -58,7 +58,7 @@ export function formatZonedTime(unixMs: number, timeZone?: string): string {
 /** Whether the text, such as "15m", means a different time whenever it is read. */
 export const isRelativeTime = (text: string): boolean => typeof ageIn(text) === 'number';
 
-function parse(typed: string, { nowUnixMs, timeZone }: TimeContext): number | TimeFields | ParseFailure {
+function parse(typed: string, { nowUnixMs, timeZone }: TimeParseContext): number | TimeFields | ParseFailure {
   const text = typed.trim();
   const ageMs = ageIn(text);
   if (ageMs !== null) return typeof ageMs === 'number' ? nowUnixMs - Math.round(ageMs) : ageMs;
@@ -71,14 +71,14 @@ function parse(typed: string, { nowUnixMs, timeZone }: TimeContext): number | Ti
 /** The text may end in a zone such as "(America/New_York)", where Markdown has a backslash before the underscore. */
 function splitZonedTime(text: string, localZone: string | undefined): TimeFields | ParseFailure {
   const named = /[\s([]([a-z]+\/[a-z][\w\\/+-]*)[)\]]?\.?$/i.exec(text);
-  if (named?.[1] === undefined) return splitTime(text, localZone);
+  if (named?.[1] === undefined) return parseTimeFields(text, localZone);
   const timeZone = named[1].replaceAll('\\', '');
   try {
     offsetAt(0, timeZone);
   } catch {
     return { kind: 'unknownUnit', message: `"${timeZone}" is not a known time zone` };
   }
-  const time = splitTime(text.slice(0, named.index).trim(), timeZone);
+  const time = parseTimeFields(text.slice(0, named.index).trim(), timeZone);
   return 'kind' in time ? time : { ...time, timeZone };
 }
 
@@ -87,7 +87,7 @@ function ageIn(typed: string): number | ParseFailure | null {
   const text = typed.trim();
   if (text.toLowerCase() === 'now') return 0;
   const age = text.replace(/^(now\s*)?[-−]|\s*ago$/gi, '');
-  const ms = readDuration(age, { max: Number.POSITIVE_INFINITY });
+  const ms = parseDurationInput(age, { max: Number.POSITIVE_INFINITY });
   return typeof ms === 'number' || age !== text || /^[\d.]+\s*(mo|y|m$)/i.test(age) ? ms : null;
 }
 
@@ -100,7 +100,7 @@ function isTimeOfDay(time: number | TimeFields | ParseFailure): time is TimeFiel
 }
 
 /** Resolves the fields to a time. Without a day or year: the last match up to now, or the first from `after` on. */
-function locate(time: TimeFields, context: TimeContext, after?: number): number | ParseFailure {
+function locate(time: TimeFields, context: TimeParseContext, after?: number): number | ParseFailure {
   const { year, month, day, weekday, daysAgo, sinceMidnightMs, timeZone = context.timeZone } = time;
   const [originUnixMs, direction] = after === undefined ? [context.nowUnixMs, -1] : [after, 1];
   // "Wall" values are what the zone's clock shows, counted as if it were UTC.
@@ -120,7 +120,7 @@ function locate(time: TimeFields, context: TimeContext, after?: number): number 
     if (isOtherWeekday) return { kind: 'impossible', message: 'that date falls on a different day of the week' };
     if (one === undefined)
       return { kind: 'impossible', message: 'that time does not exist, because the clocks were put forward' };
-    if (time.timeZone !== undefined && one + aheadOfUtcMs(one, timeZone) !== wallMs) return TWO_ZONES_ERROR;
+    if (time.timeZone !== undefined && one + aheadOfUtcMs(one, timeZone) !== wallMs) return TWO_TIME_ZONES_ERROR;
     if (other === undefined) return one;
     const offsets = `${offsetAt(one, timeZone)} or ${offsetAt(other, timeZone)}`;
     return { kind: 'ambiguous', message: `that time occurred twice, because the clocks were put back: add ${offsets}` };

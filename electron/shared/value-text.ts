@@ -1,7 +1,7 @@
 /** Formats the bytes of a value for reading. */
 
 /** Formats of a value. The first possible one is the default. */
-export type ValueForm = 'json' | 'text' | 'hex';
+export type ValueDisplayFormat = 'json' | 'text' | 'hex';
 
 export function bytesOfBase64(base64: string): Uint8Array<ArrayBuffer> {
   const text = atob(base64);

@@ -46,14 +46,14 @@ export interface TimeFields {
   readonly timeZone?: string | undefined;
 }
 
-export const TWO_ZONES_ERROR: ParseFailure = { kind: 'ambiguous', message: 'two time zones are specified' };
+export const TWO_TIME_ZONES_ERROR: ParseFailure = { kind: 'ambiguous', message: 'two time zones are specified' };
 
 const months = 'january february march april may june july august september october november december'.split(' ');
 const weekdays = 'sunday monday tuesday wednesday thursday friday saturday'.split(' ');
 const CLOCK = /(?<!\d)(\d\d?):(\d\d?)(?::(\d\d?)(?:[.,](\d+))?)?(?!\d)(?:\s*([+-])\s*(\d\d?)(?::?(\d\d))?(?!\d))?/;
 
 /** `timeZone` decides what an abbreviation such as CST means. */
-export function splitTime(typed: string, timeZone: string | undefined): TimeFields | ParseFailure {
+export function parseTimeFields(typed: string, timeZone: string | undefined): TimeFields | ParseFailure {
   const forms = 'use 14:02, yesterday 14:02, 2026-01-31 14:02 or -10m';
   const malformed: ParseFailure = { kind: 'malformed', message: `this is not a time: ${forms}` };
   // The compact form of ISO 8601 and git's form are brought into the usual shape; filler words go.
@@ -87,7 +87,7 @@ export function splitTime(typed: string, timeZone: string | undefined): TimeFiel
   // In "GMT+1", the word is part of the offset.
   const offsetPrefix = /(utc?|gmt)\s*[+-]\s*\d/.exec(text)?.[1];
   const unknown = words.find((word) => word !== zone && word !== offsetPrefix);
-  if (unknown !== undefined && offsetsNamed(unknown).length > 0) return TWO_ZONES_ERROR;
+  if (unknown !== undefined && offsetsNamed(unknown).length > 0) return TWO_TIME_ZONES_ERROR;
 
   const figures = text.replace(/[a-z]+/g, ' ');
   const clock = CLOCK.exec(figures);
@@ -118,7 +118,8 @@ export function splitTime(typed: string, timeZone: string | undefined): TimeFiel
   const aheadOfUtcMs = Number(`${sign}1`) * (Number(zoneHours) * HOUR_MS + Number(zoneMinutes) * 60_000);
   if (Math.abs(aheadOfUtcMs - HOUR_MS) > 13 * HOUR_MS || Number(zoneMinutes) > 45 || Number(zoneMinutes) % 15 !== 0)
     return { kind: 'impossible', message: `no time zone has the offset ${sign}${zoneHours}:${zoneMinutes} from UTC` };
-  if (zone !== undefined && zone !== offsetPrefix && !offsetsNamed(zone).includes(aheadOfUtcMs)) return TWO_ZONES_ERROR;
+  if (zone !== undefined && zone !== offsetPrefix && !offsetsNamed(zone).includes(aheadOfUtcMs))
+    return TWO_TIME_ZONES_ERROR;
   return { ...time, aheadOfUtcMs };
 }
 

@@ -1,14 +1,14 @@
 /** A drill's faults in the simulated world. Each step of time renews their effects, so ending one needs no undoing. */
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
-import { endsProcess, faultName } from '../../cluster-node/shared/contract/faults/fault.ts';
-import { canActInLayer, describeFault } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { faultEndsProcess, faultName } from '../../cluster-node/shared/contract/faults/fault.ts';
+import { canActInLayer, faultDescriptionOf } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { SimulatedNode } from '../../cluster-node/programs/simulator/node.ts';
 import type { Action } from '../contract/actions.ts';
 import type { DrillOutcome } from '../contract/drills.ts';
 import { type SimulatedCluster, SIMULATION_STEP_MS } from './cluster.ts';
 
 /** From the end of a fault until the node's new process works. */
-export const NODE_START_MS = 500;
+export const SIMULATED_NODE_STARTUP_MS = 500;
 const EFFECT_MS = 1.5 * SIMULATION_STEP_MS;
 const CPU_PERIOD_MS = 100;
 const NEVER_MS = 1e12;
@@ -20,11 +20,11 @@ type FaultAction = Extract<Action, { ttlMs: number }>;
  * The simulator has no packets or connections, so it supports only those network faults that fully cut a link or all
  * clients. A link that loses large packets counts as cut if the values do not fit into a small packet.
  */
-export function canSimulate(action: FaultAction, valueBytes: number): boolean {
+export function canSimulateFault(action: FaultAction, valueBytes: number): boolean {
   const { kind } = action;
   if (kind === 'dropLargePackets') return valueBytes > action.packetBytes;
   if (kind === 'cutClients' || kind === 'resetClients') return !action.clients?.length;
-  return cutsPackets(kind) || (describeFault(kind).on !== 'clients' && canActInLayer('node', kind));
+  return cutsPackets(kind) || (faultDescriptionOf(kind).on !== 'clients' && canActInLayer('node', kind));
 }
 
 function cutsPackets(kind: FaultAction['kind']): boolean {
@@ -131,7 +131,7 @@ export class SimulatedFaults {
         return node.strain.slowLoop(stillMs, EFFECT_MS);
       }
       case 'crashLoop':
-        if (heldMs % (NODE_START_MS + action.upMs) < SIMULATION_STEP_MS) node.crash();
+        if (heldMs % (SIMULATED_NODE_STARTUP_MS + action.upMs) < SIMULATION_STEP_MS) node.crash();
         return;
       case 'stop':
       case 'kill':
@@ -148,10 +148,10 @@ export class SimulatedFaults {
     const { world, nodes } = this.#cluster;
     const tellPeers = (isUp: boolean) => nodes.forEach((peer) => peer !== node && peer.hintLink(member, isUp));
     const startsAtMs = this.#startsAtMs.get(member);
-    for (const { action, holders } of own) if (!endsProcess(action.kind)) holders.delete(member);
+    for (const { action, holders } of own) if (!faultEndsProcess(action.kind)) holders.delete(member);
     if (startsAtMs === undefined) tellPeers(false);
     if (startsAtMs === undefined || own.some(({ action }) => action.kind !== 'crashLoop'))
-      this.#startsAtMs.set(member, world.nowMs + NODE_START_MS);
+      this.#startsAtMs.set(member, world.nowMs + SIMULATED_NODE_STARTUP_MS);
     else if (world.nowMs >= startsAtMs) {
       this.#startsAtMs.delete(member);
       node.start();

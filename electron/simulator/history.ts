@@ -4,20 +4,20 @@
  * whose node died, whose client gave up or that is still in progress is unknown.
  */
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
-import type { ClientOperation } from '../../cluster-node/programs/simulator/world.ts';
+import type { SimulatedClientOperation } from '../../cluster-node/programs/simulator/world.ts';
 import type { HistoryOperation } from '../engine/drills/checker/history.ts';
 import type { RegisterInput, RegisterOutput } from '../engine/drills/checker/register.ts';
-import { checkUniqueWrites } from '../engine/drills/checker/unique-writes.ts';
+import { checkUniqueWriteHistory } from '../engine/drills/checker/unique-writes.ts';
 
 /** Throws Violation unless the history is linearizable. */
-export function checkHistory(history: readonly ClientOperation[]): void {
+export function assertLinearizableHistory(history: readonly SimulatedClientOperation[]): void {
   for (const [key, operations] of Map.groupBy(history, (operation) => operation.key)) {
-    const window = checkUniqueWrites(operations.filter(({ isRefused }) => !isRefused).map(toOperation));
+    const window = checkUniqueWriteHistory(operations.filter(({ isRefused }) => !isRefused).map(toOperation));
     if (window !== null) throw new Violation('linearizable history', `key ${key}: ${window.join('; ')}`);
   }
 }
 
-function toOperation(operation: ClientOperation): HistoryOperation<RegisterInput, RegisterOutput> {
+function toOperation(operation: SimulatedClientOperation): HistoryOperation<RegisterInput, RegisterOutput> {
   const { client, writes, calledAtMs: calledAt, returned } = operation;
   const input: RegisterInput = writes === null ? { kind: 'read' } : { kind: 'write', value: String(writes) };
   if (returned === null) return { client, input, calledAt, returned };

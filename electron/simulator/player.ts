@@ -10,13 +10,13 @@ import {
   type DrilledCluster,
   type DrillAction,
   type DrillActionOf,
-  NO_WRITES_MS,
-  STEP_RETRY_MS,
+  NO_WRITES_THRESHOLD_MS,
+  DRILL_STEP_RETRY_TIMEOUT_MS,
 } from '../engine/drills/file/actions.ts';
 import { equivalentFaultFor } from '../engine/drills/file/custom-fault.ts';
 import { Ended } from '../engine/drills/file/verdict.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import { SimulatedFaults, canSimulate } from './held-faults.ts';
+import { SimulatedFaults, canSimulateFault } from './held-faults.ts';
 import { SimulatedWriters } from './writers.ts';
 
 const ASK_AGAIN_MS = 500;
@@ -109,7 +109,7 @@ export class DrillPlayer {
     const isLevel = this.#watchCatchUp();
     const events = {
       writes: () => log.hasWrittenSince(sinceMs),
-      'no writes': () => log.gapMs >= NO_WRITES_MS,
+      'no writes': () => log.gapMs >= NO_WRITES_THRESHOLD_MS,
       'new leader': () => cluster.ballot > this.#ballotBefore,
       healthy: () => this.faults.isEmpty && cluster.members.every(({ member }) => isLevel(member)),
     };
@@ -126,7 +126,7 @@ export class DrillPlayer {
   #act(action: Action): string | null {
     const cluster = this.#cluster;
     if ('ttlMs' in action) {
-      if (!canSimulate(action, this.#valueBytes)) return null;
+      if (!canSimulateFault(action, this.#valueBytes)) return null;
       const title = this.faults.inject(action);
       this.#pass(ACTING_MS);
       return `injected for ${formatDuration(action.ttlMs)}: ${title}`;
@@ -187,7 +187,7 @@ export class DrillPlayer {
 
   #insist(what: string, ask: () => void, isDone: () => boolean): void {
     for (let waitedMs = 0; !isDone(); waitedMs += ASK_AGAIN_MS) {
-      if (waitedMs > STEP_RETRY_MS) throw new Ended('notInjected', `no leader carried out ${what}`);
+      if (waitedMs > DRILL_STEP_RETRY_TIMEOUT_MS) throw new Ended('notInjected', `no leader carried out ${what}`);
       ask();
       this.waitUntil(isDone, ASK_AGAIN_MS);
     }

@@ -3,16 +3,16 @@
  * guard against a stall (test/fixtures/measured.ts). simulate-drill.test.ts holds the shipped drills to theirs.
  */
 import { expect, it } from 'vitest';
-import { defaultModel } from '../engine/drills/library/simulator.ts';
-import { linksBetween } from '../shared/partitions.ts';
+import { defaultClusterModel } from '../engine/drills/library/simulator.ts';
+import { linksBetweenGroups } from '../shared/partitions.ts';
 import { simulateDrill } from './simulate-drill.ts';
 
 const SEEDS = [1, 2, 3];
-const FOUR_ELECTION_TIMEOUTS_MS = 4 * defaultModel(5).electionTimeoutMs;
+const FOUR_ELECTION_TIMEOUTS_MS = 4 * defaultClusterModel(5).electionTimeoutMs;
 const restartOf = (node: string) => [`restart: ${node}`, 'until: healthy'];
 /** Cuts all links among these nodes. node-1 leads. */
 function apart(...slots: number[]): string {
-  const links = linksBetween(slots.map((slot) => [slot])).map(({ from, to }) => `node-${from}->node-${to}`);
+  const links = linksBetweenGroups(slots.map((slot) => [slot])).map(({ from, to }) => `node-${from}->node-${to}`);
   return `partition: "${links.join(', ')}", for: 4 s`;
 }
 
@@ -43,7 +43,7 @@ it.each([
 ])('writes wait less than $limitMs ms in $name', ({ nodes, steps, limitMs }) => {
   const text = `name: mine\nsteps: [${steps.map((step) => `{${step}}`).join(', ')}]\nexpect: {write gap: ${limitMs} ms}`;
   for (const seed of SEEDS) {
-    const { verdict, summary } = simulateDrill({ text, seed, model: defaultModel(nodes) });
+    const { verdict, summary } = simulateDrill({ text, seed, model: defaultClusterModel(nodes) });
     expect(verdict, `seed ${seed}: ${summary}`).toBe('pass');
   }
 });

@@ -2,18 +2,18 @@ import { expect, it, vi } from 'vitest';
 import { parseDrill } from '../engine/drills/file/drill-file.ts';
 import { judgeExpectations } from '../engine/drills/file/expectations.ts';
 import { builtInDrills } from '../engine/drills/file/library.ts';
-import { defaultModel } from '../engine/drills/library/simulator.ts';
+import { defaultClusterModel } from '../engine/drills/library/simulator.ts';
 import { simulateDrill } from './simulate-drill.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 
 function simulate(steps: readonly string[], { rest = '', seed = 1, model = {} } = {}) {
   const text = `name: mine\nsteps: [${steps.map((step) => `{${step}}`).join(', ')}]\n${rest}`;
-  return simulateDrill({ text, seed, model: { ...defaultModel(3), ...model } });
+  return simulateDrill({ text, seed, model: { ...defaultClusterModel(3), ...model } });
 }
 
 it.each(builtInDrills.map((text) => [parseDrill(text, 'shipped').name, text]))('predicts %s', (name, text) => {
-  const { verdict, summary, limits } = simulateDrill({ text, seed: 1, model: defaultModel(5) });
+  const { verdict, summary, limits } = simulateDrill({ text, seed: 1, model: defaultClusterModel(5) });
   const isWhole = name !== 'paused-lock-holder';
   expect(verdict, summary).toBe(isWhole ? 'pass' : 'unknown');
   expect(limits.join().includes('Not simulated: step "1. pause client')).toBe(!isWhole);
@@ -25,7 +25,7 @@ it.each([
   { electionTimeoutMs: 3000, heartbeatMs: 300, roundTripMs: 1 },
 ])('leader-alone passes at %j, and fails if nodes wait five times as long', (pace) => {
   const [text] = builtInDrills;
-  const model = { ...defaultModel(3), ...pace };
+  const model = { ...defaultClusterModel(3), ...pace };
   const slow = { ...model, electionTimeoutMs: 5 * pace.electionTimeoutMs };
   expect(simulateDrill({ text, seed: 1, model }).verdict).toBe('pass');
   const { figures } = simulateDrill({ text, seed: 1, model: slow });
@@ -130,14 +130,16 @@ it('lets the fault of the last step last', () => {
 });
 
 it('names the nodes that are down from the start', () => {
-  const voters = defaultModel(3).voters.map((voter, at) => ({ ...voter, isDown: at === 2 }));
+  const voters = defaultClusterModel(3).voters.map((voter, at) => ({ ...voter, isDown: at === 2 }));
   expect(simulate(['wait: 1 s'], { model: { voters } }).limits[0]).toMatch(
     /^These nodes are down in the cluster.*: node-3\.$/,
   );
 });
 
 it('takes labels as targets, also those of a node that the drill adds', () => {
-  const voters = defaultModel(3).voters.map((voter, at) => Object.assign(voter, { labels: { rack: `r${at + 1}` } }));
+  const voters = defaultClusterModel(3).voters.map((voter, at) =>
+    Object.assign(voter, { labels: { rack: `r${at + 1}` } }),
+  );
   const model = { voters, hosts: [{ hostId: 'h-00000009', name: 'spare', labels: { rack: 'r1' } }] };
   const gapAfter = (...steps: string[]) =>
     simulate([...steps, 'stop: rack=r1, for: 3 s', 'until: healthy'], { model }).figures.writeGapMs;

@@ -3,12 +3,16 @@ import { formatDuration } from '../../cluster-node/shared/contract/common/wordin
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import type { DrillPrediction } from '../contract/drills.ts';
 import { type Drill, parseDrill } from '../engine/drills/file/drill-file.ts';
-import { DrillActionGenerator, RECOVERY_TIMEOUT_MS, STEP_RETRY_MS } from '../engine/drills/file/actions.ts';
+import {
+  DrillActionGenerator,
+  DRILL_RECOVERY_TIMEOUT_MS,
+  DRILL_STEP_RETRY_TIMEOUT_MS,
+} from '../engine/drills/file/actions.ts';
 import { Ended, drillVerdictOf } from '../engine/drills/file/verdict.ts';
 import type { ClusterModel, SimulatorRequest } from '../engine/drills/library/simulator.ts';
 import { SimulatedCluster } from './cluster.ts';
-import { NODE_START_MS } from './held-faults.ts';
-import { checkHistory } from './history.ts';
+import { SIMULATED_NODE_STARTUP_MS } from './held-faults.ts';
+import { assertLinearizableHistory } from './history.ts';
 import { DrillPlayer } from './player.ts';
 
 const SETTLING_TIMEOUTS = 5;
@@ -32,10 +36,10 @@ export function simulateDrill({ text, seed, model, latencies }: SimulatorRequest
   });
   try {
     const ended = playSteps(player, { drill, seed, model }, { done: steps, skipped });
-    const unhealed = player.recover(RECOVERY_TIMEOUT_MS) ? [] : ['The simulated cluster did not recover.'];
+    const unhealed = player.recover(DRILL_RECOVERY_TIMEOUT_MS) ? [] : ['The simulated cluster did not recover.'];
     const isWhole = steps.length === drill.steps.length && skipped.length + unhealed.length === 0;
-    checkHistory(cluster.world.history);
-    // Both checks have passed here: the world's log throws if a chosen value is lost, and `checkHistory` if the calls are
+    assertLinearizableHistory(cluster.world.history);
+    // Both checks have passed here: the world's log throws if a chosen value is lost, and `assertLinearizableHistory` if the calls are
     // not linearizable.
     const figures = { ...measured(), lostWrites: 0, lateWrites: player.writers.lateWrites, linearizable: true };
     const simulated = drill.expect.filter(({ needs }) => needs === undefined);
@@ -79,7 +83,7 @@ function playSteps(
     player.make({ kind: 'until', event: 'writes' });
     for (const step of drill.steps) {
       const startedAtMs = log.elapsedMs;
-      player.waitUntil(() => typeof moves.of(step, player.drilled) !== 'string', STEP_RETRY_MS);
+      player.waitUntil(() => typeof moves.of(step, player.drilled) !== 'string', DRILL_STEP_RETRY_TIMEOUT_MS);
       const move = moves.of(step, player.drilled);
       if (typeof move === 'string') return new Ended('notInjected', `step ${done.length + 1}: ${move}`);
       const isOverruled = model.isLeaderChosen && done.length === 0 && step.verb === 'failover';
@@ -117,7 +121,7 @@ function limitsOf(model: ClusterModel, skipped: readonly string[]): string[] {
     ...(down.length > 0
       ? [`These nodes are down in the cluster, so they are also down in the simulator: ${down.join(', ')}.`]
       : []),
-    `The simulator assumes: voters ${voters.length}, election timeout ${formatDuration(electionTimeoutMs)}, round trip ${formatDuration(roundTripMs)}, sync ${formatDuration(syncMs)}, node startup ${formatDuration(NODE_START_MS)}.`,
+    `The simulator assumes: voters ${voters.length}, election timeout ${formatDuration(electionTimeoutMs)}, round trip ${formatDuration(roundTripMs)}, sync ${formatDuration(syncMs)}, node startup ${formatDuration(SIMULATED_NODE_STARTUP_MS)}.`,
     `Not simulated: ${lacking.join('; ')}.`,
   ];
 }

@@ -1,20 +1,20 @@
 import { expect, it, vi } from 'vitest';
 import {
-  variantResultColumns,
+  whatIfResultColumns,
   simulationWarnings,
   parseVariantChange,
   type WhatIfVariant,
 } from '../contract/what-if.ts';
-import { defaultModel } from '../engine/drills/library/simulator.ts';
-import { compareVariants } from '../engine/drills/what-if/compare.ts';
+import { defaultClusterModel } from '../engine/drills/library/simulator.ts';
+import { compareWhatIfVariants } from '../engine/drills/what-if/compare.ts';
 import { simulateDrill } from './simulate-drill.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 
-async function ask(steps: string, variants?: WhatIfVariant[], { rest = '', model = defaultModel(3) } = {}) {
+async function ask(steps: string, variants?: WhatIfVariant[], { rest = '', model = defaultClusterModel(3) } = {}) {
   const text = `name: mine\nsteps: [{${steps.replaceAll(';', '}, {')}}]\n${rest}`;
   const question = { text, source: 'mine', seed: 1, variants };
-  const { answers } = await compareVariants(question, model, (requests) =>
+  const { answers } = await compareWhatIfVariants(question, model, (requests) =>
     Promise.resolve(requests.map(simulateDrill)),
   );
   return {
@@ -47,7 +47,7 @@ it("puts the chosen leader in the place of the drill's own", async () => {
 });
 
 it('begins with all nodes up, and a smaller cluster keeps those that the drill names', async () => {
-  const model = defaultModel(5);
+  const model = defaultClusterModel(5);
   for (const voter of model.voters.slice(2)) voter.isDown = true;
   const { stops } = await ask('kill: "node-4, node-5", for: 2 s', [{ nodes: 3 }], { model });
   expect(Object.values(stops)).toEqual(['no', 'yes']);
@@ -64,7 +64,7 @@ it('says why a variant has no answer', async () => {
 
 it('does not take an aborted run for a harmless one', async () => {
   const { answers } = await ask('kill: all, for: 5 s', [], { rest: 'abort: {nodes down: 1}' });
-  expect(answers.flatMap((one) => Object.values(variantResultColumns).map((cellOf) => cellOf(one))).join()).toMatch(
+  expect(answers.flatMap((one) => Object.values(whatIfResultColumns).map((cellOf) => cellOf(one))).join()).toMatch(
     /^unchanged,unknown,at least/,
   );
 });

@@ -1,15 +1,15 @@
 /** The writers of a drill's probe, in the simulated world. A swap is a read followed by a write. */
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
-import type { ClientOperation } from '../../cluster-node/programs/simulator/world.ts';
+import type { SimulatedClientOperation } from '../../cluster-node/programs/simulator/world.ts';
 import { countLateWrites } from '../engine/drills/checker/late-writes.ts';
 import {
-  CALL_TIMEOUT_MS,
-  callsDueEveryMs,
+  PROBE_CALL_TIMEOUT_MS,
+  meanCallIntervalMs,
   PROBE_KEY_COUNT,
-  kindOfRound,
-  thinkMs,
+  probeOperationOfRound,
+  randomThinkTimeMs,
 } from '../engine/drills/probe/load.ts';
-import { ProbeLog } from '../engine/drills/probe/probe-log.ts';
+import { ProbeCallStats } from '../engine/drills/probe/probe-log.ts';
 import { type WriterCursor, WriterRotation } from '../engine/drills/probe/writer-rotation.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedFaults } from './held-faults.ts';
@@ -17,19 +17,19 @@ import type { SimulatedFaults } from './held-faults.ts';
 const WRITER_STREAM = 3;
 
 export class SimulatedWriters {
-  readonly log: ProbeLog;
+  readonly log: ProbeCallStats;
   readonly #cluster: SimulatedCluster;
   readonly #faults: SimulatedFaults;
   readonly #attempts = new WriterRotation();
   /** When each failed call ended. */
-  readonly #failedAtMs = new Map<ClientOperation, number>();
+  readonly #failedAtMs = new Map<SimulatedClientOperation, number>();
   /** Each writer yields when it waits for the next step of time. */
   readonly #writers: readonly Generator<void>[];
 
   constructor(cluster: SimulatedCluster, faults: SimulatedFaults, budgetMs: number) {
     this.#faults = faults;
     this.#cluster = cluster;
-    this.log = new ProbeLog(() => cluster.world.nowMs, callsDueEveryMs(budgetMs));
+    this.log = new ProbeCallStats(() => cluster.world.nowMs, meanCallIntervalMs(budgetMs));
     const random = cluster.world.stream(WRITER_STREAM);
     this.#writers = this.#attempts.all.map((own) => this.#work(own, budgetMs, random.fork()));
   }
@@ -53,13 +53,13 @@ export class SimulatedWriters {
     const firstAttempt = own.attempt;
     for (let round = 1; ; round++) {
       const { attempt } = own;
-      const kind = kindOfRound(firstAttempt + round);
+      const kind = probeOperationOfRound(firstAttempt + round);
       const key = random.integer(1, PROBE_KEY_COUNT);
       const isDone =
         (yield* this.#call(attempt, key, kind === 'put')) &&
         (kind !== 'cas' || (yield* this.#call(attempt, key, true)));
       this.#attempts.note(own, { isAnswered: isDone, nodes: this.#cluster.members.length });
-      const nextAtMs = world.nowMs + thinkMs(budgetMs, random);
+      const nextAtMs = world.nowMs + randomThinkTimeMs(budgetMs, random);
       while (world.nowMs < nextAtMs) yield;
     }
   }
@@ -74,12 +74,17 @@ export class SimulatedWriters {
     }
     if (this.#faults.holds(node.member, 'cutClients')) {
       const calledAtMs = world.nowMs;
-      while (world.nowMs < calledAtMs + CALL_TIMEOUT_MS) yield;
+      while (world.nowMs < calledAtMs + PROBE_CALL_TIMEOUT_MS) yield;
       this.log.failed({ kind: 'timeout', message: 'no response' }, calledAtMs);
       return false;
     }
     const call = node.call(key, isWrite);
-    while (call.returned === null && !call.isRefused && node.isUp && world.nowMs < call.calledAtMs + CALL_TIMEOUT_MS)
+    while (
+      call.returned === null &&
+      !call.isRefused &&
+      node.isUp &&
+      world.nowMs < call.calledAtMs + PROBE_CALL_TIMEOUT_MS
+    )
       yield;
     node.abandon(call);
     if (call.returned === null) this.#failedAtMs.set(call, world.nowMs);

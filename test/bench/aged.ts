@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { readProc } from '../../cluster-node/monitoring/metrics/read-proc.ts';
+import { readProcFile } from '../../cluster-node/monitoring/metrics/read-proc.ts';
 import { readBundle } from '../../electron/contract/bundle.ts';
 import type { Incident } from '../../electron/contract/incidents.ts';
 import { median } from '../../electron/shared/statistics.ts';
@@ -70,7 +70,7 @@ async function openConsole(synod: Synod, stateDir: string): Promise<Record<strin
     const historyFilledMs = Math.round(performance.now() - openedMs);
     await readBundle(await openAsBlob(file));
     const agents = readdirSync('/proc').filter(
-      (pid) => readProc(`${pid}/cmdline`).includes('\0agent') && readProc(`${pid}/maps`).includes(stateDir),
+      (pid) => readProcFile(`${pid}/cmdline`).includes('\0agent') && readProcFile(`${pid}/maps`).includes(stateDir),
     );
     if (agents.length === 0) throw new Error('no agent was found');
     return {

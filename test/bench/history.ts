@@ -7,15 +7,15 @@
  *   --rounds N      (3); the table has the medians
  */
 import { parseArgs } from 'node:util';
-import { DEFAULT_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import type { ChangeFilter } from '../../cluster-node/shared/contract/clients/key-changes.ts';
-import { runUndo } from '../../electron/contract/key-undo.ts';
-import { writeActivityOf, listChanges } from '../../electron/engine/changes/kv/change-list.ts';
-import type { DataParts } from '../../electron/engine/changes/kv/nodes-to-ask.ts';
-import { previewUndo } from '../../electron/engine/changes/kv/undo-preview.ts';
-import { undoStep } from '../../electron/engine/changes/kv/undo-step.ts';
+import { DEFAULT_MAX_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import type { KeyChangeFilter } from '../../cluster-node/shared/contract/clients/key-changes.ts';
+import { runKeyUndo } from '../../electron/contract/key-undo.ts';
+import { writeActivityOf, fetchKeyChangeList } from '../../electron/engine/changes/kv/change-list.ts';
+import type { KvDeps } from '../../electron/engine/changes/kv/nodes-to-ask.ts';
+import { previewKeyUndo } from '../../electron/engine/changes/kv/undo-preview.ts';
+import { runKeyUndoStep } from '../../electron/engine/changes/kv/undo-step.ts';
 import { EtcdClient, rangeOfPrefix } from '../../electron/engine/hosts/etcd/client.ts';
-import { partsAt } from '../fixtures/fake-engine/keys.ts';
+import { depsAt } from '../fixtures/fake-engine/keys.ts';
 import { leaderOf, startSynodCluster } from './node/clusters.ts';
 import { median } from './node/figures.ts';
 import { cpuMsOf } from './node/process-usage.ts';
@@ -39,11 +39,11 @@ export async function benchHistory(args: readonly string[]): Promise<void> {
   const client = ending.adopt(new EtcdClient({ endpoint: `http://127.0.0.1:${clientPort}`, tls: null }), (one) =>
     one.close(),
   );
-  const parts = partsAt(clientPort, () => {}, DEFAULT_REQUEST_BYTES);
+  const deps = depsAt(clientPort, () => {}, DEFAULT_MAX_REQUEST_BYTES);
 
   // The one change that the filters find is the oldest.
   await client.put('rare/key', '');
-  const [first] = (await listChanges(parts.nodesFor, { ...any, upTo: null, limit: 1 })).changes;
+  const [first] = (await fetchKeyChangeList(deps.nodesFor, { ...any, upTo: null, limit: 1 })).changes;
   if (!first?.stamp) throw new Error('the node records no changes');
   const [revisions, keys, value] = [count('revisions'), count('keys'), Buffer.alloc(100)];
   let written = 0;
@@ -52,7 +52,7 @@ export async function benchHistory(args: readonly string[]): Promise<void> {
   };
   await Promise.all(Array.from({ length: CALLERS }, write));
 
-  const filters: Record<string, Partial<ChangeFilter>> = {
+  const filters: Record<string, Partial<KeyChangeFilter>> = {
     'no filter': {},
     'a prefix with one change': { prefix: 'rare/' },
     'an author without a change': { by: 'nobody' },
@@ -60,21 +60,21 @@ export async function benchHistory(args: readonly string[]): Promise<void> {
     'only deletions': { onlyDeletions: true },
   };
   for (const [name, filter] of Object.entries(filters)) {
-    const page = () => listChanges(parts.nodesFor, { ...any, ...filter, upTo: null, limit: 100 });
+    const page = () => fetchKeyChangeList(deps.nodesFor, { ...any, ...filter, upTo: null, limit: 100 });
     if ((await timed(`first page, ${name}`, page, each)) > MOST_MS) process.exitCode = 1;
   }
-  await timed('the chart', () => writeActivityOf(parts.nodesFor, { ...any, bucketMs: 1000 }), each);
+  await timed('the chart', () => writeActivityOf(deps.nodesFor, { ...any, bucketMs: 1000 }), each);
   const { header, deleted } = await client.deleteRange(rangeOfPrefix(Buffer.from('bench/')));
-  await timed(`an undo of ${deleted} keys, with its preview`, () => undo(parts, Number(header?.revision)), {
+  await timed(`an undo of ${deleted} keys, with its preview`, () => undo(deps, Number(header?.revision)), {
     ...each,
     rounds: 1,
   });
 }
 
-async function undo(parts: DataParts, revision: number): Promise<void> {
+async function undo(deps: KvDeps, revision: number): Promise<void> {
   const target = { kind: 'revisions' as const, spans: [[revision, revision] as [number, number]] };
-  const { plan } = await previewUndo(parts, { clusterId, prefix: '', seen: null, target });
-  for await (const done of runUndo((step) => undoStep(parts, step), { clusterId, plan, why: null }))
+  const { plan } = await previewKeyUndo(deps, { clusterId, prefix: '', seen: null, target });
+  for await (const done of runKeyUndo((step) => runKeyUndoStep(deps, step), { clusterId, plan, why: null }))
     if (done.next === null && done.tallies.returns.count !== plan.total) throw new Error(done.outcome);
 }
 

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { readProc } from '../../cluster-node/monitoring/metrics/read-proc.ts';
+import { readProcFile } from '../../cluster-node/monitoring/metrics/read-proc.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import { median, total } from '../../electron/shared/statistics.ts';
 import { resultOf } from '../fixtures/aged/aged-cluster.ts';
@@ -53,7 +53,7 @@ async function measure(script: string, seconds: number) {
 function countersOf(pid: number) {
   const threads = globSync(`${pid}/task/*/schedstat`, { cwd: '/proc' });
   return {
-    cpuMs: total(threads, (path) => Number.parseInt(readProc(path)) / 1e6),
-    bytes: Number(/^write_bytes: (\d+)/m.exec(readProc(`${pid}/io`))?.[1]),
+    cpuMs: total(threads, (path) => Number.parseInt(readProcFile(path)) / 1e6),
+    bytes: Number(/^write_bytes: (\d+)/m.exec(readProcFile(`${pid}/io`))?.[1]),
   };
 }

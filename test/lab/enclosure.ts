@@ -10,7 +10,7 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import {
   identifyProcess,
-  isAlive,
+  isProcessAlive,
   type ProcessIdentity,
   signalProcess,
 } from '../../electron/engine/hosts/lab/process-identity.ts';
@@ -83,7 +83,7 @@ export class Enclosure {
   }
 
   async isUp(): Promise<boolean> {
-    return await isAlive(this.process);
+    return await isProcessAlive(this.process);
   }
 
   /** Returns when the kernel has ended every process. */

@@ -1,7 +1,11 @@
 /** One host of a lab: how tests log in, look inside, and take its power. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { identifyProcess, isAlive, type ProcessIdentity } from '../../electron/engine/hosts/lab/process-identity.ts';
+import {
+  identifyProcess,
+  isProcessAlive,
+  type ProcessIdentity,
+} from '../../electron/engine/hosts/lab/process-identity.ts';
 import { until } from '../fixtures/until.ts';
 import { HostCgroup } from './cgroups.ts';
 import { attempt, type Command, type CommandOptions, type CommandResult, run } from './command.ts';
@@ -218,7 +222,7 @@ export class LabHost {
 
   /** The host's process 1, as numbered on this machine. */
   async #findInit(): Promise<ProcessIdentity> {
-    if (this.#init !== null && (await isAlive(this.#init))) return this.#init;
+    if (this.#init !== null && (await isProcessAlive(this.#init))) return this.#init;
     const pid = this.limits.pids().find(isFirstInHost);
     this.#init = pid === undefined ? null : await identifyProcess(pid);
     if (this.#init === null) throw new Error(`${this.name} is off: boot it first`);

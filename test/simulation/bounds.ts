@@ -1,6 +1,6 @@
 /** Checks periodically that a node's queues stay within the limits of its options, whatever happens to it. */
 import type { Ballot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { CoreOptions, CoreStatus } from '../../cluster-node/paxos/interface.ts';
+import type { PaxosCoreOptions, PaxosCoreStatus } from '../../cluster-node/paxos/interface.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import type { Control } from './controls.ts';
 import type { Mix } from './swarm.ts';
@@ -9,7 +9,7 @@ import type { Mix } from './swarm.ts';
 export function boundsOf(
   mix: Mix,
   { isUnbounded, sendsAll }: Control,
-): Omit<CoreOptions, 'self' | 'configuration' | 'seed' | 'heartbeatMs' | 'electionTimeoutMs'> {
+): Omit<PaxosCoreOptions, 'self' | 'configuration' | 'seed' | 'heartbeatMs' | 'electionTimeoutMs'> {
   return {
     maxUndecidedSlots: isUnbounded ? Number.MAX_SAFE_INTEGER : mix.maxUndecidedSlots,
     maxUndecidedBytes: isUnbounded ? Number.MAX_SAFE_INTEGER : mix.maxUndecidedBytes,
@@ -26,7 +26,7 @@ export class Bounds {
   #ballot: Ballot = 0;
   #undecidedSlots = 0;
 
-  check(status: CoreStatus, held: number, maxUndecidedSlots: number): void {
+  check(status: PaxosCoreStatus, held: number, maxUndecidedSlots: number): void {
     const { role, promised, undecidedSlots, pendingRequests } = status;
     // Writes and reads are counted separately.
     if (pendingRequests > 2 * maxUndecidedSlots)

@@ -16,7 +16,7 @@ import type {
   PromiseMessage,
   RequestId,
 } from '../../cluster-node/shared/contract/cluster/peer.ts';
-import type { CoreStatus, DurableRecord } from '../../cluster-node/paxos/interface.ts';
+import type { PaxosCoreStatus, DurablePaxosRecord } from '../../cluster-node/paxos/interface.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { Leftovers } from './leftovers.ts';
 import { numberOf } from './register-machine.ts';
@@ -64,7 +64,7 @@ export class Checker {
   }
 
   /** A node gave this record to its disk. */
-  onPersist(member: MemberSlot, record: DurableRecord): void {
+  onPersist(member: MemberSlot, record: DurablePaxosRecord): void {
     if (record.kind === 'decided') return;
     const acceptor = this.#acceptor(member);
     const { promised } = acceptor;
@@ -88,7 +88,7 @@ export class Checker {
   }
 
   /** This record is now on the node's disk. */
-  onDurable(member: MemberSlot, record: DurableRecord): void {
+  onDurable(member: MemberSlot, record: DurablePaxosRecord): void {
     const acceptor = this.#acceptor(member);
     if (record.kind === 'promised') acceptor.durablePromise = Math.max(acceptor.durablePromise, record.ballot);
     if (record.kind !== 'accepted') return;
@@ -155,7 +155,7 @@ export class Checker {
   }
 
   /** A node acts by the configuration of the slot after its decided ones, and has delivered exactly those. */
-  onStatus(member: MemberSlot, { configuration, decidedUpTo }: CoreStatus, deliveredUpTo: Slot): void {
+  onStatus(member: MemberSlot, { configuration, decidedUpTo }: PaxosCoreStatus, deliveredUpTo: Slot): void {
     const chosen = this.votes.configurationAt(decidedUpTo + 1);
     const { configId } = chosen;
     const at = `member ${member}, slot ${decidedUpTo}`;

@@ -4,7 +4,7 @@
  */
 import type { MemberSlot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
-import type { ClientOperation } from '../../cluster-node/programs/simulator/world.ts';
+import type { SimulatedClientOperation } from '../../cluster-node/programs/simulator/world.ts';
 import { LockClient } from './locks.ts';
 import { encodeCommand, numberOf, type RegisterMachine } from './register-machine.ts';
 import type { SeededWorld } from './world.ts';
@@ -15,7 +15,7 @@ interface Waiting {
   readonly request: RequestId;
   readonly visibleAtInvocation: Slot;
   readonly deliveredAtInvocation: Slot;
-  readonly operation: ClientOperation;
+  readonly operation: SimulatedClientOperation;
   /** Set once a read may be answered at that applied slot. */
   readSlot: Slot | null;
 }
@@ -135,7 +135,14 @@ export class Clients {
   #wait(request: RequestId, { key, writes }: { key: number; writes: number | null }): void {
     const { checker, nowMs, history } = this.#world;
     const client = numberOf(request);
-    const operation: ClientOperation = { client, key, writes, calledAtMs: nowMs, returned: null, isRefused: false };
+    const operation: SimulatedClientOperation = {
+      client,
+      key,
+      writes,
+      calledAtMs: nowMs,
+      returned: null,
+      isRefused: false,
+    };
     history.push(operation);
     const { visibleUpTo: visibleAtInvocation, deliveredUpTo: deliveredAtInvocation } = checker;
     this.#waiting.set(request.sequence, {

@@ -5,9 +5,9 @@
 import { nextBallot, type Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import { isBarrier } from '../../cluster-node/shared/contract/cluster/barrier.ts';
 import type { Configuration } from '../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { SlotAges } from '../../cluster-node/shared/contract/calls/member-call.ts';
-import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import { countingQuorums } from '../../cluster-node/paxos/quorum.ts';
+import type { LeaseRenewalAges } from '../../cluster-node/shared/contract/calls/member-call.ts';
+import type { DurablePaxosRecord, RecoveredPaxosState } from '../../cluster-node/paxos/interface.ts';
+import { uncheckedQuorumsOfSize } from '../../cluster-node/paxos/quorum.ts';
 import { PAXOS_RULES, type PaxosRules } from '../../cluster-node/paxos/rules.ts';
 import { NO_LOCKS } from './lock-table.ts';
 import type { MachineRules, MachineSnapshot } from './register-machine.ts';
@@ -26,7 +26,7 @@ export interface Control extends MachineRules {
   /** Each new leader gives all leases their full time again. */
   readonly restartsLeases: boolean;
   /** What a node tells the others of the time that leases have used. */
-  toldAges(ages: SlotAges): SlotAges;
+  toldAges(ages: LeaseRenewalAges): LeaseRenewalAges;
   /** The decided slot is stored separately from the log, and reaches the disk first. */
   readonly decidedApart: boolean;
   /** Nodes are configured without limits. */
@@ -47,9 +47,9 @@ export interface Control extends MachineRules {
   snapshot(snapshot: Snapshot, first: Configuration): Snapshot;
   /** How far the log is trimmed once a newer snapshot than the one of slot `before` is durable. */
   trimsUpTo(before: Slot, appliedUpTo: Slot): Slot;
-  persists(record: DurableRecord): boolean;
+  persists(record: DurablePaxosRecord): boolean;
   /** `firstSlot`: where the log begins. */
-  recovered(state: RecoveredState, firstSlot: Slot): RecoveredState;
+  recovered(state: RecoveredPaxosState, firstSlot: Slot): RecoveredPaxosState;
 }
 
 export const CORRECT: Control = {
@@ -96,7 +96,7 @@ function smallQuorums(less: { readonly phase1: number; readonly phase2: number }
   return rule({
     quorums: (voters) => {
       const majority = Math.floor(voters.length / 2) + 1;
-      return countingQuorums(voters, Math.max(1, majority - less.phase1), Math.max(1, majority - less.phase2));
+      return uncheckedQuorumsOfSize(voters, Math.max(1, majority - less.phase1), Math.max(1, majority - less.phase2));
     },
   });
 }

@@ -9,7 +9,7 @@ import {
   type Slot,
 } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { PaxosEntry, PeerMessage, RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
-import type { CoreStatus } from '../../cluster-node/paxos/interface.ts';
+import type { PaxosCoreStatus } from '../../cluster-node/paxos/interface.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { numberOf } from './register-machine.ts';
 import type { Votes } from './votes.ts';
@@ -35,7 +35,7 @@ export class Departures {
   }
 
   /** `status` is the origin's. */
-  onGone(request: RequestId, { role, promised, decidedUpTo, undecidedSlots }: CoreStatus): void {
+  onGone(request: RequestId, { role, promised, decidedUpTo, undecidedSlots }: PaxosCoreStatus): void {
     this.#gone.set(numberOf(request), { ballot: promised, upTo: role === 'leader' ? decidedUpTo + undecidedSlots : 0 });
   }
 

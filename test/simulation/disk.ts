@@ -5,8 +5,8 @@
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import type { Ballot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { FaultySlot } from '../../cluster-node/shared/contract/cluster/peer.ts';
-import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import { MemoryDisk, type WrittenRecord } from '../../cluster-node/programs/simulator/memory-disk.ts';
+import type { DurablePaxosRecord, RecoveredPaxosState } from '../../cluster-node/paxos/interface.ts';
+import { MemoryDisk, type MemoryDiskRecord } from '../../cluster-node/programs/simulator/memory-disk.ts';
 import type { Control } from './controls.ts';
 import type { Damage, SimulatedDisk } from './simulated-disk.ts';
 
@@ -34,7 +34,7 @@ export class Disk extends MemoryDisk implements SimulatedDisk {
     return this.#rotten.size === 0 ? NONE : new Set(this.#rotten.keys());
   }
 
-  override crash(random: Random): readonly WrittenRecord[] {
+  override crash(random: Random): readonly MemoryDiskRecord[] {
     const unsynced = [...this.unsynced];
     const lucky = super.crash(random);
     const torn = unsynced[lucky.length]?.record;
@@ -69,7 +69,7 @@ export class Disk extends MemoryDisk implements SimulatedDisk {
     this.decidedUpTo = Math.max(this.decidedUpTo, slot);
   }
 
-  override recover(): RecoveredState {
+  override recover(): RecoveredPaxosState {
     // A snapshot may have reached the disk before the entries that it covers.
     for (let slot = this.firstSlot; slot <= this.decidedUpTo; slot++)
       if (this.entries[slot] === undefined && !this.#rotten.has(slot)) this.#rotten.set(slot, null);
@@ -81,7 +81,7 @@ export class Disk extends MemoryDisk implements SimulatedDisk {
     return Math.min(Math.max(this.decidedUpTo, this.#baseSlot), Math.min(...this.#rotten.keys()) - 1);
   }
 
-  protected override keep(record: DurableRecord): void {
+  protected override keep(record: DurablePaxosRecord): void {
     if (record.kind === 'accepted' && record.entry.slot <= this.#baseSlot) return;
     super.keep(record);
     if (record.kind === 'accepted' && this.entry(record.entry.slot) === record.entry)

@@ -1,5 +1,5 @@
 /** Models the cost of data size for one node: how much its disk writes at once, and how long its event loop works. */
-import type { DurableRecord, CoreEffect, CoreInput } from '../../cluster-node/paxos/interface.ts';
+import type { DurablePaxosRecord, PaxosCoreEffect, PaxosCoreInput } from '../../cluster-node/paxos/interface.ts';
 import { bytesOf, entriesBytes } from './pace.ts';
 import type { Mix } from './swarm.ts';
 
@@ -16,7 +16,7 @@ export class Effort {
     this.#mix = mix;
   }
 
-  onPersist(record: DurableRecord): void {
+  onPersist(record: DurablePaxosRecord): void {
     this.#records.push(record.kind === 'accepted' ? entriesBytes([record.entry]) : 0);
   }
 
@@ -35,7 +35,7 @@ export class Effort {
   }
 
   /** Milliseconds that the loop spends on this input and its effects, during which everything else waits. */
-  workMs(input: CoreInput, effects: readonly CoreEffect[]): number {
+  workMs(input: PaxosCoreInput, effects: readonly PaxosCoreEffect[]): number {
     const { pace } = this.#mix;
     if (pace === null) return 0;
     let bytes = input.kind === 'message' ? bytesOf(input.message) : 0;

@@ -3,7 +3,7 @@
  * linearizable, so no other check sees it, but a write that had failed would overwrite acknowledged writes.
  */
 import type { Ballot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
-import { kindOfValue } from '../../cluster-node/shared/contract/cluster/stored-slots.ts';
+import { slotValueKindOf } from '../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import type { PaxosEntry } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { areEqual } from './votes.ts';
@@ -34,7 +34,7 @@ export class Leftovers {
   /** Call it once for each slot, in order. */
   onDecided({ slot, ballot, value }: PaxosEntry): void {
     const author = this.#bySlot[slot]?.find((known) => known.ballot === ballot)?.author;
-    if (author === undefined || kindOfValue(value) === 'noOp') return;
+    if (author === undefined || slotValueKindOf(value) === 'noOp') return;
     if (author < this.#latestAuthor)
       throw new Violation(
         'leftovers stay out',

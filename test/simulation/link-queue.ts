@@ -2,7 +2,7 @@
 import type { PeerMessage } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { bytesOf, type Pace } from './pace.ts';
 
-interface Parts {
+interface Deps {
   readonly pace: Pace;
   readonly after: (delayMs: number, run: () => void) => void;
   readonly onDropped: () => void;
@@ -14,16 +14,16 @@ export class LinkQueue {
   #waiting: PeerMessage[] = [];
   #bytes = 0;
   #isCarrying = false;
-  readonly #parts: Parts;
+  readonly #deps: Deps;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
   push(message: PeerMessage): void {
     this.#waiting.push(message);
     this.#bytes += bytesOf(message);
-    if (this.#bytes > this.#parts.pace.queueBytes) this.#shrink();
+    if (this.#bytes > this.#deps.pace.queueBytes) this.#shrink();
     if (!this.#isCarrying) this.#carryNext();
   }
 
@@ -37,7 +37,7 @@ export class LinkQueue {
     const message = this.#waiting.shift();
     this.#isCarrying = message !== undefined;
     if (message === undefined) return;
-    const { pace, after, carry } = this.#parts;
+    const { pace, after, carry } = this.#deps;
     const bytes = bytesOf(message);
     this.#bytes -= bytes;
     after(bytes / pace.linkBytesPerMs, () => {
@@ -50,8 +50,8 @@ export class LinkQueue {
   #shrink(): void {
     this.#waiting = this.#waiting.filter(({ kind }) => kind !== 'heartbeat' && kind !== 'heartbeatReply');
     this.#bytes = this.#waiting.reduce((total, message) => total + bytesOf(message), 0);
-    while (this.#bytes > this.#parts.pace.queueBytes / 2 && this.#waiting.length > 1)
+    while (this.#bytes > this.#deps.pace.queueBytes / 2 && this.#waiting.length > 1)
       this.#bytes -= bytesOf(this.#waiting.shift() as PeerMessage);
-    this.#parts.onDropped();
+    this.#deps.onDropped();
   }
 }

@@ -3,7 +3,7 @@
  * are the product's.
  */
 import type { Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
-import { type Lease, Leases } from '../../cluster-node/kv/leases.ts';
+import { type Lease, LeaseTable } from '../../cluster-node/kv/leases.ts';
 
 /** An operation on a lock. A lease's id is the number of the request that took the lock. */
 export type LockAction =
@@ -32,7 +32,7 @@ export const NO_LOCKS: LockState = { leases: [], holders: new Map() };
 
 /** The replicated part. */
 export class LockTable {
-  readonly leases = new Leases();
+  readonly leases = new LeaseTable();
   readonly #holders: Map<number, Holder>;
   readonly #endsRenewed: boolean;
   /** The lock that the last action ended. */

@@ -4,7 +4,7 @@
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import type { Ballot, MemberSlot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
-import { LeaseClock, type LeaseTimes } from '../../cluster-node/server/clients/lease-clock.ts';
+import { LeaseClock, type LeaseClockTimings } from '../../cluster-node/server/clients/lease-clock.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import type { EndedLock, LockAction } from './lock-table.ts';
 import { encodeCommand, numberOf, type RegisterMachine } from './register-machine.ts';
@@ -45,7 +45,7 @@ interface Sent {
   readonly atMs: number;
 }
 
-export interface LockClientParts {
+export interface LockClientDeps {
   readonly world: SeededWorld;
   readonly member: MemberSlot;
   readonly random: Random;
@@ -60,13 +60,13 @@ interface Leadership {
 
 const LOCKS = 3;
 /** Shorter than the product's, like the leases, and so that more expiries race with renewals. */
-export const LEASE_TIMES: LeaseTimes = { passMs: 20, graceMs: 600, extensionMs: { min: 300, max: 900 } };
+export const LEASE_TIMES: LeaseClockTimings = { passMs: 20, graceMs: 600, extensionMs: { min: 300, max: 900 } };
 const TELL_EVERY_MS = 100;
 const GIVE_UP_MS = 3000;
 
 /** One client of a node that wants a lock now and then, and the clock of that node. */
 export class LockClient {
-  readonly #parts: LockClientParts;
+  readonly #deps: LockClientDeps;
   clock = new LeaseClock(LEASE_TIMES);
   /** Requests in flight, by sequence. */
   readonly #sent = new Map<number, Sent>();
@@ -75,8 +75,8 @@ export class LockClient {
   #toldAtMs = 0;
   #ballot: Ballot = 0;
 
-  constructor(parts: LockClientParts) {
-    this.#parts = parts;
+  constructor(deps: LockClientDeps) {
+    this.#deps = deps;
   }
 
   /** The node has restarted. Its client may still believe that it has the lock, but no longer renews it. */
@@ -88,7 +88,7 @@ export class LockClient {
 
   /** Call this often. `localMs`: the node's clock. */
   tick(machine: RegisterMachine, leadership: Leadership, localMs: number): void {
-    const { world } = this.#parts;
+    const { world } = this.#deps;
     const { lockTtlMs } = world.mix;
     if (lockTtlMs === null) return;
     if (world.control.restartsLeases && leadership.ballot !== this.#ballot) {
@@ -103,7 +103,7 @@ export class LockClient {
 
   /** Requests that waited too long. */
   giveUp(): RequestId[] {
-    const old = [...this.#sent.values()].filter(({ atMs }) => this.#parts.world.nowMs > atMs + GIVE_UP_MS);
+    const old = [...this.#sent.values()].filter(({ atMs }) => this.#deps.world.nowMs > atMs + GIVE_UP_MS);
     for (const { request } of old) this.#sent.delete(request.sequence);
     return old.map(({ request }) => request);
   }
@@ -115,7 +115,7 @@ export class LockClient {
 
   /** The machine has just carried it out. */
   onApplied(request: RequestId, machine: RegisterMachine): void {
-    const { world, member, random } = this.#parts;
+    const { world, member, random } = this.#deps;
     const { ended } = machine.locks;
     if (ended !== null) world.locks.onEnded(ended, world.nowMs);
     const sent = request.origin === member ? this.#sent.get(request.sequence) : undefined;
@@ -132,7 +132,7 @@ export class LockClient {
 
   /** They arrive at once, which is the worst case: any delay makes leases last longer. */
   #tellAges(): void {
-    const { world, member } = this.#parts;
+    const { world, member } = this.#deps;
     this.#toldAtMs = world.nowMs;
     const ages = world.control.toldAges(this.clock.ages());
     for (const [to, peer] of world.receivers)
@@ -147,7 +147,7 @@ export class LockClient {
 
   /** Takes a lock now and then, renews it a few times, and releases it by letting it expire. */
   #want(ttlMs: number): void {
-    const { world, random } = this.#parts;
+    const { world, random } = this.#deps;
     const held = this.#held;
     if (held === null) {
       if (this.#sent.size === 0 && random.chance(0.3))
@@ -161,12 +161,12 @@ export class LockClient {
 
   /** Often at the last moment, when a clock may already be proposing the lease's end. */
   #setRenewal(lastMs: number, ttlMs: number): void {
-    this.#renewsAtMs = lastMs + ttlMs * this.#parts.random.between(0.3, 1.1);
+    this.#renewsAtMs = lastMs + ttlMs * this.#deps.random.between(0.3, 1.1);
   }
 
   /** The client holds the lock for the lease's time from its request, minus the possible clock drift. */
   #believe(machine: RegisterMachine, askedAtMs: number): void {
-    const { world } = this.#parts;
+    const { world } = this.#deps;
     const { lockTtlMs, driftRatio } = world.mix;
     const held = this.#held;
     const holder = held === null ? null : machine.locks.holder(held.lock);
@@ -181,7 +181,7 @@ export class LockClient {
   }
 
   #send(action: LockAction): void {
-    const { world, nextRequest, propose } = this.#parts;
+    const { world, nextRequest, propose } = this.#deps;
     const request = nextRequest();
     this.#sent.set(request.sequence, { request, action, atMs: world.nowMs });
     propose(request, encodeCommand({ request, action }, 0));

@@ -7,20 +7,20 @@
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import type { Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { PaxosEntry } from '../../cluster-node/shared/contract/cluster/peer.ts';
-import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import type { WrittenRecord } from '../../cluster-node/programs/simulator/memory-disk.ts';
+import type { DurablePaxosRecord, RecoveredPaxosState } from '../../cluster-node/paxos/interface.ts';
+import type { MemoryDiskRecord } from '../../cluster-node/programs/simulator/memory-disk.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import {
   type DiskCommand,
   SYNC_MARK_FILE,
-  segmentFile,
-  parseSegmentNumber,
+  logSegmentPath,
+  parseLogSegmentNumber,
 } from '../../cluster-node/storage/log/commands.ts';
-import { EntryIndex } from '../../cluster-node/storage/log/entry-index.ts';
+import { LogEntryIndex } from '../../cluster-node/storage/log/entry-index.ts';
 import { decodeSyncMark, newSyncMark } from '../../cluster-node/storage/log/mark.ts';
-import { LogPlanner } from '../../cluster-node/storage/log/planner.ts';
-import { emptyPosition } from '../../cluster-node/storage/log/position.ts';
-import { RECORD_HEADER_BYTES, saltOf } from '../../cluster-node/storage/log/record.ts';
+import { LogWritePlanner } from '../../cluster-node/storage/log/planner.ts';
+import { emptyLogPosition } from '../../cluster-node/storage/log/position.ts';
+import { LOG_RECORD_HEADER_BYTES, logChecksumSaltOf } from '../../cluster-node/storage/log/record.ts';
 import { readLogEntry, type RecoveredLog, recoverLog } from '../../cluster-node/storage/log/scan.ts';
 import type { Damage, SimulatedDisk } from './simulated-disk.ts';
 
@@ -29,18 +29,18 @@ const BATCH_BYTES = 8 * 1024;
 const MAX_VOUCHES = 10;
 const SECTOR_BYTES = 512;
 const DAMAGED_PAYLOAD_BYTES = 8;
-const SALT = saltOf('00c0ffee00c0ffee');
+const SALT = logChecksumSaltOf('00c0ffee00c0ffee');
 /** The state of a first start, when nothing was ever written. */
-const FIRST = { position: emptyPosition(SALT) };
+const FIRST = { position: emptyLogPosition(SALT) };
 
 export class LogDisk implements SimulatedDisk {
   #files = new Map<string, Uint8Array>([
-    [segmentFile(1), new Uint8Array(SEGMENT_BYTES)],
+    [logSegmentPath(1), new Uint8Array(SEGMENT_BYTES)],
     [SYNC_MARK_FILE, newSyncMark(SALT)],
   ]);
-  #index = new EntryIndex();
+  #index = new LogEntryIndex();
   #planner = this.#plan(FIRST.position);
-  #unsynced: WrittenRecord[] = [];
+  #unsynced: MemoryDiskRecord[] = [];
   #damaged = new Set<Slot>();
 
   get unsyncedCount(): number {
@@ -55,13 +55,13 @@ export class LogDisk implements SimulatedDisk {
     return this.#damaged;
   }
 
-  write(sequence: number, record: DurableRecord | null): void {
+  write(sequence: number, record: DurablePaxosRecord | null): void {
     this.#unsynced.push({ sequence, record });
     if (record !== null) this.#planner.append([{ sequence, record }]);
   }
 
   /** Later records may become durable as well; nobody is told yet. */
-  sync(count: number): readonly WrittenRecord[] {
+  sync(count: number): readonly MemoryDiskRecord[] {
     this.#run();
     const synced = this.#unsynced.splice(0, count);
     const last = synced.findLast(({ record }) => record !== null)?.sequence ?? 0;
@@ -72,14 +72,14 @@ export class LogDisk implements SimulatedDisk {
     return synced;
   }
 
-  crash(random: Random): readonly WrittenRecord[] {
+  crash(random: Random): readonly MemoryDiskRecord[] {
     if (random.chance(0.5)) this.#tear(random);
     const { promised, index } = this.#scan();
-    const isThere = ({ record }: WrittenRecord) => {
+    const isThere = ({ record }: MemoryDiskRecord) => {
       if (record?.kind === 'promised') return record.ballot <= promised;
       if (record?.kind !== 'accepted') return false;
       const place = index.find(record.entry.slot);
-      const entry = place && readLogEntry(this.#file(segmentFile(place.segment)), place.offset, SALT);
+      const entry = place && readLogEntry(this.#file(logSegmentPath(place.segment)), place.offset, SALT);
       return entry?.ballot === record.entry.ballot;
     };
     const lucky = this.#unsynced.filter(isThere);
@@ -87,7 +87,7 @@ export class LogDisk implements SimulatedDisk {
     return lucky;
   }
 
-  recover(): RecoveredState {
+  recover(): RecoveredPaxosState {
     const { promised, decidedUpTo, accepted, faulty, index, position, settle } = this.#scan();
     for (const file of settle.remove) this.#files.delete(file);
     const settled = new Uint8Array(settle.sizeBytes);
@@ -104,7 +104,7 @@ export class LogDisk implements SimulatedDisk {
 
   entry(slot: Slot): PaxosEntry | undefined {
     const place = this.#index.find(slot);
-    const entry = place && readLogEntry(this.#file(segmentFile(place.segment)), place.offset, SALT);
+    const entry = place && readLogEntry(this.#file(logSegmentPath(place.segment)), place.offset, SALT);
     return entry?.slot === slot ? entry : undefined;
   }
 
@@ -134,14 +134,14 @@ export class LogDisk implements SimulatedDisk {
     const entry = this.entry(slot);
     if (place === null || entry === undefined) return;
     this.#damaged.add(slot);
-    const file = this.#file(segmentFile(place.segment));
+    const file = this.#file(logSegmentPath(place.segment));
     // Never damages the following record.
     const payloadBytes = Math.min(DAMAGED_PAYLOAD_BYTES, entry.value.length);
-    const bytes = file.subarray(place.offset, place.offset + RECORD_HEADER_BYTES + payloadBytes);
+    const bytes = file.subarray(place.offset, place.offset + LOG_RECORD_HEADER_BYTES + payloadBytes);
     const other = this.#index.find(slot - 1);
     if (how === 'lostWrite') bytes.fill(0);
     else if (how === 'misdirectedWrite' && other !== null)
-      bytes.set(this.#file(segmentFile(other.segment)).slice(other.offset, other.offset + bytes.length));
+      bytes.set(this.#file(logSegmentPath(other.segment)).slice(other.offset, other.offset + bytes.length));
     else {
       const at = random.integer(0, bytes.length - 1);
       bytes[at] = (bytes[at] as number) ^ (1 << random.integer(0, 7));
@@ -193,9 +193,9 @@ export class LogDisk implements SimulatedDisk {
     const mark = decodeSyncMark(this.#file(SYNC_MARK_FILE), SALT);
     if (mark === null) throw new Violation('a crash is no amnesia', 'the mark is gone');
     const segments = [...this.#files.keys()].flatMap(
-      (file) => parseSegmentNumber(file.slice(file.indexOf('/') + 1)) ?? [],
+      (file) => parseLogSegmentNumber(file.slice(file.indexOf('/') + 1)) ?? [],
     );
-    const read = (segment: number) => this.#file(segmentFile(segment));
+    const read = (segment: number) => this.#file(logSegmentPath(segment));
     const recovered = recoverLog({ segments, read }, { salt: SALT, mark, segmentBytes: SEGMENT_BYTES });
     if (recovered.amnesia !== null) throw new Violation('a crash is no amnesia', recovered.amnesia);
     return recovered;
@@ -207,7 +207,7 @@ export class LogDisk implements SimulatedDisk {
     return file;
   }
 
-  #plan(position: RecoveredLog['position']): LogPlanner {
-    return new LogPlanner({ segmentBytes: SEGMENT_BYTES, batchBytes: BATCH_BYTES, position, index: this.#index });
+  #plan(position: RecoveredLog['position']): LogWritePlanner {
+    return new LogWritePlanner({ segmentBytes: SEGMENT_BYTES, batchBytes: BATCH_BYTES, position, index: this.#index });
   }
 }

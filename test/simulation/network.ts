@@ -16,7 +16,7 @@ const CALM_DELAY_MS = 1;
 /** How much longer than the others a delayed message takes. */
 const DELAY_FACTOR = 50;
 
-export interface Parts {
+export interface Deps {
   readonly random: Random;
   readonly nowMs: () => number;
   readonly isCalm: () => boolean;
@@ -45,11 +45,11 @@ export class Network {
   /** In the order in which they were sent. */
   #underWay = new Set<UnderWay>();
   #queues = new Map<number, LinkQueue>();
-  #parts: Parts;
+  #deps: Deps;
   readonly #pace: Pace | null;
 
-  constructor(parts: Parts, { delayMsMean, pace }: { readonly delayMsMean: number; readonly pace: Pace | null }) {
-    this.#parts = parts;
+  constructor(deps: Deps, { delayMsMean, pace }: { readonly delayMsMean: number; readonly pace: Pace | null }) {
+    this.#deps = deps;
     this.#delayMsMean = delayMsMean;
     this.#pace = pace;
   }
@@ -85,7 +85,7 @@ export class Network {
    */
   freeze(): void {
     for (const [link, untilMs] of this.#cutUntilMs.entries())
-      if (untilMs > this.#parts.nowMs()) this.#cutUntilMs[link] = Number.POSITIVE_INFINITY;
+      if (untilMs > this.#deps.nowMs()) this.#cutUntilMs[link] = Number.POSITIVE_INFINITY;
     const late = [...this.#underWay].sort((one, other) => one.arrivalMs - other.arrivalMs);
     this.#underWay.clear();
     this.#lastArrivalMs.fill(0);
@@ -97,14 +97,14 @@ export class Network {
   }
 
   send(from: MemberSlot, to: MemberSlot, message: PeerMessage): void {
-    if (this.#isCut(from, to)) return this.#parts.count('cutMessage');
+    if (this.#isCut(from, to)) return this.#deps.count('cutMessage');
     if (this.#happens('loss', this.lossRatio)) return;
     this.#carry(from, to, this.#corrupted(message));
     if (this.#happens('duplication', this.duplicateRatio)) this.#deliver(from, to, message);
   }
 
   #carry(from: MemberSlot, to: MemberSlot, message: PeerMessage): void {
-    const { after, count } = this.#parts;
+    const { after, count } = this.#deps;
     if (this.#pace === null) return this.#deliver(from, to, message);
     const link = linkOf(from, to);
     let queue = this.#queues.get(link);
@@ -117,7 +117,7 @@ export class Network {
   }
 
   #deliver(from: MemberSlot, to: MemberSlot, message: PeerMessage): void {
-    const { random, nowMs, isCalm, after, receive } = this.#parts;
+    const { random, nowMs, isCalm, after, receive } = this.#deps;
     const link = linkOf(from, to);
     let meanMs = isCalm() ? Math.min(CALM_DELAY_MS, this.#delayMsMean) : this.#delayMsMean;
     if (this.#happens('delay', this.delayRatio)) meanMs *= DELAY_FACTOR;
@@ -136,7 +136,7 @@ export class Network {
   #corrupted(message: PeerMessage): PeerMessage {
     if (message.kind !== 'accept' && message.kind !== 'promise' && message.kind !== 'catchUpEntries') return message;
     if (message.entries.length === 0 || this.corruptRatio === 0) return message;
-    const { random } = this.#parts;
+    const { random } = this.#deps;
     const at = random.integer(0, message.entries.length - 1);
     const entry = message.entries[at] as PaxosEntry;
     if (entry.value.length === 0 || !this.#happens('corruption', this.corruptRatio)) return message;
@@ -147,12 +147,12 @@ export class Network {
   }
 
   #isCut(from: MemberSlot, to: MemberSlot): boolean {
-    return this.#parts.nowMs() < (this.#cutUntilMs[linkOf(from, to)] as number);
+    return this.#deps.nowMs() < (this.#cutUntilMs[linkOf(from, to)] as number);
   }
 
   #happens(fault: string, ratio: number): boolean {
-    if (ratio === 0 || this.#parts.isCalm() || !this.#parts.random.chance(ratio)) return false;
-    this.#parts.count(fault);
+    if (ratio === 0 || this.#deps.isCalm() || !this.#deps.random.chance(ratio)) return false;
+    this.#deps.count(fault);
     return true;
   }
 }

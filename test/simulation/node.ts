@@ -3,15 +3,15 @@
  * clients. It shows every step to the checker, and has the bug of the control, if there is one.
  */
 import { ballotMemberSlot, type MemberSlot, type Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { SlotAges } from '../../cluster-node/shared/contract/calls/member-call.ts';
+import type { LeaseRenewalAges } from '../../cluster-node/shared/contract/calls/member-call.ts';
 import {
-  MORE_PAGES_MARKER,
+  MORE_PROMISE_PAGES_MARKER,
   type PeerMessage,
   type RequestId,
 } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { PaxosCore } from '../../cluster-node/paxos/core.ts';
-import type { CoreEffect, CoreInput, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import { APPLY_MS, SimulatedRuntime } from '../../cluster-node/programs/simulator/runtime.ts';
+import type { PaxosCoreEffect, PaxosCoreInput, RecoveredPaxosState } from '../../cluster-node/paxos/interface.ts';
+import { SIMULATED_APPLY_MS, SimulatedRuntime } from '../../cluster-node/programs/simulator/runtime.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { Bounds, boundsOf } from './bounds.ts';
 import { Clients } from './clients.ts';
@@ -40,7 +40,7 @@ export class SeededNode extends SimulatedRuntime {
   readonly replica: Replica;
   #world: SeededWorld;
   /** Delivered by the core and not applied yet. */
-  #delivered: Extract<CoreEffect, { kind: 'deliver' }>[] = [];
+  #delivered: Extract<PaxosCoreEffect, { kind: 'deliver' }>[] = [];
   /** The values of reservations that wait for their slot, by sequence. */
   readonly #reserved = new Map<number, Uint8Array>();
   #clock = { offsetMs: 0, rate: 1 };
@@ -139,7 +139,7 @@ export class SeededNode extends SimulatedRuntime {
     super.calm();
   }
 
-  hearAges(ages: SlotAges): void {
+  hearAges(ages: LeaseRenewalAges): void {
     if (this.isUp) this.clients.locks.clock.hear(ages);
   }
 
@@ -172,7 +172,7 @@ export class SeededNode extends SimulatedRuntime {
     return this.#clock.offsetMs + this.#world.nowMs * this.#clock.rate;
   }
 
-  #recover(): RecoveredState {
+  #recover(): RecoveredPaxosState {
     const recovered = this.disk.recover();
     return this.#world.control.decidedApart ? { ...recovered, decidedUpTo: this.#decidedApart } : recovered;
   }
@@ -215,7 +215,7 @@ export class SeededNode extends SimulatedRuntime {
     if (mix.tellsHealth || isCalm) super.reportHealth();
   }
 
-  protected override step(core: PaxosCore, input: CoreInput): void {
+  protected override step(core: PaxosCore, input: PaxosCoreInput): void {
     const { nowMs, trace } = this.#world;
     if (input.kind === 'snapshotInstalled') this.#install(input.slot);
     // A planned crash may have happened meanwhile.
@@ -251,7 +251,7 @@ export class SeededNode extends SimulatedRuntime {
     this.give({ kind: 'fill', request, value });
   }
 
-  protected carryOut(effect: Exclude<CoreEffect, { kind: 'send' }>): void {
+  protected carryOut(effect: Exclude<PaxosCoreEffect, { kind: 'send' }>): void {
     const { checker, control } = this.#world;
     switch (effect.kind) {
       case 'persist':
@@ -304,7 +304,7 @@ export class SeededNode extends SimulatedRuntime {
 
   protected send(to: MemberSlot, message: PeerMessage): void {
     const { checker, network, control } = this.#world;
-    if (control.reportsAll && message.kind === 'promise' && message.page === MORE_PAGES_MARKER)
+    if (control.reportsAll && message.kind === 'promise' && message.page === MORE_PROMISE_PAGES_MARKER)
       return this.#reportAll(to, message);
     checker.onSend(this.member, message);
     this.#world.departures.onSend(this.member, to, message);
@@ -339,11 +339,11 @@ export class SeededNode extends SimulatedRuntime {
     return synced.at(-1)?.sequence ?? 0;
   }
 
-  #deliver(effect: Extract<CoreEffect, { kind: 'deliver' }>): void {
+  #deliver(effect: Extract<PaxosCoreEffect, { kind: 'deliver' }>): void {
     this.#world.checker.onDeliver(this.member, effect.entry, this.decidedUpTo);
     this.#isUnchecked = true;
     this.#delivered.push(effect);
-    if (this.#delivered.length === 1) this.backlog.later(APPLY_MS, () => this.#apply());
+    if (this.#delivered.length === 1) this.backlog.later(SIMULATED_APPLY_MS, () => this.#apply());
   }
 
   /** Executes everything delivered so far: clients of this node get their answers. */
@@ -374,7 +374,7 @@ export class SeededNode extends SimulatedRuntime {
 }
 
 /** Two proposals of three claim that another follows. Often none does, which is harder than the real runtime. */
-function claimsMore(input: CoreInput): boolean {
+function claimsMore(input: PaxosCoreInput): boolean {
   const given = input.kind === 'message' ? input.message : input;
   return (given.kind === 'propose' || given.kind === 'forward') && given.request.sequence % 3 > 0;
 }

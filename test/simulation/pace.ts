@@ -17,7 +17,7 @@ const MESSAGE_BYTES = 60;
 const ENTRY_BYTES = 24;
 /** As in the product: 8 MiB for batches of 1 MiB. */
 const QUEUED_BATCHES = 8;
-const LEAST_QUEUE_BYTES = 16_384;
+const MIN_QUEUE_BYTES = 16_384;
 /**
  * How often one value may cross a link and be processed before a cluster recovers: it is reported to two candidates,
  * proposed again, and fetched by a node that missed that.
@@ -29,7 +29,7 @@ export function drawPace(random: Random, maxBatchBytes: number): Pace | null {
     linkBytesPerMs: random.pick([100, 400, 2000]),
     diskBytesPerMs: random.pick([100, 400, 2000]),
     loopBytesPerMs: random.pick([400, 2000]),
-    queueBytes: Math.max(LEAST_QUEUE_BYTES, QUEUED_BATCHES * maxBatchBytes),
+    queueBytes: Math.max(MIN_QUEUE_BYTES, QUEUED_BATCHES * maxBatchBytes),
   };
   return random.chance(0.4) ? pace : null;
 }

@@ -10,9 +10,9 @@ import {
   isConfigurationValue,
 } from '../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { PaxosEntry, RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
-import type { CoreInput, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import { isAheadOfLog } from '../../cluster-node/server/startup/ahead-of-log.ts';
-import { SnapshotOffers } from '../../cluster-node/server/state/snapshot-offers.ts';
+import type { PaxosCoreInput, RecoveredPaxosState } from '../../cluster-node/paxos/interface.ts';
+import { isSnapshotAheadOfLog } from '../../cluster-node/server/startup/ahead-of-log.ts';
+import { SnapshotOfferPolicy } from '../../cluster-node/server/state/snapshot-offers.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { RegisterMachine } from './register-machine.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';
@@ -23,7 +23,7 @@ const CALM_FETCH_MS = 5;
 /** Entries count as so large that a snapshot is quicker than a few of them. */
 const ENTRY_BYTES = 2 ** 20;
 
-export interface ReplicaParts {
+export interface ReplicaDeps {
   readonly world: SeededWorld;
   readonly member: MemberSlot;
   readonly disk: () => SimulatedDisk;
@@ -31,7 +31,7 @@ export interface ReplicaParts {
   readonly diskMs: () => number;
   /** Runs after about `meanMs`, unless the node dies first. */
   readonly later: (meanMs: number, run: () => void) => void;
-  readonly give: (input: CoreInput) => void;
+  readonly give: (input: PaxosCoreInput) => void;
 }
 
 export class Replica {
@@ -39,38 +39,41 @@ export class Replica {
   snapshots = new SnapshotFiles();
   #configuration: Configuration;
   #isTaking = false;
-  #offers = new SnapshotOffers();
+  #offers = new SnapshotOfferPolicy();
   /** A fetched snapshot that is on disk and about to be reported to the core. */
   #fetched: Snapshot | null = null;
   /** Slot of the partly fetched snapshot; 0: none. */
   #begunSlot: Slot = 0;
-  readonly #parts: ReplicaParts;
+  readonly #deps: ReplicaDeps;
 
-  constructor(parts: ReplicaParts) {
-    this.#parts = parts;
-    this.machine = new RegisterMachine(parts.world.control);
-    this.#configuration = parts.world.firstConfiguration;
+  constructor(deps: ReplicaDeps) {
+    this.#deps = deps;
+    this.machine = new RegisterMachine(deps.world.control);
+    this.#configuration = deps.world.firstConfiguration;
   }
 
   /** The log begins later than the snapshots reach: all of them were lost. */
   get hasGap(): boolean {
-    return this.#parts.disk().firstSlot > (this.snapshots.newest?.slot ?? 0) + 1;
+    return this.#deps.disk().firstSlot > (this.snapshots.newest?.slot ?? 0) + 1;
   }
 
   /**
    * Restarts from the disk. Returns the core's recovered state and the configuration after it. Must not be called while
    * there is a gap.
    */
-  restart(recovered: RecoveredState): { readonly recovered: RecoveredState; readonly configuration: Configuration } {
-    const { world, member, disk } = this.#parts;
+  restart(recovered: RecoveredPaxosState): {
+    readonly recovered: RecoveredPaxosState;
+    readonly configuration: Configuration;
+  } {
+    const { world, member, disk } = this.#deps;
     this.#isTaking = false;
     this.#fetched = null;
-    this.#offers = new SnapshotOffers();
+    this.#offers = new SnapshotOfferPolicy();
     this.machine = new RegisterMachine(world.control);
     this.#configuration = world.firstConfiguration;
     const { newest } = this.snapshots;
     if (newest !== null) this.#restore(newest);
-    if (newest !== null && isAheadOfLog(newest.slot, recovered)) disk().installSnapshot(newest.slot);
+    if (newest !== null && isSnapshotAheadOfLog(newest.slot, recovered)) disk().installSnapshot(newest.slot);
     const decidedUpTo = Math.max(recovered.decidedUpTo, this.machine.appliedUpTo);
     while (this.machine.appliedUpTo < decidedUpTo) {
       const slot = this.machine.appliedUpTo + 1;
@@ -86,7 +89,7 @@ export class Replica {
 
   /** Executes the next decided entry; returns the request that it carried out, if any. */
   apply(entry: PaxosEntry): RequestId | null {
-    const { world, member } = this.#parts;
+    const { world, member } = this.#deps;
     const request = this.#carryOut(entry);
     world.checker.onApplied(member, entry.slot, this.machine.hash);
     const { snapshotSlots } = world.mix;
@@ -96,7 +99,7 @@ export class Replica {
 
   /** Whether a member that lacks this slot is told to fetch the snapshot, although the log has the slot. */
   offersSnapshot(to: MemberSlot, fromSlot: Slot): boolean {
-    const { world } = this.#parts;
+    const { world } = this.#deps;
     const slot = this.snapshots.newest?.slot ?? 0;
     const choice = { to, fromSlot, snapshot: { slot, fileBytes: 0 }, logBytes: (slot - fromSlot) * ENTRY_BYTES };
     const isOffered = world.mix.offersSnapshots && this.#offers.offers(choice);
@@ -109,7 +112,7 @@ export class Replica {
    * reports `snapshotInstalled` or `snapshotFailed`.
    */
   fetch(from: MemberSlot, slot: Slot): void {
-    const { world, member, later, diskMs, give } = this.#parts;
+    const { world, member, later, diskMs, give } = this.#deps;
     const meanMs = world.isCalm ? Math.min(world.mix.fetchMsMean, CALM_FETCH_MS) : world.mix.fetchMsMean;
     world.tell(() => `${member} asks ${from} for a snapshot of slot ${slot} or later`);
     const begun = this.#begunSlot;
@@ -134,7 +137,7 @@ export class Replica {
 
   /** Call this just before the core is told. `decidedUpTo`: this node's decided slot until now. */
   install(decidedUpTo: Slot): void {
-    const { world, member } = this.#parts;
+    const { world, member } = this.#deps;
     const snapshot = this.#fetched;
     this.#fetched = null;
     if (snapshot === null || snapshot.slot <= decidedUpTo) return;
@@ -144,7 +147,7 @@ export class Replica {
 
   /** Closes a gap before a start with a snapshot from any peer; returns whether that worked. */
   closeGap(): boolean {
-    const { world, member, disk } = this.#parts;
+    const { world, member, disk } = this.#deps;
     if (!this.snapshots.isDamaged)
       throw new Violation('no gap between snapshot and log', `member ${member}, slot ${disk().firstSlot - 1}`);
     for (const from of world.receivers.keys()) {
@@ -165,7 +168,7 @@ export class Replica {
 
   /** Finishes an interrupted fetch if that snapshot is still ahead of this node. */
   #resume(begun: Slot): Snapshot | null {
-    const { world } = this.#parts;
+    const { world } = this.#deps;
     if (begun <= this.machine.appliedUpTo) return null;
     const found = [...world.receivers.keys()]
       .flatMap((peer) => this.#offeredBy(peer))
@@ -180,20 +183,20 @@ export class Replica {
   }
 
   #offeredBy(peer: MemberSlot): readonly Snapshot[] {
-    const { world, member } = this.#parts;
+    const { world, member } = this.#deps;
     const isReachable = world.network.reaches(peer, member) && world.network.reaches(member, peer);
     return isReachable && peer !== member ? (world.receivers.get(peer)?.snapshots() ?? []) : [];
   }
 
   #keep(snapshot: Snapshot): void {
-    const { world, member, disk } = this.#parts;
+    const { world, member, disk } = this.#deps;
     this.snapshots.add(snapshot);
     disk().installSnapshot(snapshot.slot);
     world.checker.onSnapshot(member, snapshot.slot);
   }
 
   #takeSnapshot(): void {
-    const { world, member, later, diskMs, disk } = this.#parts;
+    const { world, member, later, diskMs, disk } = this.#deps;
     if (this.#isTaking) return;
     this.#isTaking = true;
     const machine = this.machine.snapshot();
@@ -209,7 +212,7 @@ export class Replica {
   }
 
   #restore(snapshot: Snapshot): void {
-    this.machine = new RegisterMachine(this.#parts.world.control);
+    this.machine = new RegisterMachine(this.#deps.world.control);
     this.machine.restore(snapshot.machine);
     this.#configuration = snapshot.configuration;
   }

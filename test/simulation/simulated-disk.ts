@@ -5,8 +5,8 @@
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import type { Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { PaxosEntry } from '../../cluster-node/shared/contract/cluster/peer.ts';
-import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import { entriesFrom, type WrittenRecord } from '../../cluster-node/programs/simulator/memory-disk.ts';
+import type { DurablePaxosRecord, RecoveredPaxosState } from '../../cluster-node/paxos/interface.ts';
+import { readMemoryDiskEntries, type MemoryDiskRecord } from '../../cluster-node/programs/simulator/memory-disk.ts';
 
 export type Damage = 'bitRot' | 'lostWrite' | 'misdirectedWrite';
 
@@ -14,13 +14,13 @@ export interface SimulatedDisk {
   readonly unsyncedCount: number;
   /** Slots whose accepted value was damaged and not written again since. */
   readonly damagedSlots: ReadonlySet<Slot>;
-  write(sequence: number, record: DurableRecord | null): void;
+  write(sequence: number, record: DurablePaxosRecord | null): void;
   /** The first `count` records that are not durable yet become so; returns them. */
-  sync(count: number): readonly WrittenRecord[];
+  sync(count: number): readonly MemoryDiskRecord[];
   /** Loses what was not synced, except for some of it; returns the records that survived by luck. */
-  crash(random: Random): readonly WrittenRecord[];
+  crash(random: Random): readonly MemoryDiskRecord[];
   /** The state that a restart recovers. */
-  recover(): RecoveredState;
+  recover(): RecoveredPaxosState;
   /** A lower bound on the decided slot that a restart would find; changes nothing. */
   recoverableUpTo(): Slot;
   /** Entries of lower slots were trimmed. */
@@ -41,5 +41,5 @@ export function readLog(disk: SimulatedDisk, fromSlot: Slot, maxBytes: number): 
   const damaged = disk.damagedSlots;
   if (fromSlot <= upTo && damaged.has(fromSlot)) return null;
   const entry = (slot: Slot) => (damaged.has(slot) ? undefined : disk.entry(slot));
-  return entriesFrom({ entry }, { fromSlot, upTo, maxBytes });
+  return readMemoryDiskEntries({ entry }, { fromSlot, upTo, maxBytes });
 }

@@ -9,13 +9,13 @@
  * checkers. The node's own assertions are ignored during a control, so the simulator's checkers must find the bug
  * independently.
  */
-import { handleViolations, InvariantError } from '../../cluster-node/shared/basics/invariant.ts';
+import { setInvariantHandler, InvariantError } from '../../cluster-node/shared/basics/invariant.ts';
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import type { MemberSlot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import { type Configuration, votersOf } from '../../cluster-node/shared/contract/cluster/configuration.ts';
-import { Scheduler } from '../../cluster-node/programs/simulator/scheduler.ts';
+import { VirtualTimeScheduler } from '../../cluster-node/programs/simulator/scheduler.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
-import { checkHistory } from '../../electron/simulator/history.ts';
+import { assertLinearizableHistory } from '../../electron/simulator/history.ts';
 import { CORRECT, type Control } from './controls.ts';
 import { drawSchedule, type FaultEvent } from './fault-schedule.ts';
 import { Faults } from './faults.ts';
@@ -70,11 +70,11 @@ export function faultsOf(seed: number): FaultEvent[] {
 
 export function simulate(seed: number, options: SimulationOptions = {}): Outcome {
   if ((options.control ?? CORRECT) === CORRECT || options.keepsAssertions) return new Simulation(seed, options).run();
-  const previous = handleViolations(() => undefined);
+  const previous = setInvariantHandler(() => undefined);
   try {
     return new Simulation(seed, options).run();
   } finally {
-    handleViolations(previous);
+    setInvariantHandler(previous);
   }
 }
 
@@ -91,7 +91,7 @@ class Simulation {
   constructor(seed: number, { control = CORRECT, only = null, listener = null, isPlain = false }: SimulationOptions) {
     this.#seed = seed;
     const draw = seed % 2 === 0 && !isPlain ? drawStorm : drawMix;
-    this.#mix = draw(new Scheduler(seed).stream(SEED_STREAM));
+    this.#mix = draw(new VirtualTimeScheduler(seed).stream(SEED_STREAM));
     this.#world = new SeededWorld(seed, this.#mix, control);
     this.#world.trace.listener = listener;
     this.#world.hasHints = !isPlain;
@@ -110,7 +110,7 @@ class Simulation {
     try {
       this.#runSafetyPhase();
       this.#runLivenessPhase();
-      checkHistory(world.history);
+      assertLinearizableHistory(world.history);
     } catch (error) {
       // An assertion of the core that fails is a finding like any other.
       const invariant =

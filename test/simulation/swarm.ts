@@ -4,7 +4,7 @@
  * fault-schedule.ts.
  */
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
-import { DEFAULT_UNDECIDED_BYTES } from '../../cluster-node/paxos/interface.ts';
+import { DEFAULT_MAX_UNDECIDED_BYTES } from '../../cluster-node/paxos/interface.ts';
 import { drawPace, type Pace } from './pace.ts';
 
 /** The maximum drift between two clocks. */
@@ -68,7 +68,7 @@ const HEAVY = {
   proposeGapMs: 5,
   maxValueBytes: 300,
   maxUndecidedSlots: 4096,
-  maxUndecidedBytes: DEFAULT_UNDECIDED_BYTES,
+  maxUndecidedBytes: DEFAULT_MAX_UNDECIDED_BYTES,
 } as const;
 
 export function drawMix(random: Random): Mix {
@@ -96,7 +96,7 @@ export function drawMix(random: Random): Mix {
     snapshotSlots: random.pick([null, null, 20, 60, 200]),
     fetchMsMean: random.pick([5, 50, 500]),
     tellsHealth: random.chance(0.5),
-    maxUndecidedBytes: random.pick([200, 2000, DEFAULT_UNDECIDED_BYTES]),
+    maxUndecidedBytes: random.pick([200, 2000, DEFAULT_MAX_UNDECIDED_BYTES]),
     lockTtlMs: random.pick([null, null, null, null, 300, 1200]),
   };
   const pace = drawPace(random, mix.maxBatchBytes);

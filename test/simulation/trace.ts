@@ -1,12 +1,12 @@
 /** A running FNV-1a hash over everything that happens: two runs are the same history when their hashes are equal. */
-import type { CoreEffect, CoreInput } from '../../cluster-node/paxos/interface.ts';
+import type { PaxosCoreEffect, PaxosCoreInput } from '../../cluster-node/paxos/interface.ts';
 
 export class Trace {
   steps = 0;
   listener: ((line: string) => void) | null = null;
   #hash = 0x811c9dc5;
 
-  step(member: number, atMs: number, input: CoreInput, effects: readonly CoreEffect[]): void {
+  step(member: number, atMs: number, input: PaxosCoreInput, effects: readonly PaxosCoreEffect[]): void {
     this.steps += 1;
     this.#number(member);
     this.#number(atMs * 1000);

@@ -5,14 +5,14 @@ import {
   firstConfiguration,
   votersOf,
 } from '../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { SlotAges } from '../../cluster-node/shared/contract/calls/member-call.ts';
+import type { LeaseRenewalAges } from '../../cluster-node/shared/contract/calls/member-call.ts';
 import type { PeerMessage } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { majorityQuorums } from '../../cluster-node/paxos/quorum.ts';
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import type { PaxosRules } from '../../cluster-node/paxos/rules.ts';
 import { exampleMember } from '../../cluster-node/programs/simulator/example-member.ts';
-import { Scheduler } from '../../cluster-node/programs/simulator/scheduler.ts';
-import type { ClientOperation } from '../../cluster-node/programs/simulator/world.ts';
+import { VirtualTimeScheduler } from '../../cluster-node/programs/simulator/scheduler.ts';
+import type { SimulatedClientOperation } from '../../cluster-node/programs/simulator/world.ts';
 import { Checker } from './checker.ts';
 import { Departures } from './departures.ts';
 import { type Control, WITHOUT_BARRIERS } from './controls.ts';
@@ -25,7 +25,7 @@ import { Trace } from './trace.ts';
 
 interface Receiver {
   receive(from: MemberSlot, message: PeerMessage): void;
-  hearAges(ages: SlotAges): void;
+  hearAges(ages: LeaseRenewalAges): void;
   /** The snapshots that it can serve, newest first; none while it is down. */
   snapshots(): readonly Snapshot[];
 }
@@ -33,7 +33,7 @@ interface Receiver {
 const NETWORK_STREAM = 1;
 const RELEASE_STREAM = 5;
 
-export class SeededWorld extends Scheduler {
+export class SeededWorld extends VirtualTimeScheduler {
   readonly mix: Mix;
   readonly control: Control;
   readonly firstConfiguration: Configuration;
@@ -46,7 +46,7 @@ export class SeededWorld extends Scheduler {
   readonly faults: Record<string, number> = {};
   readonly receivers = new Map<MemberSlot, Receiver>();
   /** What all clients asked and were told. */
-  readonly history: ClientOperation[] = [];
+  readonly history: SimulatedClientOperation[] = [];
   /** From this virtual time on no fault begins; what is broken stays broken. */
   calmSinceMs = Number.POSITIVE_INFINITY;
   /** Runtimes give the core its optional hints: that more proposals follow, and who has the log after a snapshot. */

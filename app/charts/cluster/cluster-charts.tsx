@@ -7,23 +7,23 @@ import { leaderSeriesKeys } from '../leader-terms.ts';
 import { ChartGrid } from '../time-chart.tsx';
 import type { ChartSpec } from '../use-chart.ts';
 import { useMembersOfPeriod } from '../use-members.ts';
-import { chartGroups } from './cluster-specs.ts';
+import { clusterChartGroups } from './cluster-specs.ts';
 import { AvailabilityLane, LeaderLanes } from './lanes.tsx';
 
-export type ChartSet = keyof ReturnType<typeof chartGroups>;
+export type ClusterChartSet = keyof ReturnType<typeof clusterChartGroups>;
 
 /** `members`: present and former members. */
 export default memo(function ClusterCharts(props: {
   clusterId: string;
   name: string;
   members: readonly MembershipPeriod[];
-  only: ChartSet;
+  only: ClusterChartSet;
 }) {
   const { clusterId, name, only } = props;
   const members = useMembersOfPeriod(props.members);
   const showsLeader = only === 'lanes' || only === 'all';
   const groups = useMemo(
-    () => Object.entries<ChartSpec[]>(chartGroups(clusterId, members)[only]),
+    () => Object.entries<ChartSpec[]>(clusterChartGroups(clusterId, members)[only]),
     [members, clusterId, only],
   );
   const series = useMemo(

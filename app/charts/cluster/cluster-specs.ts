@@ -1,6 +1,6 @@
 /** The charts of a cluster, ordered from client-facing metrics down to host metrics. */
 import type { MembershipPeriod } from '../../../electron/contract/history.ts';
-import { type MetricName, metricNamed, metrics, splitSeriesKey } from '../../../electron/contract/metrics.ts';
+import { type MetricName, metricNamed, metricDefinitions, splitSeriesKey } from '../../../electron/contract/metrics.ts';
 import { nodeColour } from '../../ui/node-colour.ts';
 import { type ChartLine, themedChartLine } from '../chart-line.ts';
 import { chartStyleOf } from '../chart-styles.ts';
@@ -19,7 +19,7 @@ const signsOfLife: Readonly<Record<string, string>> = {
 
 /** One line for each node, or for each host. */
 export function chartOfMetric(metric: MetricName, members: readonly MembershipPeriod[]): ChartSpec {
-  const isOfHost = metric in metrics.host;
+  const isOfHost = metric in metricDefinitions.host;
   const sign = metric === 'slowestPeerMs' && members.length === 1 ? 'decidedUpTo' : signsOfLife[metric];
   const lines = new Map<string, ChartLine>();
   for (const member of members) {
@@ -65,7 +65,7 @@ function withMedian(spec: ChartSpec): ChartSpec {
 }
 
 /** For each place that shows charts, its groups by name. */
-export function chartGroups(clusterId: string, members: readonly MembershipPeriod[]) {
+export function clusterChartGroups(clusterId: string, members: readonly MembershipPeriod[]) {
   const of = (metric: MetricName) => chartOfMetric(metric, members);
   const each = (...names: MetricName[]) => names.map(of);
   const total = (metric: MetricName, name: string, colour: string) =>

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { seriesValueAt, columnsToRows } from '../../live/rows.ts';
+import { seriesValueAt, columnsToSampleRows } from '../../live/rows.ts';
 import { nodeColour } from '../../ui/node-colour.ts';
 import { lineColourAt, themedChartLine } from '../chart-line.ts';
 import { colouredCurvesOf } from '../curves.ts';
@@ -12,7 +12,7 @@ const lines = ['a', 'b'].map((name) => ({ series: `${name}/decidedUpTo`, name, c
 function progress(a: (second: number) => number, b: (second: number) => number | null) {
   const seconds = Array.from({ length: 30 }, (_, at) => at);
   const series = { 'a/decidedUpTo': seconds.map(a), 'b/decidedUpTo': seconds.map(b) };
-  const rows = withLagSeries(columnsToRows({ atUnixMs: seconds.map((at) => at * 1000), series }));
+  const rows = withLagSeries(columnsToSampleRows({ atUnixMs: seconds.map((at) => at * 1000), series }));
   const spans = lagSpans({ rows, fromUnixMs: 0, toUnixMs: 29_000, notice: null }, [
     ...lines,
     themedChartLine(REACHED_SLOT_SERIES, 'committed', 'dim'),

@@ -1,10 +1,10 @@
 /** The progress of each node's log. Nodes are sampled at different times, which must not appear as a lag. */
-import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../electron/contract/period.ts';
-import type { Recording } from '../../live/recording.ts';
-import { seriesValueAt, groupIntoValuePeriods, type SampleRow, columnsToRows } from '../../live/rows.ts';
+import type { ChartRecording } from '../../live/recording.ts';
+import { seriesValueAt, groupIntoValuePeriods, type SampleRow, columnsToSampleRows } from '../../live/rows.ts';
 import { type ChartLine, lineExistsAt } from '../chart-line.ts';
-import { findDataGaps, MAX_JOINED_GAP_MS } from '../gaps.ts';
+import { findDataGaps, MAX_JOINED_SAMPLE_GAP_MS } from '../gaps.ts';
 import type { TimelineSpan } from '../spans.tsx';
 
 const DECIDED = '/decidedUpTo';
@@ -30,7 +30,7 @@ export function withLagSeries(rows: readonly SampleRow[]): readonly SampleRow[] 
   const latest = keys.map(() => ({ t: -Infinity, slot: 0 }));
   const heads = rows.map(({ t }, at) => {
     for (const [node, slot] of (slots[at] ?? []).entries()) if (slot !== null) latest[node] = { t, slot };
-    return Math.max(...latest.map((one) => (t - one.t < MAX_JOINED_GAP_MS ? one.slot : 0)));
+    return Math.max(...latest.map((one) => (t - one.t < MAX_JOINED_SAMPLE_GAP_MS ? one.slot : 0)));
   });
   const isSteadilyBehind = (at: number, node: number) => {
     const from = at - STEADY_ROWS;
@@ -70,18 +70,18 @@ export function withLagSeries(rows: readonly SampleRow[]): readonly SampleRow[] 
     ];
   });
   series.push([REACHED_SLOT_SERIES, reached.map((slot) => (Number.isFinite(slot) ? slot : null))]);
-  return columnsToRows({ atUnixMs: rows.map(({ t }) => t), series: Object.fromEntries(series) });
+  return columnsToSampleRows({ atUnixMs: rows.map(({ t }) => t), series: Object.fromEntries(series) });
 }
 
 /** Describes a lag by its peak if it has ended (last value 0), and with "at least" if it is still growing. */
 function lagText(slots: readonly number[]): string {
   const [before = 0, last = 0] = slots.slice(-2);
-  if (last === 0) return `up to ${plural(Math.max(...slots), 'slot')}`;
-  return `${last > before ? 'at least ' : ''}${plural(last, 'slot')}`;
+  if (last === 0) return `up to ${pluralizeWithCommas(Math.max(...slots), 'slot')}`;
+  return `${last > before ? 'at least ' : ''}${pluralizeWithCommas(last, 'slot')}`;
 }
 
 /** Labels each lag, even one too small to see in the curve, and each period in which some but not all nodes sent no samples. */
-export function lagSpans(recording: Recording, lines: readonly ChartLine[]): TimelineSpan[] {
+export function lagSpans(recording: ChartRecording, lines: readonly ChartLine[]): TimelineSpan[] {
   const { rows, fromUnixMs } = recording;
   const ofAll = findDataGaps(recording, (row) => lines.some(({ series }) => seriesValueAt(row, series) !== null));
   const nodes = lines.filter(({ series }) => series !== REACHED_SLOT_SERIES);

@@ -1,5 +1,5 @@
 import { seriesValueAt } from '../../live/rows.ts';
-import { type ChartLine, lineName } from '../chart-line.ts';
+import { type ChartLine, chartLineName } from '../chart-line.ts';
 import type { Chart } from '../use-chart.ts';
 
 /** A chart as CSV (RFC 4180): one row per sample time, one column per line, times in UTC. Unknown values are empty. */
@@ -18,11 +18,15 @@ function quoted(cell: string): string {
 
 /** "node-1 p99 (ms)". */
 export function csvColumnName({ unit }: Pick<Chart, 'unit'>, line: ChartLine): string {
-  return `${lineName(line)} (${unit})`;
+  return `${chartLineName(line)} (${unit})`;
 }
 
 /** "orders-eu-commit-latency-2026-12-17T235100Z.csv": subject, chart and start of the range. */
-export function exportFileName(subject: string, chart: Pick<Chart, 'title' | 'recording'>, extension: string): string {
+export function chartExportFileName(
+  subject: string,
+  chart: Pick<Chart, 'title' | 'recording'>,
+  extension: string,
+): string {
   const from = new Date(chart.recording.fromUnixMs).toISOString().slice(0, 19).replaceAll(':', '');
   const name = `${subject} ${chart.title}`.toLowerCase().replace(/[^a-z0-9]+/g, '-');
   return `${name}-${from}Z.${extension}`;

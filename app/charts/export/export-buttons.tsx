@@ -9,21 +9,28 @@ import { ChartSubjectContext } from '../chart-context.ts';
 import { formatLineValue } from '../chart-line.ts';
 import { useEventSpans } from '../event-lane.tsx';
 import type { Chart } from '../use-chart.ts';
-import { csvColumnName, chartToCsv, exportFileName } from './csv.ts';
+import { csvColumnName, chartToCsv, chartExportFileName } from './csv.ts';
 import { renderChartImage } from './picture.tsx';
 
-export function ExportButtons({ chart }: { chart: Chart }) {
+export function ChartExportButtons({ chart }: { chart: Chart }) {
   const [{ subject }, spans] = [useContext(ChartSubjectContext), useEventSpans()];
   /** The data at the time the table was opened. A table that keeps changing is hard to read. */
   const [tabled, setTabled] = useState<Chart | null>(null);
   const savePicture = async () =>
-    saveFile(exportFileName(subject, chart, 'png'), await renderChartImage({ subject, chart, spans }), 'image/png');
+    saveFile(
+      chartExportFileName(subject, chart, 'png'),
+      await renderChartImage({ subject, chart, spans }),
+      'image/png',
+    );
   return (
     <>
       <Button size="sm" onClick={() => void savePicture()}>
         Save as PNG
       </Button>
-      <Button size="sm" onClick={() => saveFile(exportFileName(subject, chart, 'csv'), chartToCsv(chart), 'text/csv')}>
+      <Button
+        size="sm"
+        onClick={() => saveFile(chartExportFileName(subject, chart, 'csv'), chartToCsv(chart), 'text/csv')}
+      >
         Save as CSV
       </Button>
       <Button size="sm" onClick={() => setTabled(chart)}>

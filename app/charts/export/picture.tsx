@@ -2,11 +2,11 @@
 import { flushSync } from 'react-dom';
 import { createRoot } from 'react-dom/client';
 import { CartesianGrid, Line, LineChart, ReferenceArea, ReferenceLine, XAxis, YAxis } from 'recharts';
-import { timeAxis, valueAxis } from '../axes.ts';
-import { areAllLinesUnknown, lineAttributes, lineName } from '../chart-line.ts';
+import { timeAxisProps, valueAxisProps } from '../axes.ts';
+import { areAllLinesUnknown, lineSvgAttributes, chartLineName } from '../chart-line.ts';
 import { PLOT_HEIGHT, curvePointsOf, PLOT_WIDTH } from '../curves.ts';
 import { findDataGaps } from '../gaps.ts';
-import { layoutSpans, type TimelineSpan } from '../spans.tsx';
+import { layoutTimelineSpans, type TimelineSpan } from '../spans.tsx';
 import type { Chart } from '../use-chart.ts';
 
 const size = { width: 1200, height: 400 };
@@ -49,7 +49,7 @@ function Picture({ subject, chart, spans }: Pictured) {
     text: 'unknown',
     colour: 'var(--color-dim)',
   }));
-  const plotLeft = margin.left + valueAxis(chart).width;
+  const plotLeft = margin.left + valueAxisProps(chart).width;
   const plotWidth = size.width - margin.right - plotLeft;
   const isLong = toUnixMs - fromUnixMs > 86_400_000;
   return (
@@ -63,7 +63,7 @@ function Picture({ subject, chart, spans }: Pictured) {
       <text x={24} y={60} fontSize={13}>
         {lines.map((line) => (
           <tspan key={line.series} dx={line === lines[0] ? 0 : 16} fill={line.colour}>
-            {line.isMinor === true ? '┄' : '━'} {lineName(line)}
+            {line.isMinor === true ? '┄' : '━'} {chartLineName(line)}
           </tspan>
         ))}
         <tspan dx={16} fill="var(--color-warn)">
@@ -71,37 +71,37 @@ function Picture({ subject, chart, spans }: Pictured) {
         </tspan>
       </text>
       <CartesianGrid vertical={false} stroke="var(--color-line)" />
-      <XAxis {...timeAxis(recording)} tickFormatter={(t: number) => inUtc(t).slice(...(isLong ? [5, 16] : [11]))} />
-      <YAxis {...valueAxis(chart)} />
-      {layoutSpans([...spans, ...gaps, ...(chart.annotate?.(recording, lines) ?? [])], recording, plotWidth).map(
-        ({ span, left, room }) => (
-          <g key={`${span.fromUnixMs} ${span.text}`}>
-            <ReferenceArea
-              x1={Math.max(fromUnixMs, span.fromUnixMs)}
-              x2={span.toUnixMs}
-              ifOverflow="hidden"
-              fill={span.colour}
-              fillOpacity={0.16}
-            />
-            {/* A nested SVG cuts off a name that is longer than its room. */}
-            <svg
-              aria-hidden
-              x={plotLeft + (plotWidth * left) / 100}
-              y={margin.top - 18}
-              width={(plotWidth * room) / 100}
-            >
-              <text y={12} fontSize={11} fill={span.colour}>
-                {span.text}
-              </text>
-            </svg>
-          </g>
-        ),
-      )}
+      <XAxis
+        {...timeAxisProps(recording)}
+        tickFormatter={(t: number) => inUtc(t).slice(...(isLong ? [5, 16] : [11]))}
+      />
+      <YAxis {...valueAxisProps(chart)} />
+      {layoutTimelineSpans(
+        [...spans, ...gaps, ...(chart.annotate?.(recording, lines) ?? [])],
+        recording,
+        plotWidth,
+      ).map(({ span, left, room }) => (
+        <g key={`${span.fromUnixMs} ${span.text}`}>
+          <ReferenceArea
+            x1={Math.max(fromUnixMs, span.fromUnixMs)}
+            x2={span.toUnixMs}
+            ifOverflow="hidden"
+            fill={span.colour}
+            fillOpacity={0.16}
+          />
+          {/* A nested SVG cuts off a name that is longer than its room. */}
+          <svg aria-hidden x={plotLeft + (plotWidth * left) / 100} y={margin.top - 18} width={(plotWidth * room) / 100}>
+            <text y={12} fontSize={11} fill={span.colour}>
+              {span.text}
+            </text>
+          </svg>
+        </g>
+      ))}
       {limit && <ReferenceLine y={limit.value} stroke="var(--color-warn)" strokeDasharray="4 4" />}
       {lines.map((line) => (
         <Line
           key={line.series}
-          {...lineAttributes(line)}
+          {...lineSvgAttributes(line)}
           data={curvePointsOf(chart.drawn, line, chart).map(({ x, y }) => ({
             t: fromUnixMs + ((toUnixMs - fromUnixMs) * x) / PLOT_WIDTH,
             value: y === null ? null : top - ((top - bottom) * y) / PLOT_HEIGHT,

@@ -4,9 +4,9 @@
  */
 import { type ReactNode } from 'react';
 import type { ClusterAdoption } from '../../../electron/contract/adoption.ts';
-import { adoptedColumns, type Columns } from '../../../electron/contract/tables.ts';
+import { adoptedNodeColumns, type TableColumns } from '../../../electron/contract/tables.ts';
 import { useHosts } from '../../live/fleet.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { HostReachability } from '../../ui/condition.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { MessageList } from '../../ui/message-list.tsx';
@@ -17,7 +17,7 @@ import { ChangeDialog } from '../change-dialog.tsx';
 import { openClusterButton } from '../requests.ts';
 
 /** `about`: the cluster to take over. null: the operator selects the hosts to ask. */
-export function AdoptDialog(props: {
+export function AdoptClusterDialog(props: {
   about: { hostIds: readonly string[]; cluster: string } | null;
   onClose: () => void;
 }) {
@@ -39,11 +39,11 @@ export function AdoptDialog(props: {
       order={hostIds.length === 0 ? null : order}
       preview={{
         button: { label: 'Search', testId: 'adopt-look' },
-        ask: calls.clusters.lookToAdopt.call,
+        ask: engineCalls.clusters.lookToAdopt.call,
         render: (found) => <AdoptionView found={found} />,
         terms: ({ standing }) => ({ mayRun: standing !== 'same' }),
       }}
-      run={(order, { shown }) => calls.clusters.adopt.call({ ...order, digest: shown.digest })}
+      run={(order, { shown }) => engineCalls.clusters.adopt.call({ ...order, digest: shown.digest })}
       renderResult={(adopted, { newHosts }) => <Adopted adopted={adopted} added={newHosts.map(({ name }) => name)} />}
       resultButtons={({ clusterId }) => [openClusterButton(clusterId, props.onClose)]}
     >
@@ -143,10 +143,10 @@ const standings: Record<ClusterAdoption['standing'], string> = {
 };
 const results = { inProgress: 'not finished', succeeded: 'succeeded', failed: 'failed' };
 const stateTones = { seen: 'text-ok', absent: 'text-bad', unknown: 'text-unknown' };
-const memberColumns: Columns<ClusterAdoption['members'][number], ReactNode> = {
-  ...adoptedColumns,
-  host: (one) => <span className={one.hostId === null ? 'text-warn' : ''}>{adoptedColumns.host(one)}</span>,
-  state: (one) => <span className={stateTones[one.state]}>{adoptedColumns.state(one)}</span>,
+const memberColumns: TableColumns<ClusterAdoption['members'][number], ReactNode> = {
+  ...adoptedNodeColumns,
+  host: (one) => <span className={one.hostId === null ? 'text-warn' : ''}>{adoptedNodeColumns.host(one)}</span>,
+  state: (one) => <span className={stateTones[one.state]}>{adoptedNodeColumns.state(one)}</span>,
 };
 
 /** The record that would be taken over, and who wrote it. */

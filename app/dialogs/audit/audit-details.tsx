@@ -2,9 +2,9 @@ import type { ReactNode } from 'react';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { AuditEntry } from '../../../electron/contract/audit.ts';
 import { describeAuthor } from '../../../electron/contract/authors.ts';
-import { withBreakPoints } from '../../ui/breakable.tsx';
+import { withLineBreakHints } from '../../ui/breakable.tsx';
 import { remedyHints } from '../../ui/hints.tsx';
-import { Prose } from '../../ui/prose.tsx';
+import { TextWithInlineCode } from '../../ui/prose.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../words/format.ts';
 import { StepStateIcon } from '../operation-progress.tsx';
@@ -25,7 +25,7 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
         <div>
           <p className="eyebrow mb-1">Advice given when the operation failed</p>
           <p className="text-xs whitespace-pre-line [overflow-wrap:anywhere]">
-            <Prose text={nextStep} />
+            <TextWithInlineCode text={nextStep} />
             {remedyHints(remedies)}
           </p>
         </div>
@@ -41,7 +41,7 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
                   {step.step}
                 </span>{' '}
                 {step.detail !== null && (
-                  <span className="whitespace-pre-line text-dim">{withBreakPoints(step.detail)}</span>
+                  <span className="whitespace-pre-line text-dim">{withLineBreakHints(step.detail)}</span>
                 )}
               </td>
               <td className="text-right whitespace-nowrap text-faint">

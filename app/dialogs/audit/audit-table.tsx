@@ -6,9 +6,9 @@ import { useState } from 'react';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { AuditEntry } from '../../../electron/contract/audit.ts';
 import { type Operation } from '../../../electron/contract/model.ts';
-import { auditColumns, type Columns } from '../../../electron/contract/tables.ts';
+import { auditColumns, type TableColumns } from '../../../electron/contract/tables.ts';
 import { useCluster } from '../../live/fleet.ts';
-import { isRunning, useOperations } from '../../live/operations.ts';
+import { isOperationRunning, useOperations } from '../../live/operations.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { Table } from '../../ui/table.tsx';
@@ -49,7 +49,7 @@ function columnsOf(
   withTarget: boolean,
   open: string | null,
   setOpen: (id: string | null) => void,
-): Columns<AuditEntry, ReactNode> {
+): TableColumns<AuditEntry, ReactNode> {
   const { target, who, why } = auditColumns;
   return {
     when: (one) => formatDateTime(one.startedAtUnixMs),
@@ -89,7 +89,9 @@ function Title({ entry, isOpen, onOpen }: { entry: AuditEntry; isOpen: boolean; 
 function Result({ operationId, result }: AuditEntry) {
   const operations = useOperations();
   const [newest] = operations;
-  const state = operations.some((each) => each.operationId === operationId && isRunning(each)) ? 'running' : result;
+  const state = operations.some((each) => each.operationId === operationId && isOperationRunning(each))
+    ? 'running'
+    : result;
   return (
     <span className="flex items-center gap-1.5">
       <StepStateIcon state={state} />

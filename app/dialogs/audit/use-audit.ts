@@ -1,7 +1,7 @@
 import { keepPreviousData, useQuery, type UseQueryResult } from '@tanstack/react-query';
 import type { AuditEntry, AuditQuery } from '../../../electron/contract/audit.ts';
 import { useOperations } from '../../live/operations.ts';
-import { calls, refetchOnChange } from '../../state/calls.ts';
+import { engineCalls, refetchOnChange } from '../../state/calls.ts';
 
 /** The polling interval. The engine sends no notification for the operations of other consoles. */
 const ASK_AGAIN_MS = 5000;
@@ -12,7 +12,7 @@ export function useAudit(question: AuditQuery): UseQueryResult<AuditEntry[]> {
   return useQuery(
     refetchOnChange(
       newest.join(),
-      calls.audit.list.queryOptions({
+      engineCalls.audit.list.queryOptions({
         input: { ...question, isFromCopy: true },
         placeholderData: keepPreviousData,
         refetchInterval: ASK_AGAIN_MS,

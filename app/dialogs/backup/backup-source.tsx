@@ -3,18 +3,18 @@ import { skipToken, useQuery } from '@tanstack/react-query';
 import { FileArchive } from 'lucide-react';
 import { useState } from 'react';
 import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { FetchRequest } from '../../../electron/contract/backup.ts';
+import type { BackupFetchRequest } from '../../../electron/contract/backup.ts';
 import { isLocalPath } from '../../../electron/shared/local-paths.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatCount, formatDateTime } from '../../words/format.ts';
-import { type FolderBrowserState, FolderView, FolderRow, useFolderBrowser } from './folder-view.tsx';
+import { type FolderBrowserState, FolderBrowser, FolderBrowserRow, useFolderBrowser } from './folder-view.tsx';
 import { AgeIdentityField, isCompleteAgeIdentity, BackupLocationFields, useBackupLocation } from './place-fields.tsx';
 
-type Picked = Omit<FetchRequest, 'identity'>;
+type Picked = Omit<BackupFetchRequest, 'identity'>;
 
 /** `first`: the name or path of the initially selected backup. `path`: the unencrypted file, once available. */
 export function useBackupSource(first?: string) {
@@ -27,7 +27,9 @@ export function useBackupSource(first?: string) {
   const isPlain = picked !== null && isLocalPath(picked.from) && !isEncrypted;
   const isReady = picked !== null && !isPlain && (!isEncrypted || isCompleteAgeIdentity(identity));
   const opened = useQuery(
-    calls.backups.open.queryOptions({ input: isReady ? { ...picked, ...(isEncrypted && { identity }) } : skipToken }),
+    engineCalls.backups.open.queryOptions({
+      input: isReady ? { ...picked, ...(isEncrypted && { identity }) } : skipToken,
+    }),
   );
   const path = isPlain ? picked.from : (opened.data?.path ?? null);
   return { picked, pick, folder, isEncrypted, setHasKey, identity, setIdentity, opened, path };
@@ -56,7 +58,7 @@ export function BackupSourcePicker({ source }: { source: BackupSource }) {
 }
 
 function Local({ folder, picked, pick }: Pick<BackupSource, 'picked' | 'pick'> & { folder: FolderBrowserState }) {
-  return <FolderView folder={folder} picked={picked?.from ?? null} onPick={(from) => pick({ from })} />;
+  return <FolderBrowser folder={folder} picked={picked?.from ?? null} onPick={(from) => pick({ from })} />;
 }
 
 function Stored({ picked, pick }: Pick<BackupSource, 'picked' | 'pick'>) {
@@ -71,7 +73,7 @@ function Stored({ picked, pick }: Pick<BackupSource, 'picked' | 'pick'>) {
           aria-label="Backups at this location"
         >
           {listing.data.backups.map(({ path, clusterName, createdAtUnixMs, revision, fileBytes, isEncrypted }) => (
-            <FolderRow
+            <FolderBrowserRow
               key={path}
               icon={FileArchive}
               isPicked={picked?.from === path}
@@ -79,7 +81,7 @@ function Stored({ picked, pick }: Pick<BackupSource, 'picked' | 'pick'>) {
               aside={`revision ${formatCount(revision)} · ${formatBytes(fileBytes)}${isEncrypted ? ' · encrypted' : ''}`}
             >
               {clusterName}, {formatDateTime(createdAtUnixMs)}
-            </FolderRow>
+            </FolderBrowserRow>
           ))}
           {listing.data.backups.length === 0 && <li className="px-3 py-1.5 text-faint">No backups found.</li>}
         </ul>

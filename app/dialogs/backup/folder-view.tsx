@@ -5,7 +5,7 @@ import { type ReactNode, useState } from 'react';
 import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { LocalFolder } from '../../../electron/contract/backup.ts';
 import { joinLocalPath } from '../../../electron/shared/local-paths.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { useLastNonNull } from '../../ui/use-last.ts';
@@ -21,11 +21,11 @@ export interface FolderBrowserState {
 /** Starts in the home folder. */
 export function useFolderBrowser(): FolderBrowserState {
   const [folder, open] = useState<string | null>(null);
-  const { data = null, error } = useQuery(calls.backups.browse.queryOptions({ input: { folder } }));
+  const { data = null, error } = useQuery(engineCalls.backups.browse.queryOptions({ input: { folder } }));
   return { shown: useLastNonNull(data), failure: error, open };
 }
 
-export function FolderView(props: {
+export function FolderBrowser(props: {
   folder: FolderBrowserState;
   /** The selected path. */
   picked?: string | null;
@@ -44,17 +44,17 @@ export function FolderView(props: {
       </p>
       <ul className="max-h-56 overflow-y-auto rounded-lg border border-line bg-bg" aria-label={`In ${shown.folder}`}>
         {shown.parent !== null && (
-          <FolderRow icon={CornerLeftUp} onClick={() => open(shown.parent ?? '/')}>
+          <FolderBrowserRow icon={CornerLeftUp} onClick={() => open(shown.parent ?? '/')}>
             parent directory
-          </FolderRow>
+          </FolderBrowserRow>
         )}
         {shown.folders.map((name) => (
-          <FolderRow key={name} icon={Folder} onClick={() => open(within(name))}>
+          <FolderBrowserRow key={name} icon={Folder} onClick={() => open(within(name))}>
             {name}
-          </FolderRow>
+          </FolderBrowserRow>
         ))}
         {shown.backups.map(({ name, bytes, modifiedAtUnixMs }) => (
-          <FolderRow
+          <FolderBrowserRow
             key={name}
             icon={FileArchive}
             isPicked={props.picked === within(name)}
@@ -62,7 +62,7 @@ export function FolderView(props: {
             aside={`${formatBytes(bytes)} · ${formatDateTime(modifiedAtUnixMs)}`}
           >
             {name}
-          </FolderRow>
+          </FolderBrowserRow>
         ))}
         {shown.folders.length + shown.backups.length === 0 && (
           <li className="px-3 py-1.5 text-faint">This directory has no subdirectories or backups.</li>
@@ -72,7 +72,7 @@ export function FolderView(props: {
   );
 }
 
-export function FolderRow(props: {
+export function FolderBrowserRow(props: {
   icon: typeof Folder;
   isPicked?: boolean;
   onClick?: (() => void) | undefined;

@@ -1,6 +1,6 @@
 /** A backup location that the operator enters, with its credentials and its contents. */
 import { useMutation } from '@tanstack/react-query';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
@@ -13,7 +13,7 @@ export function useBackupLocation() {
     if (!isS3Location(location)) return location === '' ? null : { location };
     return values.accessKey === '' || values.secretKey === '' ? null : { location, login: s3LoginFromForm(values) };
   });
-  const listing = useMutation(calls.backups.stored.mutationOptions());
+  const listing = useMutation(engineCalls.backups.stored.mutationOptions());
   return { form, listing };
 }
 

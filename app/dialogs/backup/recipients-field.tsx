@@ -1,13 +1,13 @@
-import { recipientsSchema } from '../../../cluster-node/shared/contract/services/backups.ts';
+import { ageRecipientsSchema } from '../../../cluster-node/shared/contract/services/backups.ts';
 import { TextField } from '../../ui/field.tsx';
 import type { FormFields } from '../../ui/use-form.ts';
 
 /** null: an entry is not an age public key. */
 export function parseAgeRecipients(text: string): string[] | null {
-  return recipientsSchema.safeParse(text.split(/[\s,]+/).filter(Boolean)).data ?? null;
+  return ageRecipientsSchema.safeParse(text.split(/[\s,]+/).filter(Boolean)).data ?? null;
 }
 
-export function RecipientsField(field: ReturnType<FormFields<object>['field']>) {
+export function AgeRecipientsField(field: ReturnType<FormFields<object>['field']>) {
   return (
     <TextField
       label="Encrypt to"

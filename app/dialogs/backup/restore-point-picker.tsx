@@ -1,7 +1,7 @@
 /** Selects a restore point: a backup destination, one of its restorable periods, and a time or a revision. */
 import { History } from 'lucide-react';
-import { locationOf } from '../../../cluster-node/shared/contract/services/backups.ts';
-import { firstSecondOf } from '../../../cluster-node/shared/contract/services/periods.ts';
+import { formatBackupDestination } from '../../../cluster-node/shared/contract/services/backups.ts';
+import { firstRestorableUnixMs } from '../../../cluster-node/shared/contract/services/periods.ts';
 import { describeRestoreCaveats, type ScheduledBackups } from '../../../electron/contract/scheduled-backups.ts';
 import { engineNow } from '../../state/clock.ts';
 import { failureOf } from '../../state/failure.ts';
@@ -12,9 +12,9 @@ import { FailureNote } from '../../ui/failure-note.tsx';
 import { SelectField, TextField } from '../../ui/field.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatClock, formatCount, formatDate, formatTimestamp } from '../../words/format.ts';
-import { FolderRow } from './folder-view.tsx';
+import { FolderBrowserRow } from './folder-view.tsx';
 import { AgeIdentityField, BackupLocationFields } from './place-fields.tsx';
-import { type RestorePointSource, OTHER_LOCATION, parseRestoreTarget } from './use-restore-point.ts';
+import { type RestorePointSource, OTHER_BACKUP_LOCATION_ID, parseRestoreTarget } from './use-restore-point.ts';
 
 export type RestoreKind = 'backup' | 'pointInTime';
 
@@ -34,7 +34,7 @@ export function RestorePointPicker({ source }: { source: RestorePointSource }) {
   const { form, owners, place, own, found, replay, progress } = source;
   const { ownerId } = form.values;
   const stores = owners.flatMap(({ clusterId: value, name, backups }) =>
-    backups?.settings.store ? { value, label: `${name}: ${locationOf(backups.settings.store)}` } : [],
+    backups?.settings.store ? { value, label: `${name}: ${formatBackupDestination(backups.settings.store)}` } : [],
   );
   if (replay.isFetching)
     return (
@@ -60,14 +60,14 @@ export function RestorePointPicker({ source }: { source: RestorePointSource }) {
         <SelectField
           label="Backup destination"
           {...form.field('ownerId')}
-          options={[...stores, { value: OTHER_LOCATION, label: 'Another location…' }]}
+          options={[...stores, { value: OTHER_BACKUP_LOCATION_ID, label: 'Another location…' }]}
         />
       )}
-      {ownerId === OTHER_LOCATION && <BackupLocationFields place={place} verb="List periods" />}
+      {ownerId === OTHER_BACKUP_LOCATION_ID && <BackupLocationFields place={place} verb="List periods" />}
       {own.isLoading && <BusyIndicator>Reading the backup destination…</BusyIndicator>}
       <FailureNote failure={own.error} />
       {found !== undefined && <Periods found={found} source={source} />}
-      {(found !== undefined || ownerId !== OTHER_LOCATION) && <TargetForm source={source} />}
+      {(found !== undefined || ownerId !== OTHER_BACKUP_LOCATION_ID) && <TargetForm source={source} />}
       <Refusal source={source} />
     </>
   );
@@ -85,7 +85,7 @@ function Periods({ found, source }: { found: ScheduledBackups; source: RestorePo
       </p>
       <ul className="max-h-40 overflow-y-auto rounded-lg border border-line bg-bg" aria-label="Periods">
         {periods.toReversed().map(({ clusterId, generationId, from, to, isDiscarded, isUnverified }) => (
-          <FolderRow
+          <FolderBrowserRow
             key={`${generationId} ${from.revision} ${from.atUnixMs} ${to.atUnixMs}`}
             icon={History}
             isPicked={hasSeveral && clusterId === source.cluster}
@@ -97,11 +97,11 @@ function Periods({ found, source }: { found: ScheduledBackups; source: RestorePo
             }}
             aside={`${hasSeveral ? `${nameOf(clusterId)} (${clusterId}) · ` : ''}revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}${describeRestoreCaveats({ isDiscarded, isUnverified })}`}
           >
-            {formatTimestamp(firstSecondOf(from))} to{' '}
+            {formatTimestamp(firstRestorableUnixMs(from))} to{' '}
             {formatDate(from.atUnixMs) === formatDate(to.atUnixMs)
               ? formatClock(to.atUnixMs)
               : formatTimestamp(to.atUnixMs)}
-          </FolderRow>
+          </FolderBrowserRow>
         ))}
         {periods.length === 0 && (
           <li className="px-3 py-1.5 text-faint">

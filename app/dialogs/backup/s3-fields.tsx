@@ -1,5 +1,5 @@
 /** The fields of a login for S3. */
-import { SSE_ALGORITHMS } from '../../../cluster-node/shared/contract/services/backups.ts';
+import { S3_ENCRYPTION_ALGORITHMS } from '../../../cluster-node/shared/contract/services/backups.ts';
 import type { S3Login } from '../../../electron/contract/scheduled-backups.ts';
 import { TextAreaField, SelectField, TextField } from '../../ui/field.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
@@ -52,7 +52,7 @@ export function S3Fields(props: { form: FormFields<S3LoginForm>; secretHint?: st
               label="Algorithm"
               options={[
                 { value: '', label: "The bucket's default" },
-                ...SSE_ALGORITHMS.map((value) => ({ value, label: value })),
+                ...S3_ENCRYPTION_ALGORITHMS.map((value) => ({ value, label: value })),
               ]}
               {...field('sse')}
             />

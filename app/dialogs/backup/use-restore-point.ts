@@ -3,16 +3,20 @@ import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import type { RestoreTarget } from '../../../cluster-node/shared/contract/services/replay.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
-import { type ReplayProgress, type ReplayRequest, awaitReplayResult } from '../../../electron/contract/restore.ts';
-import { readTime } from '../../../electron/shared/times.ts';
+import {
+  type ArchiveReplayProgress,
+  type ArchiveReplayRequest,
+  awaitReplayResult,
+} from '../../../electron/contract/restore.ts';
+import { parseTimeInput } from '../../../electron/shared/times.ts';
 import { fleetStore } from '../../live/fleet.ts';
-import { calls } from '../../state/calls.ts';
-import { timeZone } from '../../state/preferences.ts';
+import { engineCalls } from '../../state/calls.ts';
+import { timeZonePreference } from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
 import { useForm } from '../../ui/use-form.ts';
 import { useBackupLocation } from './place-fields.tsx';
 
-export const OTHER_LOCATION = '';
+export const OTHER_BACKUP_LOCATION_ID = '';
 const NO_CLUSTERS: readonly ClusterView[] = [];
 
 export interface RestoreTargetInput {
@@ -31,7 +35,10 @@ export function parseRestoreTarget(
     const digits = text.replaceAll(/[\s,]/g, '');
     return /^[1-9]\d{0,15}$/.test(digits) ? { kind, revision: Number(digits) } : 'enter a whole number';
   }
-  const atUnixMs = readTime(text, { nowUnixMs, timeZone: timeZone.store.get() === 'utc' ? 'UTC' : undefined });
+  const atUnixMs = parseTimeInput(text, {
+    nowUnixMs,
+    timeZone: timeZonePreference.store.get() === 'utc' ? 'UTC' : undefined,
+  });
   if (typeof atUnixMs !== 'number') return atUnixMs.message;
   return atUnixMs > nowUnixMs ? 'this time is in the future' : { kind, atUnixMs: Math.floor(atUnixMs) };
 }
@@ -50,7 +57,7 @@ export function useRestorePoint({
   const owners = clusters.filter(({ backups }) => backups?.settings.store);
   const owner = into ? owners.find(({ clusterId }) => clusterId === into.clusterId) : owners[0];
   const form = useForm({
-    ownerId: owner?.clusterId ?? OTHER_LOCATION,
+    ownerId: owner?.clusterId ?? OTHER_BACKUP_LOCATION_ID,
     pickedId: '',
     kind: 'time' as RestoreTargetInput['kind'],
     text: '',
@@ -58,19 +65,19 @@ export function useRestorePoint({
   });
   const { ownerId, pickedId, identity } = form.values;
   const place = useBackupLocation();
-  const isOwn = ownerId !== OTHER_LOCATION;
+  const isOwn = ownerId !== OTHER_BACKUP_LOCATION_ID;
   const own = useQuery(
-    calls.backups.scheduled.queryOptions({ input: isShown && isOwn ? { clusterId: ownerId } : skipToken }),
+    engineCalls.backups.scheduled.queryOptions({ input: isShown && isOwn ? { clusterId: ownerId } : skipToken }),
   );
   const found = isOwn ? own.data : place.listing.data;
-  const [request, setRequest] = useState<ReplayRequest | null>(
+  const [request, setRequest] = useState<ArchiveReplayRequest | null>(
     unfinished === undefined ? null : { target: { kind: 'revision', revision: unfinished }, into: into?.name },
   );
-  const [progress, setProgress] = useState<ReplayProgress | null>(null);
+  const [progress, setProgress] = useState<ArchiveReplayProgress | null>(null);
   const replay = useQuery({
     queryKey: ['replay', request],
     queryFn: request
-      ? ({ signal }) => awaitReplayResult(calls.restores.replay.call(request, { signal }), setProgress)
+      ? ({ signal }) => awaitReplayResult(engineCalls.restores.replay.call(request, { signal }), setProgress)
       : skipToken,
   });
   const ids = new Set(found?.periods?.map(({ clusterId }) => clusterId));

@@ -1,16 +1,16 @@
 /** Verifies a backup by reading the whole file, and shows its manifest. */
 import { skipToken, type UseQueryResult, useQuery } from '@tanstack/react-query';
 import { CircleCheck } from 'lucide-react';
-import { formatBytes, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { BackupContent } from '../../../electron/contract/backup.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { formatCount, formatDateTime, formatTimestamp } from '../../words/format.ts';
 
 /** `path` null: no file is selected. */
 export function useVerifiedBackup(path: string | null): UseQueryResult<BackupContent> {
-  return useQuery(calls.backups.verify.queryOptions({ input: path === null ? skipToken : { path } }));
+  return useQuery(engineCalls.backups.verify.queryOptions({ input: path === null ? skipToken : { path } }));
 }
 
 type Line = readonly [term: string, value: string];
@@ -23,7 +23,7 @@ function originOf(content: BackupContent): Line[] {
       ['up to', `revision ${formatCount(revision)}`],
     ];
     if (auth === null) return lines;
-    const counts = `${plural(auth.users, 'user')}, ${plural(auth.roles, 'role')}`;
+    const counts = `${pluralizeWithCommas(auth.users, 'user')}, ${pluralizeWithCommas(auth.roles, 'role')}`;
     return [...lines, ['authentication', `${auth.isEnabled ? 'on' : 'off'}; ${counts}`]];
   }
   const { clusterName, clusterId, nodeName, nodeVersion, createdAtUnixMs, revision, slot, replayed } = content;
@@ -35,7 +35,7 @@ function originOf(content: BackupContent): Line[] {
     return [
       ['cluster', `${clusterName} (${clusterId})`],
       ['up to', `revision ${formatCount(revision)}, ${made}`],
-      ['from', `${replayed.backup} and ${plural(replayed.pieces, 'archived segment')}`],
+      ['from', `${replayed.backup} and ${pluralizeWithCommas(replayed.pieces, 'archived segment')}`],
       ...(replayed.doubts.length === 0 ? [] : [['note', replayed.doubts.join(' ')] as const]),
     ];
   }

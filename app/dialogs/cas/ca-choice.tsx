@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { SelectField } from '../../ui/field.tsx';
 import { formatDate } from '../../words/format.ts';
@@ -17,7 +17,7 @@ interface Props {
 
 /** Chooses who signs the certificates that nodes show to clients. */
 export function CaChoice({ value, onChange, canKeep = false }: Props) {
-  const { data = [], error } = useQuery(calls.cas.list.queryOptions());
+  const { data = [], error } = useQuery(engineCalls.cas.list.queryOptions());
   const kept = data.flatMap(({ name, signed }) =>
     signed === null
       ? []

@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from 'react';
-import { CERTIFICATE_FILE_BYTES, MAX_CLIENT_CAS, certificateFileText } from '../../../electron/contract/cas.ts';
+import { MAX_CERTIFICATE_FILE_BYTES, MAX_CLIENT_CAS, certificateFileText } from '../../../electron/contract/cas.ts';
 import { TextField } from '../../ui/field.tsx';
 
 interface Props {
@@ -14,7 +14,7 @@ interface Props {
 export function CertificateFilesField({ onChange, ...field }: Props) {
   const [problem, setProblem] = useState<string | null>(null);
   const choose = async (files: readonly File[]) => {
-    const large = files.find(({ size }) => size > CERTIFICATE_FILE_BYTES);
+    const large = files.find(({ size }) => size > MAX_CERTIFICATE_FILE_BYTES);
     const tooMany = files.length > MAX_CLIENT_CAS ? `choose at most ${MAX_CLIENT_CAS} files` : null;
     const wrong = large === undefined ? tooMany : `${large.name} is too large for a certificate file`;
     setProblem(wrong);

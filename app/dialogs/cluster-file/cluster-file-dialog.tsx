@@ -1,27 +1,27 @@
 /** A cluster file: its text to open, change and save; then its plan; then the progress of the apply. */
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { MAX_CLUSTER_FILE_CHARACTERS } from '../../../electron/contract/cluster-file-format.ts';
 import {
   describeSecretFiles,
   type ClusterFilePlan,
   type ClusterFileInput,
-  hasNothingToDo,
+  isClusterFilePlanEmpty,
 } from '../../../electron/contract/cluster-files.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { describeToleratedLosses } from '../../../electron/contract/survival.ts';
 import { decodeText } from '../../../electron/contract/text-file.ts';
 import { useHosts } from '../../live/fleet.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextAreaField, TextField } from '../../ui/field.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import { RefusalsAndWarnings } from '../../ui/objections.tsx';
 import { saveFile } from '../../ui/save-file.ts';
-import { ACCEPT_OUTAGE_LABEL, ChangeDialog, type PreviewConfig } from '../change-dialog.tsx';
-import { AddedHost } from '../hosts/host-answer.tsx';
-import { OrderedSteps } from '../ordered-steps.tsx';
+import { ACCEPT_OUTAGE_LABEL, ChangeDialog, type ChangePreviewConfig } from '../change-dialog.tsx';
+import { AddedHostStatus } from '../hosts/host-answer.tsx';
+import { ChangeStepList } from '../ordered-steps.tsx';
 import { QuorumTable } from '../members/members-preview.tsx';
 import { PLAN_REMAINING_LABEL } from '../rollout/apply.tsx';
 import { PlanView } from '../rollout/plan-view.tsx';
@@ -31,7 +31,9 @@ const EXAMPLE = 'name: orders\nhosts: [db1, db2, db3]\nsettings:\n  quota: 2GiB'
 /** `cluster`: its file is shown at first. null: the dialog begins empty. */
 export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView | null; onClose: () => void }) {
   const written = useQuery(
-    calls.clusterFiles.write.queryOptions({ input: cluster === null ? skipToken : { clusterId: cluster.clusterId } }),
+    engineCalls.clusterFiles.write.queryOptions({
+      input: cluster === null ? skipToken : { clusterId: cluster.clusterId },
+    }),
   );
   const [changed, setChanged] = useState<ClusterFileInput | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
@@ -64,8 +66,8 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
       preview={filePreview}
       run={async (order, { shown: { newHosts, hash, deletes, stopsWrites, downgrade }, why }) =>
         newHosts.length > 0
-          ? calls.clusterFiles.addHosts.call(order)
-          : calls.clusterFiles.apply.call({
+          ? engineCalls.clusterFiles.addHosts.call(order)
+          : engineCalls.clusterFiles.apply.call({
               ...order,
               plan: hash ?? '',
               confirmNames: deletes,
@@ -77,7 +79,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
       isDone={(done) => !('waiting' in done) || done.waiting.length > 0}
       renderResult={(done) => {
         const host = 'waiting' in done && hosts.find(({ hostId }) => hostId === done.waiting[0]?.hostId);
-        return host && <AddedHost host={host} />;
+        return host && <AddedHostStatus host={host} />;
       }}
       resultButtons={(done, { repeat }) => [
         'waiting' in done && { label: 'Continue', variant: 'primary', onClick: repeat },
@@ -104,15 +106,16 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
 }
 
 /** If the file names new hosts, they are first added to the fleet. Then the file is planned again. */
-const filePreview: PreviewConfig<ClusterFileInput, ClusterFilePlan> = {
+const filePreview: ChangePreviewConfig<ClusterFileInput, ClusterFilePlan> = {
   button: { label: 'Show the plan' },
-  ask: calls.clusterFiles.plan.call,
+  ask: engineCalls.clusterFiles.plan.call,
   render: (plan) => <FilePlanView plan={plan} />,
   terms: (plan) => {
     const { newHosts, deletes, stopsWrites } = plan;
     const frame = { title: `Plan for ${plan.name}`, size: 'xl' } as const;
-    if (hasNothingToDo(plan)) return { ...frame, mayRun: false };
-    if (newHosts.length > 0) return { ...frame, verb: `Add ${plural(newHosts.length, 'host')} to the fleet` };
+    if (isClusterFilePlanEmpty(plan)) return { ...frame, mayRun: false };
+    if (newHosts.length > 0)
+      return { ...frame, verb: `Add ${pluralizeWithCommas(newHosts.length, 'host')} to the fleet` };
     const that = `${deletes.length === 1 ? 'its' : 'their'} data will be deleted`;
     return {
       ...frame,
@@ -130,7 +133,7 @@ function FilePlanView({ plan }: { plan: ClusterFilePlan }) {
   return (
     <div className="grid gap-3" data-testid="file-plan">
       <RefusalsAndWarnings refusals={refusals} warnings={plan.warnings} remedies={plan.remedies} />
-      {refusals.length === 0 && hasNothingToDo(plan) && (
+      {refusals.length === 0 && isClusterFilePlanEmpty(plan) && (
         <p className="font-semibold">Nothing to do: {name} already matches the file.</p>
       )}
       {describeToleratedLosses(plan).map((text) => (
@@ -162,7 +165,7 @@ function FilePlanView({ plan }: { plan: ClusterFilePlan }) {
                 <Collapsible title="Details">
                   <div className="grid gap-3">
                     {quorums.length > 0 && <QuorumTable quorums={quorums} />}
-                    <OrderedSteps runs={runs} />
+                    <ChangeStepList runs={runs} />
                   </div>
                 </Collapsible>
               )}

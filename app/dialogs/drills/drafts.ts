@@ -17,16 +17,16 @@ export type DrillDrafts = z.infer<typeof drillDraftsSchema>;
 
 export const drillDrafts = persistedStore('drillDrafts', drillDraftsSchema, { opened: null, texts: [] });
 
-export function changeDrafts(change: Partial<DrillDrafts>): void {
+export function updateDrillDrafts(change: Partial<DrillDrafts>): void {
   drillDrafts.set({ ...drillDrafts.get(), ...change });
 }
 
 /** `text` null: forgets the changes. */
-export function setDraft(key: string, text: string | null, base?: string): void {
+export function setDrillDraft(key: string, text: string | null, base?: string): void {
   const texts = new Map(drillDrafts.get().texts);
   if (text === null) texts.delete(key);
   else texts.set(key, { text, base: texts.get(key)?.base ?? base });
-  changeDrafts({ texts: [...texts] });
+  updateDrillDrafts({ texts: [...texts] });
 }
 
 export const getDrillDraft = (key: string) => new Map(drillDrafts.get().texts).get(key);
@@ -44,10 +44,10 @@ expect:
 `;
 
 /** Opens a text that is not in the library. */
-export function openNewDraft(text = TEMPLATE): void {
+export function openNewDrillDraft(text = TEMPLATE): void {
   const texts = new Map(drillDrafts.get().texts);
   let number = 1;
   while (![undefined, text].includes(texts.get(`draft ${number}`)?.text)) number++;
-  setDraft(`draft ${number}`, text);
-  changeDrafts({ opened: `draft ${number}` });
+  setDrillDraft(`draft ${number}`, text);
+  updateDrillDrafts({ opened: `draft ${number}` });
 }

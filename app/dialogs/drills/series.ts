@@ -2,7 +2,7 @@
 import { type DrillRequest, seedOfRepetition } from '../../../electron/contract/drills.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
 import { waitForOperation } from '../../live/operations.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { failureOf } from '../../state/failure.ts';
 import { createStore } from '../../state/store.ts';
 
@@ -30,13 +30,13 @@ export function updateDrillSeries(clusterId: string, change: Partial<DrillSeries
 }
 
 /** The tab shows the last result in place of the editor until it is dismissed. */
-export function dismissEndedSeries(clusterId: string): void {
+export function dismissEndedDrillSeries(clusterId: string): void {
   if (drillSeriesByCluster.get()[clusterId]?.state === 'ended') updateDrillSeries(clusterId, null);
 }
 
 /** Resolves when the first run has started, and rejects if that is refused. */
 export async function startDrillSeries(order: DrillRequest, runs: number): Promise<void> {
-  const { operationId } = await calls.drills.run.call(order);
+  const { operationId } = await engineCalls.drills.run.call(order);
   const series: DrillSeries = { firstSeed: order.seed, runs, passed: 0, operationId, state: 'running', refused: null };
   drillSeriesByCluster.set({ ...drillSeriesByCluster.get(), [order.clusterId]: series });
   void goOn(order, series);
@@ -49,7 +49,7 @@ async function goOn(order: DrillRequest, { runs, operationId: first }: DrillSeri
     for (let passed = 1, operationId = first; (await waitForOperation(operationId)).state === 'succeeded'; passed++) {
       updateDrillSeries(clusterId, { passed });
       if (passed === runs || drillSeriesByCluster.get()[clusterId]?.state !== 'running') break;
-      ({ operationId } = await calls.drills.run.call({ ...order, seed: seedOfRepetition(order.seed, passed) }));
+      ({ operationId } = await engineCalls.drills.run.call({ ...order, seed: seedOfRepetition(order.seed, passed) }));
       updateDrillSeries(clusterId, { operationId });
     }
     updateDrillSeries(clusterId, { state: 'ended' });

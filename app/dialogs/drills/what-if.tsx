@@ -4,19 +4,19 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { X } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { useState } from 'react';
-import { type Columns } from '../../../electron/contract/tables.ts';
+import { type TableColumns } from '../../../electron/contract/tables.ts';
 import {
-  type VariantResult,
-  variantResultColumns,
+  type WhatIfVariantResult,
+  whatIfResultColumns,
   simulationWarnings,
-  MAX_VARIANTS,
+  MAX_WHAT_IF_VARIANTS,
   parseVariantChange,
   type WhatIfVariant,
-  variantTimes,
+  whatIfDurationFields,
   variantTitle,
   type WhatIfRequest,
 } from '../../../electron/contract/what-if.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
@@ -28,10 +28,13 @@ import { Table } from '../../ui/table.tsx';
 const tones = { yes: 'text-bad', sometimes: 'text-warn', no: 'text-ok', unknown: 'text-unknown' };
 
 /** `stoppedMs`: for how long writes stopped in the incident that the drill imitates. */
-export function WhatIfPanel({ given, stoppedMs = null }: { given: WhatIfRequest; stoppedMs?: number | null }) {
+export function DrillWhatIfPanel({ given, stoppedMs = null }: { given: WhatIfRequest; stoppedMs?: number | null }) {
   const [chosen, setChosen] = useState<WhatIfVariant[]>();
   const { data, error, isFetching } = useQuery(
-    calls.drills.whatIf.queryOptions({ input: { ...given, variants: chosen }, placeholderData: keepPreviousData }),
+    engineCalls.drills.whatIf.queryOptions({
+      input: { ...given, variants: chosen },
+      placeholderData: keepPreviousData,
+    }),
   );
   const { answers: known = [], limits = [] } = data ?? {};
   const variants = chosen ?? known.slice(1).map(({ variant }) => variant);
@@ -73,7 +76,7 @@ export function WhatIfPanel({ given, stoppedMs = null }: { given: WhatIfRequest;
       ))}
       {(data || chosen) && (
         <VariantForm
-          isFull={variants.length >= MAX_VARIANTS}
+          isFull={variants.length >= MAX_WHAT_IF_VARIANTS}
           onAdd={(added) => setChosen([...without(variantTitle(added)), added])}
         />
       )}
@@ -86,16 +89,14 @@ export function WhatIfPanel({ given, stoppedMs = null }: { given: WhatIfRequest;
   );
 }
 
-const toneOf = ({ figures }: VariantResult) => tones[figures?.writesStop ?? 'unknown'];
+const toneOf = ({ figures }: WhatIfVariantResult) => tones[figures?.writesStop ?? 'unknown'];
 
-const columnsUpTo = (longestMs: number): Columns<VariantResult, ReactNode> => ({
-  ...variantResultColumns,
-  'writes stop': (one) => (
-    <b className={cn('font-semibold', toneOf(one))}>{variantResultColumns['writes stop'](one)}</b>
-  ),
+const columnsUpTo = (longestMs: number): TableColumns<WhatIfVariantResult, ReactNode> => ({
+  ...whatIfResultColumns,
+  'writes stop': (one) => <b className={cn('font-semibold', toneOf(one))}>{whatIfResultColumns['writes stop'](one)}</b>,
   'write downtime': (one) => (
     <>
-      <span className="inline-block min-w-14 pr-2">{variantResultColumns['write downtime'](one)}</span>
+      <span className="inline-block min-w-14 pr-2">{whatIfResultColumns['write downtime'](one)}</span>
       <span aria-hidden className={cn('inline-block w-32', toneOf(one))}>
         <span
           className="block h-2 rounded-xs bg-current"
@@ -106,7 +107,7 @@ const columnsUpTo = (longestMs: number): Columns<VariantResult, ReactNode> => ({
   ),
 });
 
-const fields = Object.entries({ nodes: { label: 'Nodes' }, leader: { label: 'Leader' }, ...variantTimes });
+const fields = Object.entries({ nodes: { label: 'Nodes' }, leader: { label: 'Leader' }, ...whatIfDurationFields });
 
 /** The fields for one more variant of a cluster. An empty field changes nothing. */
 function VariantForm({ isFull, onAdd }: { isFull: boolean; onAdd: (variant: WhatIfVariant) => void }) {
@@ -121,7 +122,9 @@ function VariantForm({ isFull, onAdd }: { isFull: boolean; onAdd: (variant: What
     else Object.assign(variant, change);
   }
   if (isFull)
-    return <p className="text-xs text-faint">The limit is {MAX_VARIANTS} variants. Remove one to add another.</p>;
+    return (
+      <p className="text-xs text-faint">The limit is {MAX_WHAT_IF_VARIANTS} variants. Remove one to add another.</p>
+    );
   return (
     <form
       className="grid grid-cols-[repeat(6,minmax(0,1fr))_auto] items-start gap-2"

@@ -1,16 +1,16 @@
 import { useMutation } from '@tanstack/react-query';
 import { Check, ChevronRight, CircleHelp, TriangleAlert, X } from 'lucide-react';
 import { useEffect, useState } from 'react';
-import { type CheckFix, type CheckItem, checkTitle } from '../../../electron/contract/checks.ts';
+import { type HostCheckFix, type HostCheckResult, hostCheckTitle } from '../../../electron/contract/checks.ts';
 import { useOperation } from '../../live/operations.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { Prose } from '../../ui/prose.tsx';
+import { TextWithInlineCode } from '../../ui/prose.tsx';
 import { OperationProgress } from '../operation-progress.tsx';
 
-export const verdictStyles = {
+export const hostCheckVerdictStyles = {
   pass: { icon: Check, tone: 'text-ok' },
   warn: { icon: TriangleAlert, tone: 'text-warn' },
   fail: { icon: X, tone: 'text-bad' },
@@ -18,21 +18,21 @@ export const verdictStyles = {
 } as const;
 
 /** Results of a host check, with next steps for problems. `onFixed` is called after a fix, to check again. */
-export function CheckList(props: { hostId: string; items: readonly CheckItem[]; onFixed: () => void }) {
+export function HostCheckResults(props: { hostId: string; items: readonly HostCheckResult[]; onFixed: () => void }) {
   return (
     <ul className="overflow-hidden rounded-lg border border-line" aria-label="Check">
       {props.items.map((item) => {
-        const { icon: Icon, tone } = verdictStyles[item.verdict];
+        const { icon: Icon, tone } = hostCheckVerdictStyles[item.verdict];
         return (
           <li key={item.check} className="grid grid-cols-[18px_130px_1fr] gap-2 px-3 py-1.5 not-first:border-t">
             <span>
               <Icon aria-hidden className={cn('mt-0.5 size-4', tone)} />
               <span className="sr-only">{item.verdict}: </span>
             </span>
-            <span className="font-medium">{checkTitle(item.check)}</span>
+            <span className="font-medium">{hostCheckTitle(item.check)}</span>
             <span className="min-w-0 text-dim">
               <span className="break-words">{item.found}</span>
-              {item.nextStep !== null && <Prose className="block text-text" text={item.nextStep} />}
+              {item.nextStep !== null && <TextWithInlineCode className="block text-text" text={item.nextStep} />}
               {item.fix !== null && (
                 <CheckFixView hostId={props.hostId} check={item.check} fix={item.fix} onFixed={props.onFixed} />
               )}
@@ -45,10 +45,10 @@ export function CheckList(props: { hostId: string; items: readonly CheckItem[]; 
 }
 
 /** Offers to fix a problem on a host. Shows the exact commands and how to undo them, then runs them. */
-function CheckFixView(props: { hostId: string; check: string; fix: CheckFix; onFixed: () => void }) {
+function CheckFixView(props: { hostId: string; check: string; fix: HostCheckFix; onFixed: () => void }) {
   const { hostId, check, fix, onFixed } = props;
   const [open, setOpen] = useState(false);
-  const fixing = useMutation(calls.hosts.fix.mutationOptions());
+  const fixing = useMutation(engineCalls.hosts.fix.mutationOptions());
   const operation = useOperation(fixing.data?.operationId ?? null);
   const state = operation?.state;
   useEffect(() => {

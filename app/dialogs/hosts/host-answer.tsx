@@ -3,7 +3,7 @@ import { useMutation } from '@tanstack/react-query';
 import { Fingerprint, KeyRound } from 'lucide-react';
 import { useState } from 'react';
 import type { HostView } from '../../../electron/contract/model.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { HostReachability } from '../../ui/condition.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
@@ -12,8 +12,8 @@ import { loginProblemOf } from '../../words/login-problem.ts';
 
 export function HostLoginPrompt({ host }: { host: HostView }) {
   const [secret, setSecret] = useState('');
-  const trust = useMutation(calls.hosts.trustKey.mutationOptions());
-  const logIn = useMutation(calls.hosts.provideSecret.mutationOptions({ onSuccess: () => setSecret('') }));
+  const trust = useMutation(engineCalls.hosts.trustKey.mutationOptions());
+  const logIn = useMutation(engineCalls.hosts.provideSecret.mutationOptions({ onSuccess: () => setSecret('') }));
   const { state, offeredKey, failure: why } = host.reachability;
 
   const { hostId } = host;
@@ -81,7 +81,7 @@ export function HostLoginPrompt({ host }: { host: HostView }) {
 }
 
 /** A host that was just added, with what it still needs from the operator. */
-export function AddedHost({ host }: { host: HostView }) {
+export function AddedHostStatus({ host }: { host: HostView }) {
   const { state, failure } = host.reachability;
   return (
     <div className="grid gap-2" data-testid="new-host">

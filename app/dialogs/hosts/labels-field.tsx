@@ -1,8 +1,8 @@
-import { readLabels } from '../../../electron/contract/labels.ts';
+import { parseLabelList } from '../../../electron/contract/labels.ts';
 import { TextField } from '../../ui/field.tsx';
 
-export function LabelsField({ text, onChange }: { text: string; onChange: (text: string) => void }) {
-  const labels = readLabels(text);
+export function HostLabelsField({ text, onChange }: { text: string; onChange: (text: string) => void }) {
+  const labels = parseLabelList(text);
   return (
     <TextField
       label="Labels"

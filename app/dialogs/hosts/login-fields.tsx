@@ -1,16 +1,22 @@
 /** Fields for a host's name, address and login. */
-import { networkFields, networkTexts } from '../../../electron/contract/host-network.ts';
+import { hostNetworkFields, hostNetworkFieldTexts } from '../../../electron/contract/host-network.ts';
 import { SelectField, TextField } from '../../ui/field.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import { type FormFields } from '../../ui/use-form.ts';
-import type { LoginForm } from './login-form.ts';
+import type { HostLoginForm } from './login-form.ts';
 
 export const sshTransports = [
   { value: 'builtin', label: "Synod's built-in SSH client" },
   { value: 'openssh', label: "this computer's ssh, for SSH certificates and hardware keys" },
 ];
 
-export function LoginFields({ form, keyProblem }: { form: FormFields<LoginForm>; keyProblem?: string | undefined }) {
+export function HostLoginFields({
+  form,
+  keyProblem,
+}: {
+  form: FormFields<HostLoginForm>;
+  keyProblem?: string | undefined;
+}) {
   const { field, values } = form;
   return (
     <div className="grid grid-cols-6 gap-3">
@@ -62,11 +68,11 @@ export function LoginFields({ form, keyProblem }: { form: FormFields<LoginForm>;
         <Collapsible
           title="Peer and client addresses"
           testId="host-network"
-          startsOpen={networkFields.some((name) => values[name] !== '')}
+          startsOpen={hostNetworkFields.some((name) => values[name] !== '')}
         >
           <div className="grid grid-cols-2 gap-3">
-            {networkFields.map((name) => {
-              const { label, meaning, standard } = networkTexts[name];
+            {hostNetworkFields.map((name) => {
+              const { label, meaning, standard } = hostNetworkFieldTexts[name];
               return <TextField key={name} label={label} hint={`${meaning}. Empty: ${standard}`} {...field(name)} />;
             })}
           </div>

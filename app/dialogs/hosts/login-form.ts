@@ -2,19 +2,19 @@
 import { addressInputSchema } from '../../../electron/contract/address.ts';
 import type { HostChange } from '../../../electron/contract/host-change.ts';
 import {
-  networkInputSchema,
-  type NetworkChange,
-  networkFields,
-  networkOf,
+  hostNetworkInputSchema,
+  type HostNetworkChange,
+  hostNetworkFields,
+  hostNetworkOf,
 } from '../../../electron/contract/host-network.ts';
 import { jumpHostsInputSchema, type HostAuth } from '../../../electron/contract/login.ts';
 import type { HostView, NewHost } from '../../../electron/contract/model.ts';
 import { type RejectField } from '../../ui/use-form.ts';
-import { nameProblem, portProblem } from '../field-problems.ts';
+import { nameFieldProblem, portFieldProblem } from '../field-problems.ts';
 
 /** An empty field means its default. */
-export const blankNetworkForm = { peerAddress: '', clientAddress: '', listenPeer: '', listenClient: '' };
-export const blankLoginForm = {
+export const blankHostNetworkForm = { peerAddress: '', clientAddress: '', listenPeer: '', listenClient: '' };
+export const blankHostLoginForm = {
   name: '',
   address: '',
   port: '22',
@@ -23,16 +23,16 @@ export const blankLoginForm = {
   keyPath: '',
   transport: 'builtin',
   via: '',
-  ...blankNetworkForm,
+  ...blankHostNetworkForm,
 };
-export type LoginForm = typeof blankLoginForm;
+export type HostLoginForm = typeof blankHostLoginForm;
 
-export function loginFormOf(host: HostView): LoginForm {
+export function hostLoginFormOf(host: HostView): HostLoginForm {
   const { name, address, port, user, auth, transport, via } = host;
-  const network = Object.fromEntries(networkFields.map((field) => [field, host[field] ?? '']));
+  const network = Object.fromEntries(hostNetworkFields.map((field) => [field, host[field] ?? '']));
   const keyPath = auth.kind === 'key' ? auth.path : '';
   return {
-    ...blankLoginForm,
+    ...blankHostLoginForm,
     ...network,
     name,
     address,
@@ -45,30 +45,34 @@ export function loginFormOf(host: HostView): LoginForm {
   };
 }
 
-const schemas = { ...networkInputSchema.shape, address: addressInputSchema, via: jumpHostsInputSchema };
+const schemas = { ...hostNetworkInputSchema.shape, address: addressInputSchema, via: jumpHostsInputSchema };
 
 /** null: a field is missing. */
 export function newHostFromForm(
-  form: LoginForm,
-  reject: RejectField<LoginForm>,
+  form: HostLoginForm,
+  reject: RejectField<HostLoginForm>,
 ): (NewHost & { via: string | null }) | null {
   const { name, user, port } = form;
   const address = form.address.trim();
-  reject('name', nameProblem(name));
-  reject('port', portProblem(port));
-  for (const field of ['address', 'via', ...networkFields] as const)
+  reject('name', nameFieldProblem(name));
+  reject('port', portFieldProblem(port));
+  for (const field of ['address', 'via', ...hostNetworkFields] as const)
     if (form[field].trim() !== '')
       reject(field, schemas[field].safeParse(form[field].trim()).error?.issues[0]?.message);
   const needed = [name, address, user, port, form.auth === 'key' ? form.keyPath : 'none'];
   if (needed.includes('')) return null;
   const transport = form.transport === 'openssh' ? 'openssh' : 'builtin';
   const via = form.via.trim() === '' ? null : form.via.trim();
-  const network = networkOf(networkIn(form));
+  const network = hostNetworkOf(networkIn(form));
   return { name, address, port: Number(port), user, auth: authOf(form), transport, via, ...network };
 }
 
 /** The changed fields. null: nothing has changed, or a field is missing. */
-export function hostChangeFromForm(host: HostView, form: LoginForm, reject: RejectField<LoginForm>): HostChange | null {
+export function hostChangeFromForm(
+  host: HostView,
+  form: HostLoginForm,
+  reject: RejectField<HostLoginForm>,
+): HostChange | null {
   const login = newHostFromForm(form, reject);
   if (login === null) return null;
   const changed = Object.entries({ ...login, ...networkIn(form) }).filter(
@@ -77,11 +81,11 @@ export function hostChangeFromForm(host: HostView, form: LoginForm, reject: Reje
   return changed.length === 0 ? null : { hostId: host.hostId, ...Object.fromEntries(changed) };
 }
 
-function networkIn(form: LoginForm): NetworkChange {
-  return Object.fromEntries(networkFields.map((field) => [field, form[field].trim() || null]));
+function networkIn(form: HostLoginForm): HostNetworkChange {
+  return Object.fromEntries(hostNetworkFields.map((field) => [field, form[field].trim() || null]));
 }
 
-function authOf(form: LoginForm): HostAuth {
+function authOf(form: HostLoginForm): HostAuth {
   if (form.auth === 'key') return { kind: 'key', path: form.keyPath };
   if (form.auth === 'agent') return { kind: 'agent' };
   return form.auth === 'password' ? { kind: 'password' } : { kind: 'default' };

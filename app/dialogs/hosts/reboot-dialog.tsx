@@ -1,23 +1,23 @@
 import type { ReactNode } from 'react';
-import { formatList, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { maintenanceBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
+import { formatList, pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { maintenanceTtlBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
 import { rebootWaitBounds } from '../../../electron/contract/maintenance.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
-import { readDuration } from '../../../electron/contract/quantities.ts';
-import { calls } from '../../state/calls.ts';
-import { CheckField } from '../../ui/check-field.tsx';
+import { parseDurationInput } from '../../../electron/contract/quantities.ts';
+import { engineCalls } from '../../state/calls.ts';
+import { CheckboxField } from '../../ui/check-field.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { useForm } from '../../ui/use-form.ts';
 import { ChangeDialog } from '../change-dialog.tsx';
-import { stepsPreview } from '../steps-preview.tsx';
+import { stepsPreviewConfig } from '../steps-preview.tsx';
 
 /** `children`: a choice of the hosts. */
-export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () => void; children?: ReactNode }) {
+export function HostRebootDialog(props: { hosts: readonly HostView[]; onClose: () => void; children?: ReactNode }) {
   const { hosts, children } = props;
   const form = useForm({ command: '', allowsDegraded: false, duration: '1h', wait: '15m' }, (values, reject) => {
-    const forMs = readDuration(values.duration, { ...maintenanceBounds, step: 1 });
+    const forMs = parseDurationInput(values.duration, { ...maintenanceTtlBounds, step: 1 });
     if (typeof forMs !== 'number') return reject('duration', forMs.message);
-    const waitMs = readDuration(values.wait, { ...rebootWaitBounds, step: 1 });
+    const waitMs = parseDurationInput(values.wait, { ...rebootWaitBounds, step: 1 });
     if (typeof waitMs !== 'number') return reject('wait', waitMs.message);
     return { forMs, waitMs, command: values.command.trim() || null, allowsDegraded: values.allowsDegraded };
   });
@@ -27,14 +27,14 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
     <ChangeDialog
       onClose={props.onClose}
       title={children ? 'Reboot hosts one at a time' : `Reboot ${names}`}
-      verb={`Reboot ${hosts.length === 1 ? names : plural(hosts.length, 'host')}`}
+      verb={`Reboot ${hosts.length === 1 ? names : pluralizeWithCommas(hosts.length, 'host')}`}
       variant="danger"
       size={children ? 'lg' : 'md'}
       mayRun={hosts.length > 0 && localNames.length === 0}
       asksWhy
       order={form.order && { kind: 'reboot' as const, hostIds: hosts.map(({ hostId }) => hostId), ...form.order }}
-      preview={stepsPreview}
-      run={(order, { why }) => calls.maintenance.reboot.call({ ...order, why })}
+      preview={stepsPreviewConfig}
+      run={(order, { why }) => engineCalls.maintenance.reboot.call({ ...order, why })}
     >
       <p>
         Before each reboot, Synod waits until every cluster can keep its quorum without that host. Synod then runs any
@@ -65,7 +65,7 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
           {...form.field('wait')}
         />
       </div>
-      <CheckField
+      <CheckboxField
         label="Allow a degraded cluster"
         hint="Reboots a host even if another node is down, as long as a quorum remains."
         {...form.check('allowsDegraded')}

@@ -1,11 +1,11 @@
 /** A change of a cluster's members: form, preview, then progress. */
 import type { ClusterView } from '../../../electron/contract/model.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { ACCEPT_OUTAGE_LABEL, ChangeDialog } from '../change-dialog.tsx';
-import { MembersFormView, type MembersKind, useMembersForm } from './members-form.tsx';
+import { MembersFormView, type MembersChangeKind, useMembersForm } from './members-form.tsx';
 import { MembersPreviewView } from './members-preview.tsx';
 
-const words: Record<MembersKind, { title: string; run: string; deletes: boolean }> = {
+const words: Record<MembersChangeKind, { title: string; run: string; deletes: boolean }> = {
   add: { title: 'Add a node to', run: 'Add the node', deletes: false },
   remove: { title: 'Remove a node from', run: 'Remove the node and its data', deletes: true },
   replace: { title: 'Replace a node of', run: 'Replace the node', deletes: true },
@@ -13,9 +13,9 @@ const words: Record<MembersKind, { title: string; run: string; deletes: boolean 
 };
 
 /** `nodeId`: the node that is selected at first. */
-export function MembersDialog(props: {
+export function MembersChangeDialog(props: {
   cluster: ClusterView;
-  kind: MembersKind;
+  kind: MembersChangeKind;
   nodeId?: string;
   onClose: () => void;
 }) {
@@ -38,7 +38,7 @@ export function MembersDialog(props: {
       order={form.order}
       preview={{
         button: { label: 'Show the consequences', testId: 'members-show' },
-        ask: calls.clusters.previewMembers.call,
+        ask: engineCalls.clusters.previewMembers.call,
         render: (preview) => <MembersPreviewView preview={preview} />,
         terms: ({ title, stopsWrites }) => ({
           title,
@@ -52,7 +52,13 @@ export function MembersDialog(props: {
         }),
       }}
       run={(change, { shown: { consent, stopsWrites: acceptOutage }, confirmName, why }) =>
-        calls.clusters.changeMembers.call({ change, confirmName: confirmName || null, acceptOutage, consent, why })
+        engineCalls.clusters.changeMembers.call({
+          change,
+          confirmName: confirmName || null,
+          acceptOutage,
+          consent,
+          why,
+        })
       }
     >
       <MembersFormView form={form} cluster={cluster} />

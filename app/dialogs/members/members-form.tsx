@@ -1,12 +1,12 @@
 /** Fields for node, host, data folder and ports, as far as the change needs them. */
-import type { MembersChange } from '../../../electron/contract/members.ts';
+import type { MembershipChange } from '../../../electron/contract/members.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
 import { useHosts } from '../../live/fleet.ts';
-import { CheckField } from '../../ui/check-field.tsx';
+import { CheckboxField } from '../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../ui/field.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import { useForm } from '../../ui/use-form.ts';
-import { folderProblem, portProblem } from '../field-problems.ts';
+import { folderFieldProblem, portFieldProblem } from '../field-problems.ts';
 import { NodePortFields } from '../port-field.tsx';
 
 const nodeLabels = { add: '', remove: 'Node to remove', replace: 'Node to replace', move: 'Node to move' };
@@ -65,7 +65,7 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
           <div className="grid gap-3">
             <FolderField form={form} kept={fields.isStandardFolder ? undefined : oldFolder} />
             {oldFolder !== undefined && fields.folder === '' && (
-              <CheckField
+              <CheckboxField
                 label={`Use the default directory instead of ${oldFolder}`}
                 {...form.check('isStandardFolder')}
               />
@@ -97,7 +97,7 @@ function FolderField({ form, kept }: { form: MembersForm; kept?: string | undefi
   );
 }
 
-export type MembersKind = MembersChange['kind'];
+export type MembersChangeKind = MembershipChange['kind'];
 
 const blank = { nodeId: '', hostId: '', folder: '', peerPort: '', clientPort: '', isStandardFolder: false };
 type MembersFields = typeof blank;
@@ -105,29 +105,29 @@ type MembersFields = typeof blank;
 type MembersForm = ReturnType<typeof useMembersForm>;
 
 /** The form for a change of members, and the request that it produces. */
-export function useMembersForm(kind: MembersKind, { clusterId, nodes }: ClusterView, nodeId: string) {
+export function useMembersForm(kind: MembersChangeKind, { clusterId, nodes }: ClusterView, nodeId: string) {
   const joining = bringsNode(kind) ? nodes.find(({ standing }) => standing !== 'voter') : undefined;
   const initial = { ...blank, nodeId, hostId: joining?.hostId ?? '', folder: joining?.dataFolder ?? '' };
   const form = useForm(initial, (values, reject) => {
-    reject('folder', folderProblem(values.folder));
-    reject('peerPort', portProblem(values.peerPort));
-    reject('clientPort', portProblem(values.clientPort));
+    reject('folder', folderFieldProblem(values.folder));
+    reject('peerPort', portFieldProblem(values.peerPort));
+    reject('clientPort', portFieldProblem(values.clientPort));
     return changeOf(kind, clusterId, values);
   });
   return { ...form, kind };
 }
 
 /** Whether the change concerns an existing node. */
-function isAboutNode(kind: MembersKind): boolean {
+function isAboutNode(kind: MembersChangeKind): boolean {
   return kind !== 'add';
 }
 
 /** Whether the change puts a new node on a host. */
-function bringsNode(kind: MembersKind): boolean {
+function bringsNode(kind: MembersChangeKind): boolean {
   return kind === 'add' || kind === 'replace';
 }
 
-function changeOf(kind: MembersKind, clusterId: string, fields: MembersFields): MembersChange | null {
+function changeOf(kind: MembersChangeKind, clusterId: string, fields: MembersFields): MembershipChange | null {
   const { nodeId, hostId, folder, peerPort, clientPort } = fields;
   if ((isAboutNode(kind) && nodeId === '') || (bringsNode(kind) && hostId === '')) return null;
   const dataFolder = folder === '' ? null : folder;

@@ -1,14 +1,14 @@
 /** The preview of a change of members: refusals, warnings, the quorum at each stage, and the steps. */
 import type { ReactNode } from 'react';
-import type { MembersPreview, QuorumAtStage } from '../../../electron/contract/members.ts';
+import type { MembershipPreview, QuorumAtStage } from '../../../electron/contract/members.ts';
 import { describeToleratedLosses } from '../../../electron/contract/survival.ts';
-import { type Columns } from '../../../electron/contract/tables.ts';
+import { type TableColumns } from '../../../electron/contract/tables.ts';
 import { cn } from '../../ui/class-names.ts';
 import { RefusalsAndWarnings } from '../../ui/objections.tsx';
 import { Table } from '../../ui/table.tsx';
-import { OrderedSteps } from '../ordered-steps.tsx';
+import { ChangeStepList } from '../ordered-steps.tsx';
 
-export function MembersPreviewView({ preview }: { preview: MembersPreview }) {
+export function MembersPreviewView({ preview }: { preview: MembershipPreview }) {
   return (
     <div className="grid gap-3" data-testid="members-preview">
       <RefusalsAndWarnings refusals={preview.refusals} warnings={preview.warnings} remedies={preview.remedies} />
@@ -18,7 +18,7 @@ export function MembersPreviewView({ preview }: { preview: MembersPreview }) {
           {text}
         </p>
       ))}
-      <OrderedSteps runs={preview.runs} />
+      <ChangeStepList runs={preview.runs} />
     </div>
   );
 }
@@ -27,7 +27,7 @@ export function QuorumTable({ quorums }: { quorums: readonly QuorumAtStage[] }) 
   return <Table isBoxed className="tabular-nums" rows={quorums} columns={quorumColumns} />;
 }
 
-const quorumColumns: Columns<QuorumAtStage, ReactNode> = {
+const quorumColumns: TableColumns<QuorumAtStage, ReactNode> = {
   quorum: (one) => one.when,
   voters: (one) => one.voters,
   needed: (one) => one.size,

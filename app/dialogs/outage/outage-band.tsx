@@ -4,14 +4,14 @@ import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { Outage } from '../../live/outages.ts';
 import { useDerivedFromNow } from '../../state/clock.ts';
 import { cn } from '../../ui/class-names.ts';
-import { Prose } from '../../ui/prose.tsx';
+import { TextWithInlineCode } from '../../ui/prose.tsx';
 import { RunbookLink } from '../../ui/runbook-link.tsx';
-import { formatClock, formatZone } from '../../words/format.ts';
+import { formatClock, formatTimeZone } from '../../words/format.ts';
 import { recommendedActionFor } from './recommended-action.ts';
 import { RemedyButtons } from './remedy-buttons.tsx';
-import { isTrialDown, RestartTrial } from './restart-trial.tsx';
+import { isTrialClusterDown, RestartTrialPrompt } from './restart-trial.tsx';
 
-export function OutageBand({ cluster, outage }: { cluster: ClusterView; outage: Outage }) {
+export function OutageBanner({ cluster, outage }: { cluster: ClusterView; outage: Outage }) {
   const { level, headline, detail } = cluster.health;
   const { cause, nextStep, actions, runbook } = recommendedActionFor(cluster);
   const isCertain = level === 'bad';
@@ -35,9 +35,9 @@ export function OutageBand({ cluster, outage }: { cluster: ClusterView; outage: 
         {outage.isStartKnown && <OutageSince at={outage.sinceUnixMs} />}
       </p>
       <p className="font-medium">{cause ?? detail}</p>
-      {nextStep !== null && <Prose className="block text-dim" text={nextStep} />}
+      {nextStep !== null && <TextWithInlineCode className="block text-dim" text={nextStep} />}
       <div className="flex flex-wrap items-center gap-2">
-        {isTrialDown(cluster) && <RestartTrial cluster={cluster} />}
+        {isTrialClusterDown(cluster) && <RestartTrialPrompt cluster={cluster} />}
         <RemedyButtons actions={actions} />
         {runbook !== undefined && <RunbookLink runbook={runbook} isShort />}
       </div>
@@ -49,7 +49,7 @@ export function OutageSince({ at }: { at: number }) {
   const lasted = useDerivedFromNow((now) => formatDuration(Math.max(1000, Math.floor((now - at) / 1000) * 1000)));
   return (
     <span className="text-sm whitespace-nowrap text-dim">
-      since {formatClock(at)} {formatZone(at)}, for {lasted}
+      since {formatClock(at)} {formatTimeZone(at)}, for {lasted}
     </span>
   );
 }

@@ -3,10 +3,10 @@ import type { Runbook } from '../../../cluster-node/shared/contract/common/runbo
 import { formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { type ClusterView, mayBeActiveFault } from '../../../electron/contract/model.ts';
 import type { Remedy } from '../../../electron/contract/remedies.ts';
-import { goTo } from '../../route/router.ts';
+import { goToRoute } from '../../route/router.ts';
 import { type RemedyAction, remedyActionsOf } from '../remedy-actions.ts';
 import { openActionDialog } from '../requests.ts';
-import { isTrialDown } from './restart-trial.tsx';
+import { isTrialClusterDown } from './restart-trial.tsx';
 
 type MarkedAction = RemedyAction & { readonly testId: string };
 
@@ -27,7 +27,8 @@ const TEST_IDS: Partial<Record<Remedy['kind'], string>> = { healFaults: 'heal-al
 
 export function recommendedActionFor(cluster: ClusterView): RecommendedAction {
   const { diagnoses = [], health, wayOut, change, hasLostMajority } = cluster;
-  if (isTrialDown(cluster)) return { cause: TRIAL_DOWN, nextStep: 'Start the hosts.', actions: [], runbook: undefined };
+  if (isTrialClusterDown(cluster))
+    return { cause: TRIAL_DOWN, nextStep: 'Start the hosts.', actions: [], runbook: undefined };
   const remedies = wayOut?.remedies ?? [];
   const isOfChange = wayOut?.isOfChange === true;
   const always: Remedy[] = [
@@ -47,7 +48,7 @@ export function recommendedActionFor(cluster: ClusterView): RecommendedAction {
     cluster.unfinished.length === 0 &&
     actions.length === 0
   ) {
-    const run = () => goTo({ screen: 'host', hostId: overload.hostIds[0] ?? '', tab: 'overview' });
+    const run = () => goToRoute({ screen: 'host', hostId: overload.hostIds[0] ?? '', tab: 'overview' });
     const action = {
       label: overload.hostIds.length === 1 ? 'Go to the host' : 'Go to the first host',
       run,

@@ -1,12 +1,12 @@
 import { useMutation } from '@tanstack/react-query';
 import { Play } from 'lucide-react';
 import type { ClusterView } from '../../../electron/contract/model.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 
 /** The trial's hosts are processes on this computer, so they end when it shuts down. */
-export function isTrialDown({ origin, nodes, diagnoses = [], health }: ClusterView): boolean {
+export function isTrialClusterDown({ origin, nodes, diagnoses = [], health }: ClusterView): boolean {
   const isOutOfSight = health.level === 'unknown' && diagnoses.some(({ kind }) => kind === 'notReporting');
   return (
     origin === 'lab' &&
@@ -15,8 +15,8 @@ export function isTrialDown({ origin, nodes, diagnoses = [], health }: ClusterVi
   );
 }
 
-export function RestartTrial({ cluster }: { cluster: ClusterView }) {
-  const up = useMutation(calls.lab.up.mutationOptions());
+export function RestartTrialPrompt({ cluster }: { cluster: ClusterView }) {
+  const up = useMutation(engineCalls.lab.up.mutationOptions());
   const start = () => up.mutate({ hosts: new Set(cluster.nodes.map(({ hostId }) => hostId)).size });
   return (
     <div className="grid gap-2">

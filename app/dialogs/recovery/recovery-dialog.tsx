@@ -1,18 +1,18 @@
 /** Recovers a cluster from a lost majority: the data loss report, the confirmation, then the progress. */
 import { useState } from 'react';
 import type { DataLossReport, RecoveredNode } from '../../../electron/contract/recovery.ts';
-import { recoveredColumns } from '../../../electron/contract/tables.ts';
+import { recoveredNodeColumns } from '../../../electron/contract/tables.ts';
 import { useCluster } from '../../live/fleet.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
-import { CheckField } from '../../ui/check-field.tsx';
+import { CheckboxField } from '../../ui/check-field.tsx';
 import { RefusalsAndWarnings } from '../../ui/objections.tsx';
 import { Table } from '../../ui/table.tsx';
 import { ChangeDialog } from '../change-dialog.tsx';
-import { OrderedSteps } from '../ordered-steps.tsx';
+import { ChangeStepList } from '../ordered-steps.tsx';
 import { type ClusterDialogProps } from '../requests.ts';
 
-export function RecoveryDialog({ clusterId, onClose }: { clusterId: string; onClose: () => void }) {
+export function RecoverClusterDialog({ clusterId, onClose }: { clusterId: string; onClose: () => void }) {
   const cluster = useCluster(clusterId);
   return cluster && <RecoveryOf key={cluster.clusterId} cluster={cluster} onClose={onClose} />;
 }
@@ -33,7 +33,7 @@ function RecoveryOf({ cluster: { clusterId, name, remedies }, onClose }: Cluster
       asksWhy
       order={{ clusterId, without }}
       preview={{
-        ask: calls.recoveries.preview.call,
+        ask: engineCalls.recoveries.preview.call,
         busy: 'Reading the disks without making changes…',
         terms: ({ title, losesAll }) => ({
           title,
@@ -44,9 +44,9 @@ function RecoveryOf({ cluster: { clusterId, name, remedies }, onClose }: Cluster
             <NodesLeft nodes={found.nodes} without={without} onWithout={setWithout} />
             {found.account !== null && <AccountView account={found.account} />}
             <RefusalsAndWarnings {...found} />
-            {found.refusals.length === 0 && <OrderedSteps runs={found.runs} />}
+            {found.refusals.length === 0 && <ChangeStepList runs={found.runs} />}
             {found.refusals.length === 0 && found.savesMemory && !found.losesAll && (
-              <CheckField
+              <CheckboxField
                 label="Continue even if writes that exist only in memory cannot be saved"
                 hint="A running node holds writes that are on none of the remaining disks. Synod tries to save them first, and by default stops the recovery if it cannot. If you continue instead, those writes are lost."
                 checked={disksSuffice}
@@ -62,7 +62,7 @@ function RecoveryOf({ cluster: { clusterId, name, remedies }, onClose }: Cluster
       ) => {
         const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
         const acceptLoss = losesAll || (savesMemory && disksSuffice);
-        return calls.recoveries.run.call({
+        return engineCalls.recoveries.run.call({
           ...order,
           survivors,
           acceptLoss,
@@ -84,7 +84,7 @@ function NodesLeft(props: {
 }) {
   const { nodes, without, onWithout } = props;
   // Move the column `afterwards` to the end, next to the buttons that change it.
-  const { afterwards, ...facts } = recoveredColumns;
+  const { afterwards, ...facts } = recoveredNodeColumns;
   const hasChoice = nodes.filter(({ survives }) => survives).length > 1;
   return (
     <Table

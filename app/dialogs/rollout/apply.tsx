@@ -1,14 +1,14 @@
 /** Applies exactly the plan that was shown, by its hash. If hosts have changed since, the engine refuses. */
-import type { ClusterPlan, ClusterRequest } from '../../../electron/contract/clusters.ts';
+import type { ClusterPlan, NewClusterRequest } from '../../../electron/contract/clusters.ts';
 import type { Consent } from '../../../electron/contract/consent.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
-import { ACCEPT_OUTAGE_LABEL, type PreviewConfig } from '../change-dialog.tsx';
+import { ACCEPT_OUTAGE_LABEL, type ChangePreviewConfig } from '../change-dialog.tsx';
 import { openClusterDialog } from '../requests.ts';
 import { PlanView } from './plan-view.tsx';
 
-export const planPreview: PreviewConfig<ClusterRequest | { clusterId: string }, ClusterPlan> = {
-  ask: calls.clusters.plan.call,
+export const planPreviewConfig: ChangePreviewConfig<NewClusterRequest | { clusterId: string }, ClusterPlan> = {
+  ask: engineCalls.clusters.plan.call,
   busy: 'Checking the hosts without making changes…',
   render: (plan) => <PlanView plan={plan} />,
   terms: ({ hash, stopsWrites = false }) => ({
@@ -21,7 +21,7 @@ export const planPreview: PreviewConfig<ClusterRequest | { clusterId: string }, 
 export function applyPlan({ name, hash, downgrade }: ClusterPlan, why: string | null, consent?: Consent) {
   // Without a hash, the engine would do whatever is necessary now.
   if (hash === null) throw new Error('a refused plan cannot be applied');
-  return calls.clusters.apply.call({ name, plan: hash, why, consent, acceptDowngrade: downgrade });
+  return engineCalls.clusters.apply.call({ name, plan: hash, why, consent, acceptDowngrade: downgrade });
 }
 
 export const PLAN_REMAINING_LABEL = 'Plan the remaining steps';

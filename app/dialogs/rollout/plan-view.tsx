@@ -1,17 +1,17 @@
 /** A plan: refusals, warnings, and the steps on each host with their diffs. */
 import { ChevronRight } from 'lucide-react';
 import { useState } from 'react';
-import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterPlan } from '../../../electron/contract/clusters.ts';
 import type { HostPlan } from '../../../electron/contract/plan.ts';
 import { describeToleratedLosses } from '../../../electron/contract/survival.ts';
-import { withBreakPoints } from '../../ui/breakable.tsx';
+import { withLineBreakHints } from '../../ui/breakable.tsx';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { RefusalsAndWarnings } from '../../ui/objections.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
-import { Swatch } from '../../ui/swatch.tsx';
-import { OrderedSteps } from '../ordered-steps.tsx';
+import { NodeColourSwatch } from '../../ui/swatch.tsx';
+import { ChangeStepList } from '../ordered-steps.tsx';
 
 export function PlanView({ plan }: { plan: ClusterPlan }) {
   const [shownId, setShownId] = useState<string | null>(null);
@@ -32,7 +32,7 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
           <b className="font-semibold" data-testid="plan-summary">
             {plan.changes === 0
               ? 'Nothing to do: no host needs changes.'
-              : `${plural(plan.changes, 'change')} on ${plural(plan.hosts.filter((host) => host.steps.length > 0).length, 'host')}.`}
+              : `${pluralizeWithCommas(plan.changes, 'change')} on ${pluralizeWithCommas(plan.hosts.filter((host) => host.steps.length > 0).length, 'host')}.`}
           </b>{' '}
           <span className="text-dim">
             {plan.changes > 0 &&
@@ -42,7 +42,7 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
           </span>
         </p>
       )}
-      {!isDone && <OrderedSteps runs={plan.runs} />}
+      {!isDone && <ChangeStepList runs={plan.runs} />}
       {!isDone && (
         <div className="grid grid-cols-[250px_minmax(0,1fr)] items-start gap-3">
           <fieldset className="grid gap-1" aria-label="Hosts in the plan">
@@ -59,7 +59,7 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
                   plan.hash !== null && 'hover:bg-raise',
                 )}
               >
-                <Swatch memberSlot={index + 1} />
+                <NodeColourSwatch memberSlot={index + 1} />
                 <span className="min-w-0 truncate font-medium">{member.host}</span>
                 <span className="text-xs text-dim">{countOf(plan, member.hostId)}</span>
                 <span className="col-start-2 col-end-4 truncate text-xs text-faint">
@@ -77,7 +77,7 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
 
 function countOf(plan: ClusterPlan, hostId: string): string {
   const count = plan.hosts.find((host) => host.hostId === hostId)?.steps.length;
-  return count === undefined ? '' : count === 0 ? 'no changes' : plural(count, 'change');
+  return count === undefined ? '' : count === 0 ? 'no changes' : pluralizeWithCommas(count, 'change');
 }
 
 /** What a refused plan would install, as far as known. */
@@ -174,7 +174,7 @@ function StepRow({ step, isOpen, onToggle }: { step: Step; isOpen: boolean; onTo
         )}
       />
       <span className={cn('w-13 shrink-0 text-xs font-medium', tones[step.change])}>{step.change}</span>
-      <span className="min-w-0 flex-1 font-mono text-xs">{withBreakPoints(step.target)}</span>
+      <span className="min-w-0 flex-1 font-mono text-xs">{withLineBreakHints(step.target)}</span>
       <span className="max-w-[45%] text-right font-mono text-xs text-faint">
         {isFolded(step) || step.diff === null ? <span className="font-sans">{whyOf(step)}</span> : step.diff.slice(2)}
       </span>
@@ -206,7 +206,7 @@ function isFolded({ diff }: Step): boolean {
 
 /** For something new, the reason is obvious, so the size of the diff is shown instead. */
 function whyOf({ change, why, diff }: Step): string {
-  return change !== 'create' ? why : diff === null ? '' : plural(diff.split('\n').length, 'line');
+  return change !== 'create' ? why : diff === null ? '' : pluralizeWithCommas(diff.split('\n').length, 'line');
 }
 
 function keyOf(step: Step): string {

@@ -4,19 +4,19 @@ import { formatDuration, roundDuration } from '../../../cluster-node/shared/cont
 import { fromJsonDiffs } from '../../../electron/contract/json-diff.ts';
 import {
   durationQualifier,
-  hasCause,
+  isExplainableIncident,
   type Incident,
-  periodAround,
+  periodAroundIncident,
   type Symptom,
 } from '../../../electron/contract/incidents.ts';
 import { formatRoute } from '../../route/route.ts';
 import { engineNow } from '../../state/clock.ts';
-import { connection, engine } from '../../state/connection.ts';
+import { engineConnectionStore, engineClient } from '../../state/connection.ts';
 import { createStore } from '../../state/store.ts';
 import { fleetStore } from '../fleet.ts';
 import { followStream } from '../follow.ts';
 import { fixedPeriodChoice, formatPeriodChoice } from '../period-choice.ts';
-import { isNotifying, notifyDesktop } from './notify.ts';
+import { areNotificationsEnabled, notifyDesktop } from './notify.ts';
 
 /** Newest first. Omits the incidents of clusters and hosts that have left the fleet, because their names may be reused. */
 export const incidentsStore = createStore<readonly Incident[]>([]);
@@ -32,7 +32,7 @@ export function countUnreadIncidents(known: readonly Incident[]): number {
 /** If the engine cannot be reached, the incidents stay unread. */
 export function markIncidentsRead(): void {
   const upToIncidentId = Math.max(0, ...incidentsStore.get().map(({ incidentId }) => incidentId));
-  connection
+  engineConnectionStore
     .get()
     .client?.incidents.markRead({ upToIncidentId })
     .catch(() => {});
@@ -41,14 +41,14 @@ export function markIncidentsRead(): void {
 /** The page that explains an incident. For an incident on a host, this is the host's page. */
 export function incidentUrl(incident: Incident, nowUnixMs = engineNow()): string {
   const { clusterId, hostId, endedAtUnixMs } = incident;
-  const whole = periodAround(incident, Math.floor(nowUnixMs / 1000) * 1000, incidentsStore.get());
+  const whole = periodAroundIncident(incident, Math.floor(nowUnixMs / 1000) * 1000, incidentsStore.get());
   const choice = `?${formatPeriodChoice(fixedPeriodChoice(whole))}`;
   if (clusterId === null)
     return (
       formatRoute({ screen: 'host', hostId: hostId ?? '', tab: 'overview' }) + (endedAtUnixMs === null ? '' : choice)
     );
   if (incident.kind === 'growth') return `${formatRoute({ screen: 'cluster', clusterId, tab: 'charts' })}?last=30d`;
-  if (!hasCause(incident))
+  if (!isExplainableIncident(incident))
     return formatRoute({ screen: 'cluster', clusterId, tab: incident.kind === 'backup' ? 'backups' : 'access' });
   return `${formatRoute({ screen: 'incidents', clusterId })}${choice}&incident=${incident.incidentId}`;
 }
@@ -79,8 +79,8 @@ export function watchIncidents(): void {
       all = known;
       show();
       // If the connection is lost now, the engine keeps the pending notifications until the next change.
-      if (isNotifying())
-        engine()
+      if (areNotificationsEnabled())
+        engineClient()
           .incidents.takeNews()
           .then(notifyIncidents, () => {});
     },
@@ -113,8 +113,8 @@ function watchEngine(): void {
     hash: formatRoute({ screen: 'fleet' }),
   };
   let timer: ReturnType<typeof setTimeout> | undefined;
-  connection.subscribe(() => {
-    if (connection.get().state === 'online') {
+  engineConnectionStore.subscribe(() => {
+    if (engineConnectionStore.get().state === 'online') {
       clearTimeout(timer);
       timer = undefined;
     } else timer ??= setTimeout(() => notifyDesktop(lost), ENGINE_LOST_AFTER_MS);

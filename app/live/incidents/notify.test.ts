@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { isNotifying } from './notify.ts';
+import { areNotificationsEnabled } from './notify.ts';
 
 afterEach(() => void vi.unstubAllGlobals());
 
@@ -9,5 +9,5 @@ it.each([
 ])('without a stored preference and with the permission "%s", notifies: %s', (permission, notifies) => {
   vi.stubGlobal('window', globalThis);
   vi.stubGlobal('Notification', { permission });
-  expect(isNotifying()).toBe(notifies);
+  expect(areNotificationsEnabled()).toBe(notifies);
 });

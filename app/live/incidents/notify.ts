@@ -16,7 +16,7 @@ export async function enableNotifications(): Promise<NotificationAccess> {
   return permission;
 }
 
-export function isNotifying(): boolean {
+export function areNotificationsEnabled(): boolean {
   return notificationsPreference.store.get() === 'on' && notificationPermission() === 'granted';
 }
 
@@ -35,7 +35,7 @@ export function notifyDesktop({
   tag: string;
   hash: string;
 }): void {
-  if (!isNotifying()) return;
+  if (!areNotificationsEnabled()) return;
   const shown = new Notification(title, { body: text, tag });
   shown.addEventListener('click', () => {
     window.focus();

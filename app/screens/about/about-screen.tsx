@@ -2,8 +2,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { ChevronRight } from 'lucide-react';
 import {
-  NOTICES_FILE,
-  NOTICES_MODULE,
+  LICENCE_NOTICES_FILE,
+  LICENCE_NOTICES_MODULE,
   type LicenceNotice,
   type LicenceNotices,
 } from '../../../electron/shared/notices.ts';
@@ -11,7 +11,7 @@ import { Card } from '../../ui/card.tsx';
 
 /** The notices are a separate module, because they list this bundle's packages and so are written after it is built. */
 async function loadNotices(): Promise<LicenceNotices> {
-  const address = new URL(NOTICES_MODULE, document.baseURI).href;
+  const address = new URL(LICENCE_NOTICES_MODULE, document.baseURI).href;
   return ((await import(/* @vite-ignore */ address)) as { default: LicenceNotices }).default;
 }
 
@@ -23,7 +23,7 @@ export function AboutScreen() {
         <h1 className="text-xl font-semibold">About Synod</h1>
         <p className="text-dim">
           A console for Paxos clusters over SSH. Every Synod package includes the licences below in the file{' '}
-          {NOTICES_FILE}.
+          {LICENCE_NOTICES_FILE}.
         </p>
       </header>
       {isError && <p role="alert">The licences could not be loaded. Reload the page while Synod is running.</p>}

@@ -7,7 +7,7 @@ import { auditCsv, auditJson } from '../../dialogs/audit/audit-files.ts';
 import { AuditTable } from '../../dialogs/audit/audit-table.tsx';
 import { useAudit } from '../../dialogs/audit/use-audit.ts';
 import { fleetStore } from '../../live/fleet.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { useStore } from '../../state/store.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
@@ -88,7 +88,7 @@ const formats = {
 function ExportMenu({ wanted }: { wanted: AuditFilterValues }) {
   const { error, mutate: save } = useMutation({
     mutationFn: async (format: keyof typeof formats) => {
-      const entries = await calls.audit.list.call({ ...wanted, limit: MAX_ENTRIES });
+      const entries = await engineCalls.audit.list.call({ ...wanted, limit: MAX_ENTRIES });
       const { type, write } = formats[format];
       saveFile(`synod-audit-${new Date().toISOString().slice(0, 10)}.${format}`, write(entries), type);
     },

@@ -3,8 +3,8 @@ import { useEffect } from 'react';
 import { type ClusterView, mayBeActiveFault } from '../../../electron/contract/model.ts';
 import { useCluster } from '../../live/fleet.ts';
 import { useOperations } from '../../live/operations.ts';
-import { type ClusterRoute, type ClusterTab, clusterTabs, formatRoute, tabNames } from '../../route/route.ts';
-import { useLinkAtTime } from '../../route/router.ts';
+import { type ClusterRoute, type ClusterTab, clusterTabs, formatRoute, clusterTabNames } from '../../route/route.ts';
+import { useLinkKeepingPeriod } from '../../route/router.ts';
 import { NotFound } from '../../ui/not-found.tsx';
 import { SubTabs } from '../../ui/segmented.tsx';
 import { TabLink } from '../../ui/tab-link.tsx';
@@ -16,16 +16,17 @@ import { DataTab } from './data/data-tab.tsx';
 import { DrillsTab } from './drills/drills-tab.tsx';
 import { FaultsTab } from './faults/faults-tab.tsx';
 import { JournalTab } from './journal-tab.tsx';
-import { LazyCharts } from './lazy-charts.tsx';
-import { LogTab } from './log/log-tab.tsx';
+import { LazyClusterCharts } from './lazy-charts.tsx';
+import { PaxosLogTab } from './log/log-tab.tsx';
 import { ClusterEvents } from './nodes/events.tsx';
 import { NodesTab } from './nodes/nodes-tab.tsx';
-import { OverviewTab } from './overview/overview-tab.tsx';
+import { ClusterOverviewTab } from './overview/overview-tab.tsx';
 import { AlertsCard } from './settings/alerts-card.tsx';
 import { SettingsTab } from './settings/settings-tab.tsx';
-import { StatusBand } from './status/status-band.tsx';
+import { ClusterStatusHeader } from './status/status-band.tsx';
 
-const sectionsOf = (tab: ClusterTab) => clusterTabs.filter((each) => tabNames[each][0] === tabNames[tab][0]);
+const sectionsOf = (tab: ClusterTab) =>
+  clusterTabs.filter((each) => clusterTabNames[each][0] === clusterTabNames[tab][0]);
 /** A tab opens its first section. */
 const firstSections = clusterTabs.filter((tab) => sectionsOf(tab)[0] === tab);
 
@@ -46,11 +47,11 @@ export function ClusterScreen({ route }: { route: ClusterRoute }) {
 function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute }) {
   const { clusterId, tab, slot = null, nodeId = null } = route;
   const holding = cluster.faults.filter(mayBeActiveFault);
-  const linkTo = useLinkAtTime();
+  const linkTo = useLinkKeepingPeriod();
   const sections = sectionsOf(tab);
   return (
     <>
-      <StatusBand cluster={cluster}>
+      <ClusterStatusHeader cluster={cluster}>
         <nav
           aria-label={`Screens of ${cluster.name}`}
           className="flex items-end gap-x-5 whitespace-nowrap max-[1099px]:gap-x-3"
@@ -61,29 +62,29 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
               href={linkTo({ screen: 'cluster', clusterId, tab: each })}
               isCurrent={sections.includes(each)}
             >
-              {tabNames[each][0]}
+              {clusterTabNames[each][0]}
               {each === 'faults' && holding.length > 0 && <span className="text-fault"> · {holding.length}</span>}
             </TabLink>
           ))}
         </nav>
-      </StatusBand>
+      </ClusterStatusHeader>
       <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-3 px-5 py-3">
         {sections.length > 1 && (
           <SubTabs
-            label={`Sections of ${tabNames[tab][0]}`}
+            label={`Sections of ${clusterTabNames[tab][0]}`}
             tabs={sections.map((each) => ({
               href: linkTo({ screen: 'cluster', clusterId, tab: each }),
-              label: tabNames[each][1] ?? '',
+              label: clusterTabNames[each][1] ?? '',
               isCurrent: each === tab,
             }))}
           />
         )}
-        {tab === 'overview' && <OverviewTab cluster={cluster} />}
+        {tab === 'overview' && <ClusterOverviewTab cluster={cluster} />}
         {tab === 'clients' && <ClientsTab key={clusterId} cluster={cluster} />}
         {tab === 'nodes' && <NodesTab cluster={cluster} />}
-        {tab === 'charts' && <LazyCharts cluster={cluster} />}
+        {tab === 'charts' && <LazyClusterCharts cluster={cluster} />}
         {tab === 'charts' && <ClusterEvents clusterId={clusterId} />}
-        {tab === 'log' && <LogTab key={clusterId} cluster={cluster} chosen={slot} />}
+        {tab === 'log' && <PaxosLogTab key={clusterId} cluster={cluster} chosen={slot} />}
         {tab === 'data' && <DataTab key={clusterId} cluster={cluster} />}
         {tab === 'journal' && <JournalTab cluster={cluster} only={nodeId} />}
         {tab === 'faults' && <FaultsTab cluster={cluster} />}

@@ -1,6 +1,6 @@
 import { lazy, Suspense } from 'react';
 import type { ClusterView } from '../../../electron/contract/model.ts';
-import type { ChartSet } from '../../charts/cluster/cluster-charts.tsx';
+import type { ClusterChartSet } from '../../charts/cluster/cluster-charts.tsx';
 import { useHistoryCoverage } from '../../live/coverage.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
@@ -8,7 +8,13 @@ import { FailureNote } from '../../ui/failure-note.tsx';
 const ClusterCharts = lazy(() => import('../../charts/cluster/cluster-charts.tsx'));
 
 /** A cluster's charts. They are loaded lazily, because the first screen does not need recharts. */
-export function LazyCharts({ cluster: { clusterId, name }, only = 'all' }: { cluster: ClusterView; only?: ChartSet }) {
+export function LazyClusterCharts({
+  cluster: { clusterId, name },
+  only = 'all',
+}: {
+  cluster: ClusterView;
+  only?: ClusterChartSet;
+}) {
   const { data, error } = useHistoryCoverage();
   if (data === undefined && error !== null) return <FailureNote failure={error} />;
   const members = data?.find((one) => one.clusterId === clusterId)?.members;

@@ -4,18 +4,18 @@ import { describeAuthor } from '../../../electron/contract/authors.ts';
 import type { NodeView } from '../../../electron/contract/model.ts';
 import { fleetStore } from '../../live/fleet.ts';
 import { NodeStateMark } from '../../live/node-state-mark.tsx';
-import type { NodeState } from '../../live/node-state.ts';
-import { useLinkAtTime } from '../../route/router.ts';
+import type { NodeDisplayState } from '../../live/node-state.ts';
+import { useLinkKeepingPeriod } from '../../route/router.ts';
 import { useStore } from '../../state/store.ts';
 import { cn } from '../../ui/class-names.ts';
-import { Swatch } from '../../ui/swatch.tsx';
+import { NodeColourSwatch } from '../../ui/swatch.tsx';
 
 export function NodeName({ node: { memberSlot, name, hostId }, isOneLine }: { node: NodeView; isOneLine?: boolean }) {
   const host = useStore(fleetStore, (value) => value?.hosts.find((one) => one.hostId === hostId)?.name ?? hostId);
-  const linkTo = useLinkAtTime();
+  const linkTo = useLinkKeepingPeriod();
   return (
     <th scope="row" className={cn('pr-3 pl-3.5 font-medium', isOneLine ? 'max-w-52 truncate' : 'py-2')}>
-      <Swatch memberSlot={memberSlot} className="mr-2" />
+      <NodeColourSwatch memberSlot={memberSlot} className="mr-2" />
       {name}
       <span className={cn('text-xs font-normal text-dim', isOneLine ? 'pl-1.5' : 'block pl-[18px]')}>
         on{' '}
@@ -32,7 +32,12 @@ export function NodeName({ node: { memberSlot, name, hostId }, isOneLine }: { no
 
 const standings = { voter: null, learner: 'learner, does not vote', outside: 'not in the cluster' };
 
-export function NodeStateCell(props: { node: NodeView; state: NodeState; isOneLine?: boolean; children?: ReactNode }) {
+export function NodeStateCell(props: {
+  node: NodeView;
+  state: NodeDisplayState;
+  isOneLine?: boolean;
+  children?: ReactNode;
+}) {
   const { node, state, isOneLine, children } = props;
   const { condition, trouble } = state;
   const role =

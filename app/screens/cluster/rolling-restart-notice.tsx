@@ -1,8 +1,8 @@
-import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
 import { inRestartOrder } from '../../../electron/shared/restart-order.ts';
 import { MessageList } from '../../ui/message-list.tsx';
-import { Swatch } from '../../ui/swatch.tsx';
+import { NodeColourSwatch } from '../../ui/swatch.tsx';
 
 /** The conditions in which a node counts as not working. A node whose host does not answer is not restarted at all. */
 const OUT = new Set<NodeView['condition']>(['minority', 'paused', 'stopped', 'failed', 'starting']);
@@ -17,7 +17,7 @@ export function RollingRestartNotice({ cluster }: { cluster: ClusterView }) {
   const left = quorum.working - 1 - quorum.size;
   const warning =
     quorum.voters - 1 < quorum.size
-      ? `The cluster has only ${plural(quorum.voters, 'voter')}, so writes stop while a node restarts.`
+      ? `The cluster has only ${pluralizeWithCommas(quorum.voters, 'voter')}, so writes stop while a node restarts.`
       : left < 0
         ? `With only ${quorum.working} of ${quorum.voters} nodes working, a restart would leave no quorum. Synod therefore refuses to restart the nodes.`
         : null;
@@ -32,7 +32,7 @@ export function RollingRestartNotice({ cluster }: { cluster: ClusterView }) {
                 →
               </span>
             )}
-            <Swatch memberSlot={node.memberSlot} />
+            <NodeColourSwatch memberSlot={node.memberSlot} />
             {node.name}
             {node.nodeId === leader?.nodeId && (
               <span className="text-xs text-faint">leader, transfers leadership before restarting</span>
@@ -45,7 +45,7 @@ export function RollingRestartNotice({ cluster }: { cluster: ClusterView }) {
         {warning === null &&
           (left === 0
             ? 'During each restart, the cluster keeps running but cannot tolerate a node failure. '
-            : `During each restart, the cluster keeps running and tolerates ${plural(left, 'node failure')}. `)}
+            : `During each restart, the cluster keeps running and tolerates ${pluralizeWithCommas(left, 'node failure')}. `)}
         If a node fails to start or catch up, the remaining nodes are not restarted.
       </p>
     </>

@@ -1,16 +1,16 @@
 /** Adds hosts one after the other: the login, then the host key. A mistake is corrected in the form where it was typed. */
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
-import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { changedLabels, readLabels } from '../../../electron/contract/labels.ts';
+import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { applyLabelsChange, parseLabelList } from '../../../electron/contract/labels.ts';
 import type { HostView, NewHost as Login } from '../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
-import { AddedHost } from '../../dialogs/hosts/host-answer.tsx';
-import { LabelsField } from '../../dialogs/hosts/labels-field.tsx';
-import { LoginFields } from '../../dialogs/hosts/login-fields.tsx';
-import { blankLoginForm, blankNetworkForm, newHostFromForm } from '../../dialogs/hosts/login-form.ts';
+import { AddedHostStatus } from '../../dialogs/hosts/host-answer.tsx';
+import { HostLabelsField } from '../../dialogs/hosts/labels-field.tsx';
+import { HostLoginFields } from '../../dialogs/hosts/login-fields.tsx';
+import { blankHostLoginForm, blankHostNetworkForm, newHostFromForm } from '../../dialogs/hosts/login-form.ts';
 import { useHosts } from '../../live/fleet.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { useForm } from '../../ui/use-form.ts';
@@ -23,21 +23,23 @@ export function AddHostDialog(props: {
   onCheck: (hostIds: string[]) => void;
 }) {
   const hosts = useHosts();
-  const form = useForm({ ...blankLoginForm, labels: '' }, (values, reject) => {
-    const [login, labels] = [newHostFromForm(values, reject), readLabels(values.labels)];
-    return login === null || typeof labels === 'string' ? null : { ...login, labels: changedLabels(undefined, labels) };
+  const form = useForm({ ...blankHostLoginForm, labels: '' }, (values, reject) => {
+    const [login, labels] = [newHostFromForm(values, reject), parseLabelList(values.labels)];
+    return login === null || typeof labels === 'string'
+      ? null
+      : { ...login, labels: applyLabelsChange(undefined, labels) };
   });
   const [isEditing, setEditing] = useState(true);
   /** The host from the last attempt. It is in the fleet, whether or not the login worked. */
   const [tried, setTried] = useState<HostView | null>(null);
   const takeBack = async () => {
     if (tried === null) return;
-    await calls.hosts.remove.call({ hostId: tried.hostId, confirmName: tried.name });
+    await engineCalls.hosts.remove.call({ hostId: tried.hostId, confirmName: tried.name });
     setTried(null);
   };
   const add = async (login: Login) => {
     await takeBack();
-    const added = await calls.hosts.add.call(login);
+    const added = await engineCalls.hosts.add.call(login);
     setTried(added);
     setEditing(needsCorrection(added));
     return added;
@@ -50,7 +52,7 @@ export function AddHostDialog(props: {
   const another = () => {
     setTried(null);
     // The next host may be in another rack, and a wrong label is worse than none.
-    form.set({ ...blankNetworkForm, name: '', address: '', labels: '' });
+    form.set({ ...blankHostNetworkForm, name: '', address: '', labels: '' });
   };
   const isAdded = host?.reachability.state === 'reachable';
   const isEnough = free.length >= DEFAULT_HOST_COUNT;
@@ -71,7 +73,7 @@ export function AddHostDialog(props: {
       run={add}
       progress={<BusyIndicator>Connecting…</BusyIndicator>}
       isDone={(added) => !needsCorrection(added)}
-      renderResult={(added) => <AddedHost host={host ?? added} />}
+      renderResult={(added) => <AddedHostStatus host={host ?? added} />}
       resultButtons={(_, { startOver }) => {
         const edit = () => {
           if (isAdded) another();
@@ -82,7 +84,7 @@ export function AddHostDialog(props: {
         return [
           { label: 'Add another host', variant: isEnough ? 'plain' : 'primary', onClick: edit },
           {
-            label: `Check ${plural(free.length, 'host')}`,
+            label: `Check ${pluralizeWithCommas(free.length, 'host')}`,
             variant: isEnough ? 'primary' : 'plain',
             onClick: () => props.onCheck(free),
           },
@@ -91,8 +93,8 @@ export function AddHostDialog(props: {
     >
       {/* The field already shows a key error. Repeat it only if there is a remedy besides choosing another file. */}
       <FailureNote failure={isKeyWrong && failure.remedies?.length === 1 ? null : failure} />
-      <LoginFields form={form} keyProblem={isKeyWrong ? failure.message : undefined} />
-      <LabelsField text={form.values.labels} onChange={(labels) => form.set({ labels })} />
+      <HostLoginFields form={form} keyProblem={isKeyWrong ? failure.message : undefined} />
+      <HostLabelsField text={form.values.labels} onChange={(labels) => form.set({ labels })} />
     </ChangeDialog>
   );
 }

@@ -1,11 +1,11 @@
 /** The company's intermediates that this console keeps: the list, a request for a new one, and an import. */
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import type { CaRequest } from '../../../electron/contract/cas.ts';
+import type { CaCsrRequest } from '../../../electron/contract/cas.ts';
 import { CertificateFilesField } from '../../dialogs/cas/certificate-files-field.tsx';
 import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
-import { nameProblem } from '../../dialogs/field-problems.ts';
-import { calls, refreshQueries } from '../../state/calls.ts';
+import { nameFieldProblem } from '../../dialogs/field-problems.ts';
+import { engineCalls, refreshQueries } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { SelectField, TextField } from '../../ui/field.tsx';
@@ -20,22 +20,22 @@ const blank = {
   files: [] as string[],
   passphrase: '',
   subject: '',
-  keyType: 'ec' as CaRequest['keyType'],
+  keyType: 'ec' as CaCsrRequest['keyType'],
 };
 
-export function AuthoritiesDialog({ onClose }: { onClose: () => void }) {
-  const { data, error } = useQuery(calls.cas.list.queryOptions());
-  const form = useForm(blank, ({ name }, reject) => reject('name', nameProblem(name)) ?? (name || null));
+export function CaListDialog({ onClose }: { onClose: () => void }) {
+  const { data, error } = useQuery(engineCalls.cas.list.queryOptions());
+  const form = useForm(blank, ({ name }, reject) => reject('name', nameFieldProblem(name)) ?? (name || null));
   const { way, name, files, passphrase, subject, keyType } = form.values;
   const [removed, setRemoved] = useState<string | null>(null);
   const add = async () => {
     form.set({ passphrase: '' });
-    if (way === 'import') await calls.cas.add.call({ name, files, passphrase: passphrase || null });
+    if (way === 'import') await engineCalls.cas.add.call({ name, files, passphrase: passphrase || null });
     else {
-      const { request } = await calls.cas.request.call({ name, subject: subject.trim() || null, keyType });
+      const { request } = await engineCalls.cas.request.call({ name, subject: subject.trim() || null, keyType });
       saveFile(`${name}.csr`, request, 'application/pkcs10');
     }
-    refreshQueries(calls.cas.list);
+    refreshQueries(engineCalls.cas.list);
   };
   if (removed !== null)
     return (
@@ -51,7 +51,7 @@ export function AuthoritiesDialog({ onClose }: { onClose: () => void }) {
         variant="danger"
         confirm={{ name: removed, that: 'its key will be deleted' }}
         order={{ name: removed }}
-        run={(order) => calls.cas.remove.call(order).then(() => refreshQueries(calls.cas.list))}
+        run={(order) => engineCalls.cas.remove.call(order).then(() => refreshQueries(engineCalls.cas.list))}
       />
     );
   return (

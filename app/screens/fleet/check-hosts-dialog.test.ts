@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { checkVerdict } from './check-hosts-dialog.tsx';
+import { summarizeHostChecks } from './check-hosts-dialog.tsx';
 
-type Verdict = ReturnType<typeof checkVerdict>['verdict'];
+type Verdict = ReturnType<typeof summarizeHostChecks>['verdict'];
 
 const checked = (swap: readonly Verdict[], link: Verdict = 'pass') =>
-  checkVerdict({
+  summarizeHostChecks({
     hosts: swap.map((verdict, at) => ({ host: { name: `db${at + 1}` }, items: [{ check: 'swap', verdict }] })),
     links: [{ verdict: link }],
   });

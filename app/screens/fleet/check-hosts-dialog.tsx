@@ -1,22 +1,26 @@
 /** Checks several hosts and the connections between them. Problems are listed first. */
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useCallback, useState } from 'react';
-import { formatDuration, formatList, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { type CheckItem, checkTitle, type LinkCheckResult } from '../../../electron/contract/checks.ts';
+import {
+  formatDuration,
+  formatList,
+  pluralizeWithCommas,
+} from '../../../cluster-node/shared/contract/common/wording.ts';
+import { type HostCheckResult, hostCheckTitle, type LinkCheckResult } from '../../../electron/contract/checks.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
-import { CheckList, verdictStyles } from '../../dialogs/hosts/check-list.tsx';
+import { HostCheckResults, hostCheckVerdictStyles } from '../../dialogs/hosts/check-list.tsx';
 import { useHosts } from '../../live/fleet.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { Dialog } from '../../ui/dialog.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { Prose } from '../../ui/prose.tsx';
+import { TextWithInlineCode } from '../../ui/prose.tsx';
 import { HostChoice, isUsableHost } from './host-choice.tsx';
 
 interface CheckedHost {
   readonly host: HostView;
-  readonly items: readonly CheckItem[];
+  readonly items: readonly HostCheckResult[];
 }
 interface Report {
   readonly hosts: readonly CheckedHost[];
@@ -36,11 +40,11 @@ export function CheckHostsDialog(props: {
   const [asked, setAsked] = useState(props.hostIds);
   const hostIds = picked ?? hosts.filter(isUsableHost).map(({ hostId }) => hostId);
   const { data, error, isFetching, refetch } = useQuery(
-    calls.hosts.preflight.queryOptions({ input: asked ? { hostIds: asked, ...usual } : skipToken }),
+    engineCalls.hosts.preflight.queryOptions({ input: asked ? { hostIds: asked, ...usual } : skipToken }),
   );
   const again = useCallback(() => void refetch(), [refetch]);
   const report = error === null ? data : undefined;
-  const isReady = report !== undefined && checkVerdict(report).verdict !== 'fail';
+  const isReady = report !== undefined && summarizeHostChecks(report).verdict !== 'fail';
   return (
     <Dialog
       open
@@ -52,7 +56,11 @@ export function CheckHostsDialog(props: {
         asked && { label: 'Select hosts', isAside: true, disabled: isFetching, onClick: () => setAsked(null) },
         { label: 'Close', onClick: props.onClose },
         {
-          label: isFetching ? 'Checking…' : asked === null ? `Check ${plural(hostIds.length, 'host')}` : 'Check again',
+          label: isFetching
+            ? 'Checking…'
+            : asked === null
+              ? `Check ${pluralizeWithCommas(hostIds.length, 'host')}`
+              : 'Check again',
           needsEngine: true,
           variant: isReady ? 'plain' : 'primary',
           disabled: isFetching || hostIds.length === 0,
@@ -71,7 +79,9 @@ export function CheckHostsDialog(props: {
         <FailureNote failure={error} />
         {asked === null && <HostChoice hosts={hosts} chosen={hostIds} onChange={setPicked} purpose="check" />}
         {isFetching && !report && (
-          <BusyIndicator className="justify-center py-10">Checking {plural(hostIds.length, 'host')}…</BusyIndicator>
+          <BusyIndicator className="justify-center py-10">
+            Checking {pluralizeWithCommas(hostIds.length, 'host')}…
+          </BusyIndicator>
         )}
         {report && <ReportView report={report} onFixed={again} />}
       </div>
@@ -87,8 +97,8 @@ const washes = {
 };
 
 function VerdictLine({ report }: { report: Report }) {
-  const { verdict, headline, detail } = checkVerdict(report);
-  const { icon: Icon, tone } = verdictStyles[verdict];
+  const { verdict, headline, detail } = summarizeHostChecks(report);
+  const { icon: Icon, tone } = hostCheckVerdictStyles[verdict];
   return (
     <output className={cn('flex gap-2.5 rounded-lg border px-3.5 py-2.5', washes[verdict])} data-testid="check-verdict">
       <Icon aria-hidden className={cn('mt-0.5 size-4 shrink-0', tone)} />
@@ -123,7 +133,7 @@ function ReportView({ report, onFixed }: { report: Report; onFixed: () => void }
             />
           ))}
         </fieldset>
-        <CheckList
+        <HostCheckResults
           key={shown.host.hostId}
           hostId={shown.host.hostId}
           items={worstFirst(shown.items)}
@@ -136,7 +146,7 @@ function ReportView({ report, onFixed }: { report: Report; onFixed: () => void }
 
 const severity = { fail: 0, warn: 1, unknown: 2, pass: 3 } as const;
 
-function worstFirst(items: readonly CheckItem[]): CheckItem[] {
+function worstFirst(items: readonly HostCheckResult[]): HostCheckResult[] {
   return [...items].sort((a, b) => severity[a.verdict] - severity[b.verdict]);
 }
 
@@ -158,7 +168,7 @@ function HostPick({ checked, chosen, onChoose }: { checked: CheckedHost; chosen:
       <span className="min-w-0 flex-1 truncate font-medium">{host.name}</span>
       {counted.map((verdict) => {
         const count = items.filter((item) => item.verdict === verdict).length;
-        const { icon: Icon, tone } = verdictStyles[verdict];
+        const { icon: Icon, tone } = hostCheckVerdictStyles[verdict];
         if (count === 0) return null;
         return (
           <span key={verdict} className="flex items-center gap-0.5 text-xs text-dim tabular-nums">
@@ -224,7 +234,7 @@ function LinkTable({ hosts, links }: { hosts: readonly HostView[]; links: readon
                 <span className="text-text">
                   {nameOf.get(link.fromHostId)} → {nameOf.get(link.toHostId)}, port {link.port}
                 </span>
-                : {link.found}. <Prose text={link.nextStep ?? ''} />
+                : {link.found}. <TextWithInlineCode text={link.nextStep ?? ''} />
               </span>
             </li>
           ))}
@@ -256,7 +266,7 @@ function describeLinks(links: readonly LinkCheckResult[]): string {
 }
 
 function VerdictMark({ verdict }: { verdict: LinkCheckResult['verdict'] }) {
-  const { icon: Icon, tone } = verdictStyles[verdict];
+  const { icon: Icon, tone } = hostCheckVerdictStyles[verdict];
   return (
     <span>
       <Icon aria-hidden className={cn('size-4', tone)} />
@@ -273,7 +283,7 @@ interface Checked {
 }
 
 /** The result of a check of hosts in one sentence. Only a failure prevents creating a cluster. */
-export function checkVerdict({ hosts, links }: Checked): { verdict: Verdict; headline: string; detail: string } {
+export function summarizeHostChecks({ hosts, links }: Checked): { verdict: Verdict; headline: string; detail: string } {
   /** "swap on db1 and db2". */
   const found = (wanted: Verdict) => {
     const hits = hosts.flatMap(({ host, items }) =>
@@ -284,10 +294,10 @@ export function checkVerdict({ hosts, links }: Checked): { verdict: Verdict; hea
       return hosts.length === 1 ? '' : ` on ${names.length === hosts.length ? 'all hosts' : formatList(names)}`;
     };
     const ofHosts = [...Map.groupBy(new Set(hits.map(({ check }) => check)), where)].map(
-      ([on, checks]) => formatList(checks.map(checkTitle)) + on,
+      ([on, checks]) => formatList(checks.map(hostCheckTitle)) + on,
     );
     const { length } = links.filter(({ verdict }) => verdict === wanted);
-    return [...ofHosts, ...(length > 0 ? [plural(length, 'connection')] : [])].join('; ');
+    return [...ofHosts, ...(length > 0 ? [pluralizeWithCommas(length, 'connection')] : [])].join('; ');
   };
   const [failed, warned, unknown] = [found('fail'), found('warn'), found('unknown')];
   if (failed) return { verdict: 'fail', headline: 'Not ready for a cluster.', detail: `Fix first: ${failed}.` };

@@ -3,30 +3,30 @@ import { memo, useMemo } from 'react';
 import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
 import { seriesKey } from '../../../electron/contract/series.ts';
 import { unfinishedChangeActions } from '../../dialogs/outage/recommended-action.ts';
-import { OutageBand } from '../../dialogs/outage/outage-band.tsx';
+import { OutageBanner } from '../../dialogs/outage/outage-band.tsx';
 import { RemedyButtons } from '../../dialogs/outage/remedy-buttons.tsx';
 import { Sparkline } from '../../charts/sparkline.tsx';
-import { useNodeState } from '../../live/node-state.ts';
+import { useNodeDisplayState } from '../../live/node-state.ts';
 import { NodeStateMark } from '../../live/node-state-mark.tsx';
 import { useOutage } from '../../live/outages.ts';
 import { defaultPeriodChoice } from '../../live/period-choice.ts';
-import { useRecording } from '../../live/recording.ts';
+import { useChartRecording } from '../../live/recording.ts';
 import { seriesValueAt } from '../../live/rows.ts';
-import { useHealth } from '../../live/shown-health.ts';
+import { useClusterHealth } from '../../live/shown-health.ts';
 import { formatRoute } from '../../route/route.ts';
 import { useEngineConnected } from '../../state/connection.ts';
 import { cn } from '../../ui/class-names.ts';
 import { HealthIcon } from '../../ui/condition.tsx';
 import { UnknownValue } from '../../ui/figures.tsx';
 import { remedyHints } from '../../ui/hints.tsx';
-import { Swatch } from '../../ui/swatch.tsx';
+import { NodeColourSwatch } from '../../ui/swatch.tsx';
 import { formatCount } from '../../words/format.ts';
 import { describeFaultTolerance } from '../../words/margin.ts';
 
 const notHeard = { leader: null, writesPerSecond: null };
 
 export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: ClusterView }) {
-  const health = useHealth(cluster);
+  const health = useClusterHealth(cluster);
   const outage = useOutage(cluster);
   const actions = unfinishedChangeActions(cluster);
   const rates = useRates(cluster.clusterId);
@@ -71,7 +71,7 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
       ) : (
         // The buttons are above the link that covers the card. Clicks beside them reach the link.
         <div className="pointer-events-none relative z-10 mt-2.5 [&_button]:pointer-events-auto">
-          <OutageBand cluster={cluster} outage={outage} />
+          <OutageBanner cluster={cluster} outage={outage} />
         </div>
       )}
       {(outage === null || !cluster.wayOut?.isOfChange) && (
@@ -93,7 +93,7 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
                 noLeader
               ) : (
                 <>
-                  <Swatch memberSlot={leading.memberSlot} />
+                  <NodeColourSwatch memberSlot={leading.memberSlot} />
                   {leading.name}
                 </>
               )}
@@ -125,11 +125,11 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
 });
 
 function NodeLine({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
-  const state = useNodeState(node, cluster);
+  const state = useNodeDisplayState(node, cluster);
   return (
     <li className="grid grid-cols-3 items-center gap-3">
       <span className="flex items-center gap-1.5">
-        <Swatch memberSlot={node.memberSlot} />
+        <NodeColourSwatch memberSlot={node.memberSlot} />
         {node.name}
       </span>
       <span className="col-span-2 text-xs">
@@ -141,7 +141,7 @@ function NodeLine({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
 
 function useRates(clusterId: string): readonly (number | null)[] {
   const series = seriesKey(clusterId, 'writesPerSecond');
-  const recording = useRecording([series], defaultPeriodChoice);
+  const recording = useChartRecording([series], defaultPeriodChoice);
   return useMemo(() => recording?.rows.map((row) => seriesValueAt(row, series)) ?? [], [recording, series]);
 }
 

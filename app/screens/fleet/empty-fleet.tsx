@@ -1,12 +1,12 @@
 import { useQuery } from '@tanstack/react-query';
 import { MonitorPlay, Server } from 'lucide-react';
 import { useState } from 'react';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
-import { Prose } from '../../ui/prose.tsx';
-import { useStartTrial } from './use-try-it.ts';
+import { TextWithInlineCode } from '../../ui/prose.tsx';
+import { useStartTrialCluster } from './use-try-it.ts';
 
 const TRIAL =
   'Synod starts local SSH servers that stand in for real hosts, and creates a trial cluster on them. You need neither root nor containers. To remove the trial, use the menu at the top of this page.';
@@ -14,15 +14,15 @@ const TRIAL =
 /** Two ways to start: hosts on this computer, or your own hosts. */
 export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onImport: () => void }) {
   const [nodes, setNodes] = useState(3);
-  const { tryIt, asked, failure } = useStartTrial();
-  const obstacle = useQuery(calls.lab.status.queryOptions()).data?.obstacle;
+  const { tryIt, asked, failure } = useStartTrialCluster();
+  const obstacle = useQuery(engineCalls.lab.status.queryOptions()).data?.obstacle;
   return (
     <section aria-label="Getting started" className="mx-auto mt-[6vh] grid w-full max-w-[880px] grid-cols-2 gap-4">
       <div className="surface flex flex-col gap-3 border-accent/50 p-6">
         <MonitorPlay aria-hidden className="size-7 text-accent" strokeWidth={1.6} />
         <h2 className="text-lg font-semibold">Try it on this computer</h2>
         <p className="text-dim">
-          {obstacle === undefined ? TRIAL : <Prose text={`${obstacle.message} ${obstacle.nextStep}`} />}
+          {obstacle === undefined ? TRIAL : <TextWithInlineCode text={`${obstacle.message} ${obstacle.nextStep}`} />}
         </p>
         <div className="mt-auto flex flex-wrap items-center gap-3 pt-2">
           <Button

@@ -1,48 +1,48 @@
 /** The start screen: all clusters and hosts, or ways to get started. */
 import { EllipsisVertical } from 'lucide-react';
 import { useState } from 'react';
-import { AdoptDialog } from '../../dialogs/adopt/adopt-dialog.tsx';
+import { AdoptClusterDialog } from '../../dialogs/adopt/adopt-dialog.tsx';
 import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
 import { ClusterFileDialog } from '../../dialogs/cluster-file/cluster-file-dialog.tsx';
-import { RebootDialog } from '../../dialogs/hosts/reboot-dialog.tsx';
+import { HostRebootDialog } from '../../dialogs/hosts/reboot-dialog.tsx';
 import { OperationProgress } from '../../dialogs/operation-progress.tsx';
-import { openDialog, useDialog } from '../../dialogs/requests.ts';
+import { openDialog, useCurrentDialog } from '../../dialogs/requests.ts';
 import { fleetStore, useHosts } from '../../live/fleet.ts';
-import { isRunning } from '../../live/operations.ts';
-import { navDestinations, type FleetDialog } from '../../route/destinations.ts';
-import { calls } from '../../state/calls.ts';
+import { isOperationRunning } from '../../live/operations.ts';
+import { navDestinations, type FleetDialogKind } from '../../route/destinations.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { Card } from '../../ui/card.tsx';
 import { Menu, MenuItem } from '../../ui/menu.tsx';
 import { AddHostDialog } from './add-host-dialog.tsx';
-import { AuthoritiesDialog } from './cas-dialog.tsx';
+import { CaListDialog } from './cas-dialog.tsx';
 import { CheckHostsDialog } from './check-hosts-dialog.tsx';
 import { ClusterCard } from './cluster-card.tsx';
 import { CreateClusterDialog } from './create/create-cluster-dialog.tsx';
-import { RestoreDialog } from './create/restore-dialog.tsx';
+import { RestoreNewClusterDialog } from './create/restore-dialog.tsx';
 import { EmptyFleet } from './empty-fleet.tsx';
 import { HostChoice } from './host-choice.tsx';
 import { HostTable } from './hosts/host-table.tsx';
-import { ImportKeysDialog } from './import-keys-dialog.tsx';
+import { ImportCaKeyDialog } from './import-keys-dialog.tsx';
 import { ImportHostsDialog } from './import/import-hosts-dialog.tsx';
-import { NoCluster } from './no-cluster.tsx';
+import { FirstClusterSteps } from './no-cluster.tsx';
 
 const provisioning = new Set(['labUp', 'labDown', 'clusterCreate', 'clusterDestroy', 'hostReboot']);
 
 /** These jobs have buttons, and the other jobs are in the menu. */
-const FREQUENT = new Set<FleetDialog>(['addHost', 'checkHosts', 'createCluster']);
+const FREQUENT = new Set<FleetDialogKind>(['addHost', 'checkHosts', 'createCluster']);
 
-const open = (kind: FleetDialog, hostIds?: string[]) => openDialog({ kind, hostIds });
+const open = (kind: FleetDialogKind, hostIds?: string[]) => openDialog({ kind, hostIds });
 const onCheck = (hostIds: string[]) => open('checkHosts', hostIds);
 
 export function FleetScreen() {
   const snapshot = useStore(fleetStore);
-  const [request, onClose] = useDialog();
+  const [request, onClose] = useCurrentDialog();
   const dialog = request?.kind;
   const handed = request !== null && 'hostIds' in request ? (request.hostIds ?? null) : null;
   if (snapshot === null) return null;
-  const running = snapshot.operations.filter((each) => isRunning(each) && provisioning.has(each.kind));
+  const running = snapshot.operations.filter((each) => isOperationRunning(each) && provisioning.has(each.kind));
   const empty = snapshot.hosts.length === 0 && snapshot.clusters.length === 0;
   return (
     <div className="grid content-start gap-4 px-5 pt-4 pb-8">
@@ -73,7 +73,7 @@ export function FleetScreen() {
         <EmptyFleet onAddHost={() => open('addHost')} onImport={() => open('importHosts')} />
       )}
       {!empty && snapshot.clusters.length === 0 && running.length === 0 && (
-        <NoCluster hosts={snapshot.hosts} onOpen={open} />
+        <FirstClusterSteps hosts={snapshot.hosts} onOpen={open} />
       )}
       {snapshot.clusters.length > 0 && (
         <section aria-label="Clusters" className="grid grid-cols-[repeat(auto-fit,minmax(360px,1fr))] gap-3.5">
@@ -94,11 +94,11 @@ export function FleetScreen() {
       )}
       {dialog === 'createCluster' && <CreateClusterDialog chosen={handed ?? []} onClose={onClose} />}
       {dialog === 'applyFile' && <ClusterFileDialog cluster={null} onClose={onClose} />}
-      {dialog === 'restore' && <RestoreDialog onClose={onClose} />}
-      {dialog === 'adopt' && <AdoptDialog about={null} onClose={onClose} />}
+      {dialog === 'restore' && <RestoreNewClusterDialog onClose={onClose} />}
+      {dialog === 'adopt' && <AdoptClusterDialog about={null} onClose={onClose} />}
       {dialog === 'rebootHosts' && <RebootHostsDialog onClose={onClose} />}
-      {dialog === 'cas' && <AuthoritiesDialog onClose={onClose} />}
-      {dialog === 'importKeys' && <ImportKeysDialog onClose={onClose} />}
+      {dialog === 'cas' && <CaListDialog onClose={onClose} />}
+      {dialog === 'importKeys' && <ImportCaKeyDialog onClose={onClose} />}
       {dialog === 'stopLab' && <StopLabDialog onClose={onClose} />}
     </div>
   );
@@ -138,9 +138,9 @@ function RebootHostsDialog({ onClose }: { onClose: () => void }) {
   const hosts = useHosts();
   const [chosen, setChosen] = useState<readonly string[]>([]);
   return (
-    <RebootDialog hosts={hosts.filter(({ hostId }) => chosen.includes(hostId))} onClose={onClose}>
+    <HostRebootDialog hosts={hosts.filter(({ hostId }) => chosen.includes(hostId))} onClose={onClose}>
       <HostChoice hosts={hosts} chosen={chosen} onChange={setChosen} purpose="check" />
-    </RebootDialog>
+    </HostRebootDialog>
   );
 }
 
@@ -156,7 +156,7 @@ function StopLabDialog({ onClose }: { onClose: () => void }) {
       variant="dangerSolid"
       confirm={{ name: 'trial' }}
       order={{ confirm: 'lab' } as const}
-      run={(order) => calls.lab.down.call(order)}
+      run={(order) => engineCalls.lab.down.call(order)}
       onDone={onClose}
     />
   );

@@ -1,4 +1,4 @@
-import { formatBytes, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { formatLabels } from '../../../electron/contract/labels.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { HostReachability } from '../../ui/condition.tsx';
@@ -39,7 +39,7 @@ export function HostChoice(props: {
             ? `${chosen.length} of ${props.hosts.length}`
             : chosen.length === 0
               ? 'select 3 or 5'
-              : `${plural(chosen.length, 'voter')}, tolerates ${plural(tolerates, 'failure')}`}
+              : `${pluralizeWithCommas(chosen.length, 'voter')}, tolerates ${pluralizeWithCommas(tolerates, 'failure')}`}
         </span>
       </legend>
       <div className="max-h-64 overflow-y-auto rounded-lg border border-line">
@@ -63,7 +63,7 @@ export function HostChoice(props: {
               <span className="font-medium">{host.name}</span>
               <span className="truncate font-mono text-xs text-dim">
                 {[...formatLabels(host), host.address].join(' ')}
-                {host.nodeIds.length > 0 && ` · ${plural(host.nodeIds.length, 'node')} already`}
+                {host.nodeIds.length > 0 && ` · ${pluralizeWithCommas(host.nodeIds.length, 'node')} already`}
               </span>
               <span className="text-xs text-faint">
                 {host.facts?.homeFreeBytes == null ? '' : `${formatBytes(host.facts.homeFreeBytes)} free`}

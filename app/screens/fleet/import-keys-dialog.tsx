@@ -1,14 +1,14 @@
 import { useState } from 'react';
 import { decodeText } from '../../../electron/contract/text-file.ts';
 import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { TextField } from '../../ui/field.tsx';
 import { useForm } from '../../ui/use-form.ts';
 
 const MAX_BYTES = 100_000;
 
 /** Imports keys that another console exported. The passphrase is deleted from the form when it is sent. */
-export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
+export function ImportCaKeyDialog({ onClose }: { onClose: () => void }) {
   const form = useForm({ sealed: '', passphrase: '' }, (values) =>
     values.sealed && values.passphrase ? values : null,
   );
@@ -30,7 +30,7 @@ export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
       order={form.order}
       run={(order) => {
         form.set({ passphrase: '' });
-        return calls.clusters.importKeys.call(order);
+        return engineCalls.clusters.importKeys.call(order);
       }}
       renderResult={(imported) => (
         <div className="grid gap-2" data-testid="imported">

@@ -1,20 +1,20 @@
 /** The steps from hosts to the first cluster. Shown if there are hosts but no cluster. */
 import { Check } from 'lucide-react';
 import type { ReactNode } from 'react';
-import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { freeHostIds, DEFAULT_HOST_COUNT } from './host-choice.tsx';
-import { useStartTrial } from './use-try-it.ts';
+import { useStartTrialCluster } from './use-try-it.ts';
 
-export function NoCluster(props: {
+export function FirstClusterSteps(props: {
   hosts: readonly HostView[];
   onOpen: (dialog: 'addHost' | 'importHosts' | 'checkHosts' | 'createCluster', hostIds?: string[]) => void;
 }) {
   const { hosts, onOpen } = props;
-  const { tryIt, asked, failure } = useStartTrial();
+  const { tryIt, asked, failure } = useStartTrialCluster();
   const free = freeHostIds(hosts);
   const isEnough = free.length >= DEFAULT_HOST_COUNT;
 
@@ -25,7 +25,7 @@ export function NoCluster(props: {
           number={1}
           title="Add hosts"
           isDone={isEnough}
-          text={`${free.length} of ${plural(hosts.length, 'host')} can be used for a new cluster. A cluster on three hosts survives the loss of one host.`}
+          text={`${free.length} of ${pluralizeWithCommas(hosts.length, 'host')} can be used for a new cluster. A cluster on three hosts survives the loss of one host.`}
         >
           <Button needsEngine variant={isEnough ? 'plain' : 'primary'} onClick={() => onOpen('addHost')}>
             Add host
@@ -45,7 +45,7 @@ export function NoCluster(props: {
             disabled={free.length === 0}
             onClick={() => onOpen('checkHosts', free)}
           >
-            Check {plural(free.length, 'host')}
+            Check {pluralizeWithCommas(free.length, 'host')}
           </Button>
         </Step>
         <Step number={3} title="Create the cluster" text="You see a plan with every step before anything is changed.">

@@ -10,19 +10,19 @@ import { useHostHealth, useHostHealths } from '../../live/host-health.ts';
 import { isUnsampledHost, lastKnownHostState } from '../../live/last-known.ts';
 import { MaintenanceMark } from '../../live/maintenance.tsx';
 import { type HostTab, hostTabs } from '../../route/route.ts';
-import { useLinkAtTime } from '../../route/router.ts';
+import { useLinkKeepingPeriod } from '../../route/router.ts';
 import { useNow } from '../../state/clock.ts';
 import { useEngineConnected } from '../../state/connection.ts';
 import { openTerminal } from '../../terminal/open-terminals.ts';
 import { Button } from '../../ui/button.tsx';
-import { FindingIcon, HostReachability } from '../../ui/condition.tsx';
-import { Age } from '../../ui/figures.tsx';
+import { HostHealthIcon, HostReachability } from '../../ui/condition.tsx';
+import { AgeLabel } from '../../ui/figures.tsx';
 import { NotFound } from '../../ui/not-found.tsx';
 import { TabLink } from '../../ui/tab-link.tsx';
 import { HardwareTab } from './hardware/hardware-tab.tsx';
 import { MaintenanceButtons } from './maintenance-buttons.tsx';
-import { OverviewTab } from './overview/overview-tab.tsx';
-import { SetupTab } from './setup/setup-tab.tsx';
+import { HostOverviewTab } from './overview/overview-tab.tsx';
+import { HostSetupTab } from './setup/setup-tab.tsx';
 import { hostVerdictOf } from './verdict.ts';
 
 const tabNames: Record<HostTab, string> = {
@@ -41,7 +41,7 @@ export function HostScreen({ hostId, tab }: { hostId: string; tab: HostTab }) {
 function Screen({ host, health, tab }: { host: HostView; health: HostHealthSummary | null; tab: HostTab }) {
   const { data: details = null, refetch } = useHostHealth(host.hostId);
   const { state, failure } = host.reachability;
-  const linkTo = useLinkAtTime();
+  const linkTo = useLinkKeepingPeriod();
   return (
     <div className="grid content-start gap-3.5 px-5 pt-4 pb-8" data-testid="host-screen">
       <header className="flex items-start gap-4">
@@ -80,10 +80,10 @@ function Screen({ host, health, tab }: { host: HostView; health: HostHealthSumma
       </nav>
       <HostLoginPrompt host={host} />
 
-      {tab === 'overview' && <OverviewTab host={host} health={health} details={details} />}
+      {tab === 'overview' && <HostOverviewTab host={host} health={health} details={details} />}
       {tab === 'hardware' && <HardwareTab host={host} details={details} onAccepted={() => void refetch()} />}
       {tab === 'journal' && <HostJournal hostId={host.hostId} name={host.name} />}
-      {tab === 'setup' && <SetupTab host={host} />}
+      {tab === 'setup' && <HostSetupTab host={host} />}
     </div>
   );
 }
@@ -115,13 +115,13 @@ function VerdictSentence(props: { host: HostView; health: HostHealthSummary | nu
   const isListed = listsFindings && level === health?.level && (level === 'warn' || level === 'bad');
   return (
     <p className="mt-0.5 flex gap-2 text-dim">
-      <FindingIcon level={level} className="mt-0.5" />
+      <HostHealthIcon level={level} className="mt-0.5" />
       <span>
         <b className="font-semibold text-text" data-testid="host-answer">
           {answer}
         </b>{' '}
         {!isListed && <span data-testid="host-why">{why}</span>}
-        <Age at={health?.sampledAtUnixMs ?? lastKnownHostState(host).atUnixMs} />
+        <AgeLabel at={health?.sampledAtUnixMs ?? lastKnownHostState(host).atUnixMs} />
       </span>
     </p>
   );

@@ -1,14 +1,14 @@
 import { useState } from 'react';
-import { maintenanceBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
+import { maintenanceTtlBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
-import { readDuration } from '../../../electron/contract/quantities.ts';
+import { parseDurationInput } from '../../../electron/contract/quantities.ts';
 import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
-import { RebootDialog } from '../../dialogs/hosts/reboot-dialog.tsx';
-import { stepsPreview } from '../../dialogs/steps-preview.tsx';
-import { useMaintenanceLeft } from '../../live/maintenance.tsx';
-import { calls } from '../../state/calls.ts';
+import { HostRebootDialog } from '../../dialogs/hosts/reboot-dialog.tsx';
+import { stepsPreviewConfig } from '../../dialogs/steps-preview.tsx';
+import { useMaintenanceTimeLeft } from '../../live/maintenance.tsx';
+import { engineCalls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
-import { CheckField } from '../../ui/check-field.tsx';
+import { CheckboxField } from '../../ui/check-field.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { useForm } from '../../ui/use-form.ts';
 
@@ -19,7 +19,7 @@ interface DialogProps {
 
 export function MaintenanceButtons({ host }: { host: HostView }) {
   const [dialog, setDialog] = useState<'enter' | 'exit' | 'reboot' | null>(null);
-  const isIn = useMaintenanceLeft(host.hostId) !== null;
+  const isIn = useMaintenanceTimeLeft(host.hostId) !== null;
   const onClose = () => setDialog(null);
   return (
     <>
@@ -40,14 +40,14 @@ export function MaintenanceButtons({ host }: { host: HostView }) {
       )}
       {dialog === 'enter' && <EnterDialog host={host} onClose={onClose} />}
       {dialog === 'exit' && <ExitDialog host={host} onClose={onClose} />}
-      {dialog === 'reboot' && <RebootDialog hosts={[host]} onClose={onClose} />}
+      {dialog === 'reboot' && <HostRebootDialog hosts={[host]} onClose={onClose} />}
     </>
   );
 }
 
 function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
   const form = useForm({ duration: '1h' }, ({ duration }, reject) => {
-    const forMs = readDuration(duration, { ...maintenanceBounds, step: 1 });
+    const forMs = parseDurationInput(duration, { ...maintenanceTtlBounds, step: 1 });
     return typeof forMs === 'number'
       ? { kind: 'enterMaintenance' as const, hostId, forMs }
       : reject('duration', forMs.message);
@@ -59,8 +59,8 @@ function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
       verb="Enter maintenance"
       asksWhy
       order={form.order}
-      preview={stepsPreview}
-      run={(order, { why }) => calls.maintenance.enter.call({ ...order, why })}
+      preview={stepsPreviewConfig}
+      run={(order, { why }) => engineCalls.maintenance.enter.call({ ...order, why })}
     >
       <p>
         The nodes on this host keep running, but any leader among them transfers its leadership. You can then shut down
@@ -88,14 +88,14 @@ function ExitDialog({ host: { hostId, name }, onClose }: DialogProps) {
       title={`End the maintenance of ${name}`}
       verb="End maintenance"
       order={{ kind: 'endMaintenance' as const, hostId, isForced }}
-      preview={stepsPreview}
-      run={(order) => calls.maintenance.exit.call(order)}
+      preview={stepsPreviewConfig}
+      run={(order) => engineCalls.maintenance.exit.call(order)}
     >
       <p>
         Synod waits up to a minute for the host's nodes to catch up, and ends the maintenance only if they do. Until the
         maintenance ends, no other host of the same cluster can enter maintenance.
       </p>
-      <CheckField
+      <CheckboxField
         label="Force maintenance to end"
         hint="Does not wait for the nodes to catch up. A node that has not recovered is then reported as a problem."
         checked={isForced}

@@ -2,7 +2,7 @@
 import {
   formatDuration,
   formatList,
-  plural,
+  pluralizeWithCommas,
   roundDuration,
   upperFirst,
 } from '../../../cluster-node/shared/contract/common/wording.ts';
@@ -42,7 +42,7 @@ export function hostVerdictOf({ host, health, engineReached, nowUnixMs }: HostVe
     return unknown(`${host.name} responds, but Synod's monitoring agent on it sends no data.${lastHeard(host)}`);
   const [worst, ...others] = health.reasons;
   if (worst === undefined) return { level: 'ok', answer: 'Healthy.', why: unreported(health) };
-  const more = others.length === 0 ? '' : ` And ${plural(others.length, 'more finding')}.`;
+  const more = others.length === 0 ? '' : ` And ${pluralizeWithCommas(others.length, 'more finding')}.`;
   return {
     level: health.level,
     answer: health.level === 'bad' ? 'Critical.' : 'Needs attention.',

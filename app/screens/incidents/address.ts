@@ -2,17 +2,22 @@
 import { useEffect, useMemo } from 'react';
 import { isSeriesKey } from '../../../electron/contract/metrics.ts';
 import { HOUR_MS, type Period } from '../../../electron/contract/period.ts';
-import { periodQueryParams, fixedPeriodChoice, selectedTimeIn, parsePeriodChoice } from '../../live/period-choice.ts';
+import {
+  periodQueryParams,
+  fixedPeriodChoice,
+  selectedTimeInQuery,
+  parsePeriodChoice,
+} from '../../live/period-choice.ts';
 import { urlWithQuery, useRoute, useRouteQuery } from '../../route/router.ts';
 
-export const comparisonOptions = [
+export const periodComparisonOptions = [
   { value: 'none', label: 'Nothing', earlierByMs: 0 },
   { value: '1h', label: '−1 h', earlierByMs: HOUR_MS },
   { value: '1d', label: '−24 h', earlierByMs: 24 * HOUR_MS },
   { value: '7d', label: '−7 d', earlierByMs: 7 * 24 * HOUR_MS },
 ] as const;
 
-export const listingTabs = [
+export const incidentListingTabs = [
   { value: 'events', label: 'Events' },
   { value: 'journal', label: 'Logs' },
   { value: 'actions', label: 'Actions' },
@@ -26,10 +31,11 @@ export function useIncidentSelection() {
       choice: parsePeriodChoice(query),
       incidentId: Number(given.get('incident')) || null,
       explained: explainedIn(given),
-      atUnixMs: selectedTimeIn(query),
-      comparison: comparisonOptions.find(({ value }) => value === given.get('compare')) ?? comparisonOptions[0],
+      atUnixMs: selectedTimeInQuery(query),
+      comparison:
+        periodComparisonOptions.find(({ value }) => value === given.get('compare')) ?? periodComparisonOptions[0],
       /** null: the lists are folded away. */
-      listing: listingTabs.find(({ value }) => value === given.get('list'))?.value ?? null,
+      listing: incidentListingTabs.find(({ value }) => value === given.get('list'))?.value ?? null,
       /** The host or cluster whose charts are shown below the evidence. null: none. */
       hostId: given.get('host'),
       /** The only node whose journal is shown at first. */
@@ -46,7 +52,7 @@ function explainedIn(given: URLSearchParams): Period | null {
 }
 
 /** The period of the post-mortem. It is written into the address, so that it stays while the charts are zoomed. */
-export function useExplainedPeriod(): Period | null {
+export function usePostMortemPeriod(): Period | null {
   const { choice, explained } = useIncidentSelection();
   const { screen } = useRoute();
   useEffect(() => {
@@ -61,7 +67,7 @@ export function selectTime(atUnixMs: number): void {
   location.replace(urlWithQuery({ at: new Date(atUnixMs).toISOString() }));
 }
 
-export function periodUrl(period: Period, incidentId?: number): string {
+export function incidentPeriodUrl(period: Period, incidentId?: number): string {
   return urlWithQuery({
     ...periodQueryParams(fixedPeriodChoice(period)),
     series: null,

@@ -5,10 +5,10 @@ import { formatDuration } from '../../../cluster-node/shared/contract/common/wor
 import type { ClusterPeriod } from '../../../electron/contract/incidents.ts';
 import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
 import { navigateToBundle } from '../../live/bundle.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
-import { CheckField } from '../../ui/check-field.tsx';
+import { CheckboxField } from '../../ui/check-field.tsx';
 import { saveFile } from '../../ui/save-file.ts';
 import { useForm } from '../../ui/use-form.ts';
 import { formatDateTime } from '../../words/format.ts';
@@ -33,7 +33,7 @@ export function OpenBundleButton() {
   );
 }
 
-export function ExportButton({ period, name }: { period: ClusterPeriod; name: string }) {
+export function ExportBundleButton({ period, name }: { period: ClusterPeriod; name: string }) {
   const [open, setOpen] = useState(false);
   const form = useForm({ keyNames: false, replaceAddresses: false });
   return (
@@ -49,7 +49,7 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
           verb="Save the bundle"
           order={{ ...period, ...form.values }}
           run={async (order) => {
-            const { base64, missing } = await calls.bundles.export.call(order);
+            const { base64, missing } = await engineCalls.bundles.export.call(order);
             const time = new Date(order.fromUnixMs).toISOString().slice(0, 19).replaceAll(':', '');
             const bytes = Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0));
             saveFile(`${name}-${time}.incident`, bytes, 'application/octet-stream');
@@ -71,12 +71,12 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
             notes, pending changes to the cluster, node configuration files and a report on each data directory. Private
             keys, tokens, passwords and stored values are excluded.
           </p>
-          <CheckField
+          <CheckboxField
             label="Include key names"
             hint="Includes the names of database keys that operators changed through Synod, and the key prefixes that clients used."
             {...form.check('keyNames')}
           />
-          <CheckField
+          <CheckboxField
             label="Replace addresses"
             hint="Addresses and names of machines become address-1, address-2, …"
             {...form.check('replaceAddresses')}

@@ -5,14 +5,14 @@ import { nearestExplanation, openedBundle } from '../../live/bundle.ts';
 import { fixedPeriodChoice, formatPeriodChoice } from '../../live/period-choice.ts';
 import { formatRoute } from '../../route/route.ts';
 import { useRoute } from '../../route/router.ts';
-import { timeZone } from '../../state/preferences.ts';
+import { timeZonePreference } from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import { saveFile } from '../../ui/save-file.ts';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../words/format.ts';
-import { periodUrl, useExplainedPeriod, useIncidentSelection } from './address.ts';
+import { incidentPeriodUrl, usePostMortemPeriod, useIncidentSelection } from './address.ts';
 import { MissingBundleData, OpenBundleButton } from './bundle-buttons.tsx';
 import { IncidentTable } from './incident-table.tsx';
 import { IncidentListings } from './listings.tsx';
@@ -21,7 +21,7 @@ import { PostMortemView } from './post-mortem.tsx';
 
 export default function BundleScreen() {
   const opened = useStore(openedBundle);
-  useStore(timeZone.store);
+  useStore(timeZonePreference.store);
   return (
     <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-3.5 px-5 pt-4">
       <header className="flex items-center justify-between gap-3">
@@ -42,7 +42,7 @@ export default function BundleScreen() {
 
 function Opened({ bundle }: { bundle: IncidentBundle }) {
   const { choice, incidentId } = useIncidentSelection();
-  const explained = useExplainedPeriod();
+  const explained = usePostMortemPeriod();
   const isHere = useRoute().screen === 'bundle' || location.hash === '';
   useEffect(() => {
     if (isHere && choice.kind !== 'fixed')
@@ -77,7 +77,7 @@ function About({ bundle }: { bundle: IncidentBundle }) {
     <section aria-label="About the bundle" className="surface grid grid-cols-[minmax(0,1fr)] gap-1 px-3.5 py-2.5">
       <p className="text-dim">
         <b className="font-semibold text-text">Read-only.</b> This bundle covers{' '}
-        <a className="text-accent underline" href={periodUrl(bundle)}>
+        <a className="text-accent underline" href={incidentPeriodUrl(bundle)}>
           {formatDateTime(bundle.fromUnixMs)} to {formatDateTime(bundle.toUnixMs)}
         </a>{' '}
         and was created at {formatDateTime(bundle.madeAtUnixMs)}, {bundle.keyNames ? 'with' : 'without'} key names.

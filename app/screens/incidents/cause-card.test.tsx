@@ -1,7 +1,7 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it, vi } from 'vitest';
 import type { IncidentExplanation } from '../../../electron/contract/causes.ts';
-import { CauseCard } from './cause-card.tsx';
+import { IncidentCauseCard } from './cause-card.tsx';
 
 vi.mock('../../live/fleet.ts', () => ({ useCluster: () => null }));
 
@@ -34,6 +34,6 @@ it.each([
       },
     ],
   };
-  const [top = ''] = renderToStaticMarkup(<CauseCard explanation={explanation} isOfBundle />).split('Evidence');
+  const [top = ''] = renderToStaticMarkup(<IncidentCauseCard explanation={explanation} isOfBundle />).split('Evidence');
   expect(top.includes('Block leaky.')).toBe(isShown);
 });

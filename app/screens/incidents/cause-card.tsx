@@ -1,8 +1,8 @@
 /** The cause of what happened in a period, with links to its evidence. */
 import { ChartLine, Hand, ScrollText } from 'lucide-react';
-import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { CauseEvidence, IncidentExplanation, CauseFinding } from '../../../electron/contract/causes.ts';
-import { capitalized, findingsIn } from '../../../electron/shared/post-mortem.ts';
+import { capitalized, incidentFindingsByRole } from '../../../electron/shared/post-mortem.ts';
 import { RemedyButtons } from '../../dialogs/outage/remedy-buttons.tsx';
 import { remedyActionsOf } from '../../dialogs/remedy-actions.ts';
 import { useCluster } from '../../live/fleet.ts';
@@ -10,16 +10,22 @@ import { periodQueryParams, fixedPeriodChoice, type PeriodChoice } from '../../l
 import { urlWithQuery, goToQuery } from '../../route/router.ts';
 import { Card } from '../../ui/card.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
-import { Prose } from '../../ui/prose.tsx';
+import { TextWithInlineCode } from '../../ui/prose.tsx';
 import { RunbookLinks } from '../../ui/runbook-link.tsx';
-import { formatZone } from '../../words/format.ts';
+import { formatTimeZone } from '../../words/format.ts';
 import { useIncidentSelection } from './address.ts';
 
 const icons = { chart: ChartLine, journal: ScrollText, audit: Hand };
 
-export function CauseCard({ explanation, isOfBundle }: { explanation: IncidentExplanation; isOfBundle: boolean }) {
+export function IncidentCauseCard({
+  explanation,
+  isOfBundle,
+}: {
+  explanation: IncidentExplanation;
+  isOfBundle: boolean;
+}) {
   return (
-    <Card title="Cause" aside={isOfBundle ? 'UTC' : formatZone(explanation.fromUnixMs)} testId="cause">
+    <Card title="Cause" aside={isOfBundle ? 'UTC' : formatTimeZone(explanation.fromUnixMs)} testId="cause">
       <Explained explanation={explanation} clusterId={isOfBundle ? null : explanation.clusterId} />
     </Card>
   );
@@ -27,7 +33,7 @@ export function CauseCard({ explanation, isOfBundle }: { explanation: IncidentEx
 
 function Explained({ explanation, clusterId }: { explanation: IncidentExplanation; clusterId: string | null }) {
   const { sentence, causes, ruledOut, notKnown, report } = explanation;
-  const { reasons, stillDown, todo } = findingsIn(explanation);
+  const { reasons, stillDown, todo } = incidentFindingsByRole(explanation);
   const isMain = ({ cause }: CauseFinding) => cause === reasons[0]?.cause;
   const [main, ...alike] = reasons.filter(isMain);
   const more = reasons.filter((one) => !isMain(one)).length;
@@ -47,8 +53,10 @@ function Explained({ explanation, clusterId }: { explanation: IncidentExplanatio
     <div className="name grid gap-1.5 [overflow-wrap:anywhere]">
       <p data-testid="cause-sentence">
         {report && main ? `${capitalized(main.text)}.` : sentence}
-        {alike.length > 0 && main?.nodeIds.length === 1 && ` Also on ${plural(alike.length, 'more node')}.`}
-        {more > 0 && ` See “Evidence” for ${plural(more, 'further cause')}.`}
+        {alike.length > 0 &&
+          main?.nodeIds.length === 1 &&
+          ` Also on ${pluralizeWithCommas(alike.length, 'more node')}.`}
+        {more > 0 && ` See “Evidence” for ${pluralizeWithCommas(more, 'further cause')}.`}
       </p>
       {mainSteps.map((one) => (
         <NextStep key={one.nextStep} finding={one} clusterId={clusterId} />
@@ -168,7 +176,7 @@ function NextStep({ finding, clusterId }: { finding: CauseFinding; clusterId: st
   return (
     <div className="flex flex-wrap items-center gap-x-2 gap-y-1" data-testid="cause-next-step">
       <p className="w-full">
-        <b className="font-medium">What to do:</b> <Prose text={nextStep} />
+        <b className="font-medium">What to do:</b> <TextWithInlineCode text={nextStep} />
       </p>
       {cluster !== null && <RemedyButtons actions={[...remedyActionsOf(others, cluster), ...journals]} />}
       <RunbookLinks remedies={remedies} />

@@ -2,14 +2,14 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { FlaskConical } from 'lucide-react';
 import { useState } from 'react';
-import { type ClusterPeriod, hasCause } from '../../../electron/contract/incidents.ts';
-import { caveatsOf } from '../../../electron/contract/what-if.ts';
-import { openNewDraft } from '../../dialogs/drills/drafts.ts';
-import { dismissEndedSeries } from '../../dialogs/drills/series.ts';
-import { WhatIfPanel } from '../../dialogs/drills/what-if.tsx';
+import { type ClusterPeriod, isExplainableIncident } from '../../../electron/contract/incidents.ts';
+import { incidentDrillCaveats } from '../../../electron/contract/what-if.ts';
+import { openNewDrillDraft } from '../../dialogs/drills/drafts.ts';
+import { dismissEndedDrillSeries } from '../../dialogs/drills/series.ts';
+import { DrillWhatIfPanel } from '../../dialogs/drills/what-if.tsx';
 import { incidentsStore } from '../../live/incidents/incidents.ts';
-import { goTo } from '../../route/router.ts';
-import { calls } from '../../state/calls.ts';
+import { goToRoute } from '../../route/router.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
@@ -25,24 +25,26 @@ function incidentIn({ clusterId, fromUnixMs, toUnixMs }: ClusterPeriod): number 
     .filter(
       (one) =>
         one.clusterId === clusterId &&
-        hasCause(one) &&
+        isExplainableIncident(one) &&
         one.beganAtUnixMs >= fromUnixMs &&
         one.beganAtUnixMs <= toUnixMs,
     );
   return only && !other ? only.incidentId : null;
 }
 
-export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZone: string }) {
+export function DrillFromIncidentButton({ period, timeZone }: { period: ClusterPeriod; timeZone: string }) {
   const { clusterId } = period;
   const [asked, setAsked] = useState<{ incidentId: number | null } | null>(null);
   const { data, error, isFetching } = useQuery(
-    calls.drills.imitate.queryOptions({ input: asked ? { ...asked, period: { ...period, timeZone } } : skipToken }),
+    engineCalls.drills.imitate.queryOptions({
+      input: asked ? { ...asked, period: { ...period, timeZone } } : skipToken,
+    }),
   );
   const { name = '', text = null } = data ?? {};
   const edit = (written: string) => {
-    openNewDraft(written);
-    dismissEndedSeries(clusterId);
-    goTo({ screen: 'cluster', clusterId, tab: 'drills' });
+    openNewDrillDraft(written);
+    dismissEndedDrillSeries(clusterId);
+    goToRoute({ screen: 'cluster', clusterId, tab: 'drills' });
   };
   return (
     <>
@@ -72,12 +74,12 @@ export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZ
                 <p className="font-semibold">In this period, Synod found no failure that a drill can imitate.</p>
               )}
               <p>{data.sentence}</p>
-              <MissingBundleData texts={caveatsOf(data)} />
+              <MissingBundleData texts={incidentDrillCaveats(data)} />
             </>
           )}
           {data && text !== null && (
             <>
-              <WhatIfPanel
+              <DrillWhatIfPanel
                 given={{ clusterId, text, source: name, seed: 1, speed: data.speed }}
                 stoppedMs={data.stoppedMs}
               />

@@ -1,19 +1,19 @@
 /** The incidents of a cluster or a bundle: when, how long, effect on clients, and cause. */
 import { skipToken, useQuery } from '@tanstack/react-query';
 import type { IncidentBundle } from '../../../electron/contract/bundle.ts';
-import { hasCause, type Incident, periodAround } from '../../../electron/contract/incidents.ts';
-import { describeIncidentDuration, reportIn } from '../../../electron/shared/post-mortem.ts';
+import { isExplainableIncident, type Incident, periodAroundIncident } from '../../../electron/contract/incidents.ts';
+import { describeIncidentDuration, incidentReportIn } from '../../../electron/shared/post-mortem.ts';
 import { periodDistanceMs, nearestExplanation } from '../../live/bundle.ts';
 import { incidentUrl } from '../../live/incidents/incidents.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { useDerivedFromNow } from '../../state/clock.ts';
 import { failureOf } from '../../state/failure.ts';
 import { cn } from '../../ui/class-names.ts';
 import { HealthIcon } from '../../ui/condition.tsx';
 import { TableHead } from '../../ui/table-head.tsx';
 import { useIsNearViewport } from '../../ui/use-is-near.ts';
-import { formatClock, formatDay, formatZone } from '../../words/format.ts';
-import { periodUrl } from './address.ts';
+import { formatClock, formatDay, formatTimeZone } from '../../words/format.ts';
+import { incidentPeriodUrl } from './address.ts';
 
 const columns = [
   ['when', 'w-56 pl-3.5'],
@@ -61,7 +61,7 @@ function Row(props: TableProps & { incident: Incident }) {
   const href = useDerivedFromNow((now) =>
     bundle === null
       ? incidentUrl(incident, now)
-      : periodUrl(periodAround(incident, bundle.toUnixMs, incidents), incidentId),
+      : incidentPeriodUrl(periodAroundIncident(incident, bundle.toUnixMs, incidents), incidentId),
   );
   const length = useDerivedFromNow((now) => describeIncidentDuration(incident, bundle?.madeAtUnixMs ?? now));
   const isOpen = endedAtUnixMs === null;
@@ -75,7 +75,7 @@ function Row(props: TableProps & { incident: Incident }) {
     >
       <td className="flex items-center gap-2 pl-3.5 whitespace-nowrap tabular-nums">
         <HealthIcon level={level} />
-        {formatDay(beganAtUnixMs)} {formatClock(beganAtUnixMs)} {formatZone(beganAtUnixMs)}
+        {formatDay(beganAtUnixMs)} {formatClock(beganAtUnixMs)} {formatTimeZone(beganAtUnixMs)}
       </td>
       <td className={cn(isOpen && 'font-semibold')}>{length}</td>
       <th scope="row" className="font-medium [overflow-wrap:anywhere]">
@@ -95,7 +95,7 @@ interface Summary {
 }
 
 function ownExplanation(bundle: IncidentBundle, incident: Incident) {
-  const around = periodAround(incident, bundle.toUnixMs, bundle.incidents);
+  const around = periodAroundIncident(incident, bundle.toUnixMs, bundle.incidents);
   const period = { ...around, fromUnixMs: Math.max(bundle.fromUnixMs, around.fromUnixMs) };
   const nearest = nearestExplanation(bundle, period);
   return nearest && periodDistanceMs(nearest, period) < SAME_MS ? nearest : null;
@@ -103,18 +103,18 @@ function ownExplanation(bundle: IncidentBundle, incident: Incident) {
 
 function useSummary({ incident, bundle }: TableProps & { incident: Incident }, isInSight: boolean): Summary {
   const { incidentId, clusterId, endedAtUnixMs } = incident;
-  const isRecorded = clusterId !== null && hasCause(incident);
+  const isRecorded = clusterId !== null && isExplainableIncident(incident);
   const { data, error } = useQuery({
     queryKey: ['incident', incidentId, endedAtUnixMs],
     queryFn:
       isRecorded && bundle === null && isInSight
-        ? async () => (await calls.causes.postMortem.call({ incidentId }))?.explanation ?? null
+        ? async () => (await engineCalls.causes.postMortem.call({ incidentId }))?.explanation ?? null
         : skipToken,
     refetchInterval: ({ state }) => (endedAtUnixMs === null || state.data?.verdict === 'unknown') && REFRESH_MS,
   });
   if (!isRecorded) return { effect: '–', cause: incident.text };
   const explanation = bundle ? ownExplanation(bundle, incident) : data;
   if (explanation === null) return { effect: '–', cause: bundle ? 'Not explained in this bundle' : incident.text };
-  if (explanation) return reportIn(explanation);
+  if (explanation) return incidentReportIn(explanation);
   return error ? { effect: 'Not known', cause: failureOf(error).message } : { effect: 'Reading…', cause: 'Reading…' };
 }

@@ -8,14 +8,14 @@ import { useHistoryCoverage } from '../../live/coverage.ts';
 import { fleetStore } from '../../live/fleet.ts';
 import { incidentsStore, markIncidentsRead, countUnreadIncidents } from '../../live/incidents/incidents.ts';
 import { periodQueryParams, fixedPeriodChoice, formatPeriodChoice } from '../../live/period-choice.ts';
-import { linkToChanges } from '../../route/data-places.ts';
-import { changedQuery, formatRoute } from '../../route/route.ts';
-import { currentQuery, goTo, goToQuery, useRoute } from '../../route/router.ts';
-import { calls } from '../../state/calls.ts';
+import { linkToKeyChanges } from '../../route/data-places.ts';
+import { withQueryChanges, formatRoute } from '../../route/route.ts';
+import { currentRouteQuery, goToRoute, goToQuery, useRoute } from '../../route/router.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { engineNow } from '../../state/clock.ts';
-import { connection } from '../../state/connection.ts';
+import { engineConnectionStore } from '../../state/connection.ts';
 import { failureOf } from '../../state/failure.ts';
-import { timeZone } from '../../state/preferences.ts';
+import { timeZonePreference } from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { HealthIcon } from '../../ui/condition.tsx';
@@ -23,9 +23,9 @@ import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatTimestamp } from '../../words/format.ts';
-import { useExplainedPeriod, useIncidentSelection } from './address.ts';
-import { ExportButton, OpenBundleButton } from './bundle-buttons.tsx';
-import { DrillButton } from './drill-button.tsx';
+import { usePostMortemPeriod, useIncidentSelection } from './address.ts';
+import { ExportBundleButton, OpenBundleButton } from './bundle-buttons.tsx';
+import { DrillFromIncidentButton } from './drill-button.tsx';
 import { IncidentTable } from './incident-table.tsx';
 import { IncidentListings } from './listings.tsx';
 import { PeriodCharts } from './period-charts.tsx';
@@ -41,8 +41,9 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
   const clusters = JSON.parse(names) as { value: string; label: string }[];
   const cluster = clusters.find(({ value }) => value === (props.clusterId ?? value));
   const period = useFixedPeriod(cluster?.value ?? null);
-  const explained = useExplainedPeriod();
-  const zone = useStore(timeZone.store) === 'utc' ? 'UTC' : new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const explained = usePostMortemPeriod();
+  const zone =
+    useStore(timeZonePreference.store) === 'utc' ? 'UTC' : new Intl.DateTimeFormat().resolvedOptions().timeZone;
   const isOfFleet = props.clusterId === undefined;
   const heading = cluster && !isOfFleet ? `Incidents of ${cluster.label}` : 'Incidents';
   return (
@@ -65,16 +66,16 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
             label="Cluster"
             value={props.clusterId ?? ''}
             options={period ? clusters : [{ value: '', label: 'All' }, ...clusters]}
-            onChange={(clusterId) => goTo({ screen: 'incidents', ...(clusterId !== '' && { clusterId }) })}
+            onChange={(clusterId) => goToRoute({ screen: 'incidents', ...(clusterId !== '' && { clusterId }) })}
           />
         )}
         <div className="ml-auto flex items-center gap-2">
           {period && <CopyButton label="Copy a link to this view" text={location.href} />}
           {period && <ChangesButton period={period} />}
-          {period && <DrillButton period={{ ...period, ...explained }} timeZone={zone} />}
+          {period && <DrillFromIncidentButton period={{ ...period, ...explained }} timeZone={zone} />}
           {!period && cluster && <Button onClick={() => goToQuery({ last: '5m' })}>Explain the last minutes</Button>}
           {!period && <OpenBundleButton />}
-          {period && cluster && <ExportButton period={period} name={cluster.label} />}
+          {period && cluster && <ExportBundleButton period={period} name={cluster.label} />}
         </div>
       </header>
       {cluster === undefined && (
@@ -90,7 +91,7 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
 }
 
 function ChangesButton({ period }: { period: ClusterPeriod }) {
-  const address = `${linkToChanges(period.clusterId)}&${formatPeriodChoice(fixedPeriodChoice(period))}`;
+  const address = `${linkToKeyChanges(period.clusterId)}&${formatPeriodChoice(fixedPeriodChoice(period))}`;
   return (
     <Button onClick={() => location.assign(address)}>
       <History aria-hidden className="size-4" /> Key changes
@@ -107,7 +108,7 @@ function Table({ clusterId }: { clusterId: string | undefined }) {
   const unread = countUnreadIncidents(listed) === countUnreadIncidents(all) ? countUnreadIncidents(all) : 0;
   useEffect(() => {
     // If the URL has a query, the list appears only briefly before the period is fixed, so nothing is marked as read.
-    if (unread > 0 && !document.hidden && currentQuery() === '') markIncidentsRead();
+    if (unread > 0 && !document.hidden && currentRouteQuery() === '') markIncidentsRead();
   }, [unread]);
   return (
     <>
@@ -124,7 +125,7 @@ function useFixedPeriod(clusterId: string | null): ClusterPeriod | null {
   useEffect(() => {
     // This screen stays mounted briefly after the URL has changed to another screen.
     if (route.screen !== 'incidents' || clusterId === null || (choice.kind === 'fixed' && route.clusterId)) return;
-    if (currentQuery() === '') return;
+    if (currentRouteQuery() === '') return;
     const { createdAtUnixMs = 0 } = fleetStore.get()?.clusters.find((one) => one.clusterId === clusterId) ?? {};
     const toUnixMs = Math.floor(engineNow() / 1000) * 1000;
     const times =
@@ -133,7 +134,7 @@ function useFixedPeriod(clusterId: string | null): ClusterPeriod | null {
         : periodQueryParams(
             fixedPeriodChoice({ fromUnixMs: Math.max(createdAtUnixMs, toUnixMs - choice.lengthMs), toUnixMs }),
           );
-    location.replace(`${formatRoute({ clusterId, ...route })}?${changedQuery(currentQuery(), times)}`);
+    location.replace(`${formatRoute({ clusterId, ...route })}?${withQueryChanges(currentRouteQuery(), times)}`);
   }, [choice, route, clusterId]);
   return choice.kind === 'fixed' && clusterId !== null
     ? { clusterId, fromUnixMs: choice.fromUnixMs, toUnixMs: choice.toUnixMs }
@@ -149,7 +150,7 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
   const incident = useStore(incidentsStore).find(
     (one) => one.incidentId === incidentId && one.clusterId === period.clusterId && isWithin(one, explained ?? period),
   );
-  const asked = useStore(connection, ({ client }) => client !== null) ? period : skipToken;
+  const asked = useStore(engineConnectionStore, ({ client }) => client !== null) ? period : skipToken;
   const question = { ...period, ...explained, timeZone: zone };
   const cause = useQuery({
     queryKey: ['postMortem', question, incident?.incidentId, incident?.beganAtUnixMs, incident?.endedAtUnixMs],
@@ -157,8 +158,9 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
       asked === skipToken
         ? asked
         : async () =>
-            (incident && (await calls.causes.postMortem.call({ incidentId: incident.incidentId, timeZone: zone }))) ?? {
-              explanation: await calls.causes.explain.call(question),
+            (incident &&
+              (await engineCalls.causes.postMortem.call({ incidentId: incident.incidentId, timeZone: zone }))) ?? {
+              explanation: await engineCalls.causes.explain.call(question),
               history: undefined,
             },
   });
@@ -167,8 +169,10 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
     data: happenings = null,
     error,
     refetch,
-  } = useQuery(calls.incidents.happenings.queryOptions({ input: asked, placeholderData: keepPreviousData }));
-  const journal = useQuery(calls.incidents.journal.queryOptions({ input: listing === 'journal' ? asked : skipToken }));
+  } = useQuery(engineCalls.incidents.happenings.queryOptions({ input: asked, placeholderData: keepPreviousData }));
+  const journal = useQuery(
+    engineCalls.incidents.journal.queryOptions({ input: listing === 'journal' ? asked : skipToken }),
+  );
   return (
     <>
       <PostMortemView
@@ -201,8 +205,8 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
 /** Names the periods in which incidents may be missing from the list. */
 function UnsearchedPeriods({ clusterId }: { clusterId: string | undefined }) {
   // Starts the search at once. Its results arrive through the stream of incidents.
-  useQuery(calls.incidents.list.queryOptions());
-  const { data = [] } = useQuery(calls.incidents.unsearched.queryOptions({ refetchInterval: REFRESH_MS }));
+  useQuery(engineCalls.incidents.list.queryOptions());
+  const { data = [] } = useQuery(engineCalls.incidents.unsearched.queryOptions({ refetchInterval: REFRESH_MS }));
   const periods = data.filter((period) => clusterId === undefined || period.clusterId === clusterId);
   if (periods.length === 0) return null;
   return (

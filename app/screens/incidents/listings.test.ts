@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import type { PeriodActivity } from '../../../electron/contract/incidents.ts';
-import { mergeActivity } from './listings.tsx';
+import { mergePeriodActivity } from './listings.tsx';
 
 it('lists the beginning of an operation once', () => {
   const events = [1, 2].map((atUnixMs) => ({ atUnixMs, level: 'action', subject: 'Kill node-1', text: 'begun' }));
   const actions = [{ startedAtUnixMs: 1, title: 'Kill node-1', who: 'ann@desk', why: null }];
-  const lines = mergeActivity({ events, actions, notes: [] } as unknown as PeriodActivity, {
+  const lines = mergePeriodActivity({ events, actions, notes: [] } as unknown as PeriodActivity, {
     fromUnixMs: 0,
     toUnixMs: 9,
   });

@@ -11,7 +11,7 @@ import type { Period } from '../../../electron/contract/period.ts';
 import { AuditTable } from '../../dialogs/audit/audit-table.tsx';
 import { hoveredTime } from '../../charts/chart-context.ts';
 import { goToQuery } from '../../route/router.ts';
-import { calls } from '../../state/calls.ts';
+import { engineCalls } from '../../state/calls.ts';
 import { failureOf } from '../../state/failure.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
@@ -20,7 +20,7 @@ import { EventIcon, type EventLevel } from '../../ui/event-icon.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatClock, formatDay } from '../../words/format.ts';
-import { selectTime, listingTabs, useIncidentSelection } from './address.ts';
+import { selectTime, incidentListingTabs, useIncidentSelection } from './address.ts';
 import { MissingBundleData } from './bundle-buttons.tsx';
 import { PeriodJournalCard } from './period-journal.tsx';
 
@@ -46,14 +46,15 @@ export function IncidentListings({ happenings, period, journal, onNotesChanged }
   const problems = error === null ? [] : [failureOf(error).message];
   const add = (event: SubmitEvent) => {
     event.preventDefault();
-    change(() => calls.incidents.addNote.call({ clusterId: outline.clusterId, atUnixMs: time, text }), {
+    change(() => engineCalls.incidents.addNote.call({ clusterId: outline.clusterId, atUnixMs: time, text }), {
       onSuccess: () => {
         setText('');
         goToQuery({ list: 'events', node: null });
       },
     });
   };
-  const remove = onNotesChanged && ((noteId: string) => change(() => calls.incidents.removeNote.call({ noteId })));
+  const remove =
+    onNotesChanged && ((noteId: string) => change(() => engineCalls.incidents.removeNote.call({ noteId })));
   const actions = happenings.actions.filter(
     ({ startedAtUnixMs, endedAtUnixMs }) =>
       startedAtUnixMs <= period.toUnixMs && (endedAtUnixMs ?? startedAtUnixMs) >= period.fromUnixMs,
@@ -70,7 +71,7 @@ export function IncidentListings({ happenings, period, journal, onNotesChanged }
         <SegmentedControl
           label="List"
           value={listing ?? ''}
-          options={listingTabs}
+          options={incidentListingTabs}
           onChange={(list) => goToQuery({ list, node: null })}
         />
         {listing !== null && (
@@ -121,7 +122,7 @@ function EventList(props: {
   onRemoveNote: ((noteId: string) => void) | null;
 }) {
   const { happenings, period, onRemoveNote } = props;
-  const all = useMemo(() => mergeActivity(happenings, period), [happenings, period]);
+  const all = useMemo(() => mergePeriodActivity(happenings, period), [happenings, period]);
   const current = useStore(hoveredTime, (at) => all.findLastIndex(({ atUnixMs }) => Math.floor(atUnixMs) <= (at ?? 0)));
   const scroller = useRef<HTMLElement>(null);
   useEffect(() => {
@@ -171,7 +172,7 @@ interface Happening {
 }
 
 /** The events, operators' actions and notes of a period in one list, oldest first. */
-export function mergeActivity(
+export function mergePeriodActivity(
   { events, actions, notes }: PeriodActivity,
   { fromUnixMs, toUnixMs }: Period,
 ): Happening[] {

@@ -3,12 +3,12 @@ import { useContext, useMemo } from 'react';
 import type { IncidentBundle } from '../../../electron/contract/bundle.ts';
 import type { IncidentExplanation, PostMortem } from '../../../electron/contract/causes.ts';
 import type { ClusterOutline, PeriodActivity } from '../../../electron/contract/incidents.ts';
-import { reportIn } from '../../../electron/shared/post-mortem.ts';
+import { incidentReportIn } from '../../../electron/shared/post-mortem.ts';
 import {
   hoveredTime,
   type IncidentOverlay,
   IncidentOverlayContext,
-  RecordingContext,
+  ChartRecordingContext,
   useShownRecording,
 } from '../../charts/chart-context.ts';
 import { seriesOfCharts } from '../../charts/chart-line.ts';
@@ -18,11 +18,11 @@ import { ChartsOfHost } from '../../charts/host-charts.tsx';
 import { ChartGrid } from '../../charts/time-chart.tsx';
 import type { ChartSpec } from '../../charts/use-chart.ts';
 import { periodDistanceMs } from '../../live/bundle.ts';
-import { columnsToRows, rowAt, type SampleRow, seriesValueAt } from '../../live/rows.ts';
-import { goToQuery, useLinkAtTime } from '../../route/router.ts';
+import { columnsToSampleRows, sampleRowAt, type SampleRow, seriesValueAt } from '../../live/rows.ts';
+import { goToQuery, useLinkKeepingPeriod } from '../../route/router.ts';
 import { useStore } from '../../state/store.ts';
 import { SegmentedControl } from '../../ui/segmented.tsx';
-import { comparisonOptions, periodUrl, selectTime, useIncidentSelection } from './address.ts';
+import { periodComparisonOptions, incidentPeriodUrl, selectTime, useIncidentSelection } from './address.ts';
 
 /** The charts that prove `explanation` come first, unless the address names other evidence. */
 export function PeriodCharts(props: {
@@ -35,7 +35,7 @@ export function PeriodCharts(props: {
   const { outline } = happenings;
   const { clusterId, name, members } = outline;
   const { comparison, hostId, series: chosen } = useIncidentSelection();
-  const series = (chosen.length > 0 ? chosen : explanation ? reportIn(explanation).series : []).join();
+  const series = (chosen.length > 0 ? chosen : explanation ? incidentReportIn(explanation).series : []).join();
   const proof = useMemo(() => chartsOfSeries(series.split(','), members), [series, members]);
   const host = members.find((member) => member.hostId === hostId);
   const overlay = useMemo(
@@ -90,24 +90,24 @@ function EvidenceCharts({
   specs: readonly ChartSpec[];
   history: PostMortem['history'] | undefined;
 }) {
-  const shown = useContext(RecordingContext);
+  const shown = useContext(ChartRecordingContext);
   const recording = useMemo(() => {
     if (shown === null || history === undefined) return shown;
-    const rows = columnsToRows(history).filter(({ t }) => t >= shown.fromUnixMs && t <= shown.toUnixMs);
+    const rows = columnsToSampleRows(history).filter(({ t }) => t >= shown.fromUnixMs && t <= shown.toUnixMs);
     const values = (among: readonly SampleRow[]) =>
       seriesOfCharts(specs).flatMap((key) => among.filter((row) => seriesValueAt(row, key) !== null)).length;
     return values(rows) > values(shown.rows) ? { ...shown, rows } : shown;
   }, [shown, history, specs]);
   return (
-    <RecordingContext value={recording}>
+    <ChartRecordingContext value={recording}>
       <ChartGrid specs={specs} />
-    </RecordingContext>
+    </ChartRecordingContext>
   );
 }
 
 function LogLink({ clusterId, members }: Omit<ClusterOutline, 'name'>) {
-  const row = rowAt(useShownRecording().rows, useStore(hoveredTime));
-  const linkTo = useLinkAtTime();
+  const row = sampleRowAt(useShownRecording().rows, useStore(hoveredTime));
+  const linkTo = useLinkKeepingPeriod();
   const slot = Math.max(0, ...members.map(({ nodeId }) => seriesValueAt(row, `${nodeId}/decidedUpTo`) ?? 0));
   if (slot === 0) return null;
   return (
@@ -126,7 +126,7 @@ function Choices({
   bundle: IncidentBundle | null;
 }) {
   const { comparison, hostId, choice, explained } = useIncidentSelection();
-  const linkTo = useLinkAtTime();
+  const linkTo = useLinkKeepingPeriod();
   const host = members.find((member) => member.hostId === hostId);
   const subjects = new Map([
     ['', 'Evidence'],
@@ -149,7 +149,7 @@ function Choices({
           </a>
           <LogLink clusterId={clusterId} members={members} />
           {choice.kind === 'fixed' && explained !== null && periodDistanceMs(choice, explained) > 0 && (
-            <a className="text-accent underline" href={periodUrl(choice)}>
+            <a className="text-accent underline" href={incidentPeriodUrl(choice)}>
               Explain the shown period
             </a>
           )}
@@ -161,7 +161,7 @@ function Choices({
             <SegmentedControl
               label="Compare with"
               value={comparison.value}
-              options={comparisonOptions}
+              options={periodComparisonOptions}
               onChange={(value) => goToQuery({ compare: value === 'none' ? null : value })}
             />
           </div>

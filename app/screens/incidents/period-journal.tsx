@@ -3,11 +3,11 @@ import type { ClusterOutline, PeriodJournal } from '../../../electron/contract/i
 import type { Period } from '../../../electron/contract/period.ts';
 import { hoveredTime } from '../../charts/chart-context.ts';
 import { SelectedLogLine } from '../../journal/chosen-line.tsx';
-import { filterLines, type LineFilter } from '../../journal/filter.ts';
+import { filterJournalLines, type JournalLineFilter } from '../../journal/filter.ts';
 import { JournalList } from '../../journal/journal-list.tsx';
-import type { JournalLane } from '../../journal/lane.ts';
+import type { JournalLineSource } from '../../journal/lane.ts';
 import { type JournalLine, journalLineKey } from '../../journal/lines.ts';
-import { SourceToggles } from '../../journal/source-strip.tsx';
+import { LogSourceToggles } from '../../journal/source-strip.tsx';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
@@ -23,7 +23,7 @@ export function PeriodJournalCard(props: {
   const { journal, outline, only } = props;
   const { fromUnixMs, toUnixMs } = props.period;
   const lanes = useMemo(() => lanesOf(outline), [outline]);
-  const [filter, setFilter] = useState<LineFilter>(() => ({
+  const [filter, setFilter] = useState<JournalLineFilter>(() => ({
     text: '',
     level: 0,
     hidden: new Set([...lanes.keys()].filter((sourceId) => only !== null && sourceId !== only)),
@@ -32,7 +32,7 @@ export function PeriodJournalCard(props: {
   const [showsMissing, setShowsMissing] = useState(false);
   const lines = useMemo(() => {
     const within = journal?.entries.filter(({ atUnixMs }) => atUnixMs >= fromUnixMs && atUnixMs <= toUnixMs) ?? [];
-    return filterLines(within.map(lineOf), filter);
+    return filterJournalLines(within.map(lineOf), filter);
   }, [journal, fromUnixMs, toUnixMs, filter]);
   const chosen = useMemo(() => lines.find((line) => journalLineKey(line) === selected), [lines, selected]);
   const time = useStore(hoveredTime);
@@ -49,7 +49,7 @@ export function PeriodJournalCard(props: {
           onChange={(event) => setFilter({ ...filter, text: event.target.value })}
           className="h-7 w-48 rounded-md border border-edge bg-bg px-2 text-xs placeholder:text-faint"
         />
-        <SourceToggles
+        <LogSourceToggles
           lanes={[...lanes.values()]}
           hidden={filter.hidden}
           onChange={(hidden) => setFilter({ ...filter, hidden })}
@@ -91,7 +91,7 @@ function lineOf(entry: PeriodJournal['entries'][number]): JournalLine {
   return { ...entry, leftOut: 0, identifier: null, line: identifier === null ? line : `${identifier}: ${line}` };
 }
 
-function lanesOf({ members }: ClusterOutline): ReadonlyMap<string, JournalLane> {
+function lanesOf({ members }: ClusterOutline): ReadonlyMap<string, JournalLineSource> {
   const lanes = [
     ...members.map(({ nodeId, name, memberSlot }) => ({ sourceId: nodeId, name, memberSlot })),
     ...members.map(({ hostId, hostName }) => ({ sourceId: hostId, name: hostName, memberSlot: null })),

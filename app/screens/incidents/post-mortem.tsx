@@ -1,15 +1,15 @@
 /** What happened in a period: title, effect in figures, timeline, cause and what to do. */
-import type { SignalChange, IncidentExplanation, IncidentReport } from '../../../electron/contract/causes.ts';
+import type { IncidentSignalChange, IncidentExplanation, IncidentReport } from '../../../electron/contract/causes.ts';
 import type { Incident } from '../../../electron/contract/incidents.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
 import {
   capitalized,
   describeIncidentDuration,
-  experienceColumns,
+  clientExperienceColumns,
   postMortemMarkdown,
   describeSignalChange,
-  NO_CHANGE_MESSAGE,
-  reportIn,
+  NO_SIGNAL_CHANGE_MESSAGE,
+  incidentReportIn,
   summarizeSignalChange,
 } from '../../../electron/shared/post-mortem.ts';
 import { Sparkline } from '../../charts/sparkline.tsx';
@@ -19,11 +19,11 @@ import { Card } from '../../ui/card.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { KeyFigure, KeyFigureRow } from '../../ui/key-figure.tsx';
+import { HeadlineMetric, HeadlineMetricRow } from '../../ui/key-figure.tsx';
 import { Table } from '../../ui/table.tsx';
-import { formatClock, formatDay, formatTimestamp, formatZone } from '../../words/format.ts';
+import { formatClock, formatDay, formatTimestamp, formatTimeZone } from '../../words/format.ts';
 import { selectTime } from './address.ts';
-import { CauseCard } from './cause-card.tsx';
+import { IncidentCauseCard } from './cause-card.tsx';
 
 /** More figures fit in one row only with their notes below them. */
 const MAX_WIDE_FIGURES = 5;
@@ -45,7 +45,7 @@ export function PostMortemView(props: {
   if (failure !== null) return <FailureNote failure={failure} />;
   if (explanation === null)
     return <BusyIndicator className="surface h-80 justify-center">Reading the nodes' flight records…</BusyIndicator>;
-  const { title, figures, timeline, changes, clients = [] } = reportIn(explanation);
+  const { title, figures, timeline, changes, clients = [] } = incidentReportIn(explanation);
   return (
     <>
       <div className="flex items-center justify-between gap-3">
@@ -59,34 +59,38 @@ export function PostMortemView(props: {
         />
       </div>
       {(incident !== undefined || figures.length > 0) && (
-        <KeyFigureRow label="Effect" isCurrent hasNotesBelow={figures.length + (incident ? 1 : 0) > MAX_WIDE_FIGURES}>
+        <HeadlineMetricRow
+          label="Effect"
+          isCurrent
+          hasNotesBelow={figures.length + (incident ? 1 : 0) > MAX_WIDE_FIGURES}
+        >
           {incident && (
-            <KeyFigure
+            <HeadlineMetric
               term="Duration"
-              note={`from ${formatClock(incident.beganAtUnixMs)} ${formatZone(incident.beganAtUnixMs)}`}
+              note={`from ${formatClock(incident.beganAtUnixMs)} ${formatTimeZone(incident.beganAtUnixMs)}`}
             >
               {duration}
-            </KeyFigure>
+            </HeadlineMetric>
           )}
           {figures.map(({ label, value, note }) => (
-            <KeyFigure key={label} term={label} note={note}>
+            <HeadlineMetric key={label} term={label} note={note}>
               {value}
-            </KeyFigure>
+            </HeadlineMetric>
           ))}
-        </KeyFigureRow>
+        </HeadlineMetricRow>
       )}
       <div className={cn('grid gap-2.5', timeline.length > 0 && 'grid-cols-2')}>
         <Timeline lines={timeline} />
-        <CauseCard explanation={explanation} isOfBundle={isOfBundle} />
+        <IncidentCauseCard explanation={explanation} isOfBundle={isOfBundle} />
       </div>
       {changes && <ChangesCard changes={changes} />}
       {clients.length > 0 && (
         <Card title="Clients" aside="whole period" testId="client-experience">
           <Table
             rows={clients}
-            columns={{ Client: ({ client }) => client, ...experienceColumns }}
+            columns={{ Client: ({ client }) => client, ...clientExperienceColumns }}
             classes={{ Client: 'name [overflow-wrap:anywhere]' }}
-            figures={Object.keys(experienceColumns)}
+            figures={Object.keys(clientExperienceColumns)}
           />
         </Card>
       )}
@@ -99,7 +103,7 @@ const dots = { cause: 'bg-fault', effect: 'bg-bad', event: 'bg-edge', recovery: 
 /** A click on a line selects its time in the charts. */
 function Timeline({ lines }: { lines: IncidentReport['timeline'] }) {
   if (lines[0] === undefined) return null;
-  const days = new Set(lines.map(({ atUnixMs }) => `${formatDay(atUnixMs)} (${formatZone(atUnixMs)})`));
+  const days = new Set(lines.map(({ atUnixMs }) => `${formatDay(atUnixMs)} (${formatTimeZone(atUnixMs)})`));
   return (
     <Card title="Timeline" aside={[...days].join(' to ')} testId="timeline">
       <ol className="-mx-1.5">
@@ -122,14 +126,14 @@ function Timeline({ lines }: { lines: IncidentReport['timeline'] }) {
 }
 
 /** The signals that moved most, each with the chart that the explanation carries. */
-function ChangesCard({ changes }: { changes: readonly SignalChange[] }) {
+function ChangesCard({ changes }: { changes: readonly IncidentSignalChange[] }) {
   return (
     <Card
       title="What changed"
       help="The signals that moved most. They are evidence, not causes. Dashed lines show the other nodes. Point at a chart for its baseline."
       testId="changes"
     >
-      {changes.length === 0 && <p className="text-dim">{NO_CHANGE_MESSAGE}</p>}
+      {changes.length === 0 && <p className="text-dim">{NO_SIGNAL_CHANGE_MESSAGE}</p>}
       <ol className="grid auto-cols-fr grid-flow-col grid-rows-[repeat(3,auto)] gap-x-5">
         {changes.map((change) => (
           <li

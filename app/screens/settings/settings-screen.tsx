@@ -2,7 +2,7 @@
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, type SubmitEvent, useState } from 'react';
 import { type IncidentThresholds, incidentThresholdsSchema } from '../../../electron/contract/incidents.ts';
-import { readDuration } from '../../../electron/contract/quantities.ts';
+import { parseDurationInput } from '../../../electron/contract/quantities.ts';
 import {
   notificationPermission,
   type NotificationAccess,
@@ -10,10 +10,15 @@ import {
   enableNotifications,
 } from '../../live/incidents/notify.ts';
 import { formatRoute } from '../../route/route.ts';
-import { calls, refetchOnChange } from '../../state/calls.ts';
-import { connection, useEngineConnected } from '../../state/connection.ts';
+import { engineCalls, refetchOnChange } from '../../state/calls.ts';
+import { engineConnectionStore, useEngineConnected } from '../../state/connection.ts';
 import { failureOf } from '../../state/failure.ts';
-import { notificationsPreference, type Preference, theme, timeZone } from '../../state/preferences.ts';
+import {
+  notificationsPreference,
+  type Preference,
+  themePreference,
+  timeZonePreference,
+} from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { Card } from '../../ui/card.tsx';
@@ -29,10 +34,14 @@ export function SettingsScreen() {
       <h1 className="text-xl font-semibold">Preferences</h1>
       <Card title="Appearance">
         <Setting name="Theme">
-          <Choice label="Theme" preference={theme} names={{ system: 'System', light: 'Light', dark: 'Dark' }} />
+          <Choice
+            label="Theme"
+            preference={themePreference}
+            names={{ system: 'System', light: 'Light', dark: 'Dark' }}
+          />
         </Setting>
         <Setting name="Times" help="Exported files always use UTC.">
-          <Choice label="Times" preference={timeZone} names={{ local: 'Local time', utc: 'UTC' }} />
+          <Choice label="Times" preference={timeZonePreference} names={{ local: 'Local time', utc: 'UTC' }} />
         </Setting>
       </Card>
       <Card title="Incidents">
@@ -64,11 +73,11 @@ function Choice<T extends string>(props: {
 function ThisConsole() {
   const reached = useEngineConnected();
   // Requested again after each reconnect, because it may be a different engine.
-  const since = useStore(connection, ({ sinceUnixMs }) => sinceUnixMs);
+  const since = useStore(engineConnectionStore, ({ sinceUnixMs }) => sinceUnixMs);
   const { data: last = null } = useQuery(
     refetchOnChange(
       String(since),
-      calls.console.about.queryOptions({ enabled: reached, placeholderData: keepPreviousData }),
+      engineCalls.console.about.queryOptions({ enabled: reached, placeholderData: keepPreviousData }),
     ),
   );
   const said = (text: string | undefined) =>
@@ -154,14 +163,14 @@ const factorInput = { type: 'number', min: minValue ?? undefined, max: maxValue 
 
 /** The thresholds at which the engine opens incidents. */
 function ThresholdSettings() {
-  const { data, error } = useQuery(calls.incidents.thresholds.queryOptions({ enabled: useEngineConnected() }));
+  const { data, error } = useQuery(engineCalls.incidents.thresholds.queryOptions({ enabled: useEngineConnected() }));
   return data === undefined ? <FailureNote failure={error} /> : <Form kept={data} />;
 }
 
 function Form({ kept }: { kept: IncidentThresholds }) {
   const [said, setSaid] = useState('');
   const { mutate } = useMutation(
-    calls.incidents.setThresholds.mutationOptions({
+    engineCalls.incidents.setThresholds.mutationOptions({
       onSettled: (_, error) => setSaid(error === null ? 'Saved.' : failureOf(error).message),
     }),
   );
@@ -169,8 +178,8 @@ function Form({ kept }: { kept: IncidentThresholds }) {
     event.preventDefault();
     const given = new FormData(event.currentTarget);
     const text = (name: keyof IncidentThresholds) => given.get(name) as string;
-    const lastsMs = readDuration(text('lastsSeconds'), { bare: 's', min: 2000, max: 600_000, step: 1000 });
-    const slowFloorMs = readDuration(text('slowFloorMs'), { bare: 'ms', min: 1, max: 60_000 });
+    const lastsMs = parseDurationInput(text('lastsSeconds'), { bare: 's', min: 2000, max: 600_000, step: 1000 });
+    const slowFloorMs = parseDurationInput(text('slowFloorMs'), { bare: 'ms', min: 1, max: 60_000 });
     if (typeof lastsMs !== 'number') return setSaid(`Shortest incident: ${lastsMs.message}.`);
     if (typeof slowFloorMs !== 'number') return setSaid(`Slow commits: ${slowFloorMs.message}.`);
     mutate({ lastsSeconds: lastsMs / 1000, slowFactor: Number(text('slowFactor')), slowFloorMs });

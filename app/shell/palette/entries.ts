@@ -3,18 +3,18 @@ import type { AvailableAction } from '../../../electron/contract/actions.ts';
 import type { FleetSnapshot } from '../../../electron/contract/fleet.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
 import { type Runbook, runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
-import { goToDestination, openActionDialog } from '../../dialogs/requests.ts';
+import { goToNavDestination, openActionDialog } from '../../dialogs/requests.ts';
 import { type NavDestination, navDestinations, opensDialog } from '../../route/destinations.ts';
 import {
-  pageName,
+  clusterPageName,
   type ClusterTab,
   clusterTabs,
   formatRoute,
   type HostTab,
   type Route,
-  tabNames,
+  clusterTabNames,
 } from '../../route/route.ts';
-import { goTo } from '../../route/router.ts';
+import { goToRoute } from '../../route/router.ts';
 import { openTerminal } from '../../terminal/open-terminals.ts';
 import { openedRunbook } from '../../ui/runbook-link.tsx';
 import type { SearchItem } from './search.ts';
@@ -66,7 +66,12 @@ export function paletteEntries(
       clusterTabs
         .slice(1)
         .map((tab) =>
-          go({ screen: 'cluster', clusterId, tab }, `${pageName(tab)} of ${name}`, tabNames[tab][0], tabAliases[tab]),
+          go(
+            { screen: 'cluster', clusterId, tab },
+            `${clusterPageName(tab)} of ${name}`,
+            clusterTabNames[tab][0],
+            tabAliases[tab],
+          ),
         ),
     ),
     ...clusters.flatMap((cluster) => ofCluster(cluster, offersOf(cluster.clusterId))),
@@ -128,7 +133,7 @@ function runbook(name: Runbook): PaletteEntry {
 }
 
 function go(route: Route, title: string, about: string, alias = ''): PaletteEntry {
-  return { id: formatRoute(route), kind: 'go', title, about, alias, run: () => goTo(route) };
+  return { id: formatRoute(route), kind: 'go', title, about, alias, run: () => goToRoute(route) };
 }
 
 function act({ action, title, targetId, alias }: AvailableAction, about: string): PaletteEntry {
@@ -150,7 +155,14 @@ function act({ action, title, targetId, alias }: AvailableAction, about: string)
 
 function job(destination: NavDestination, title: string, clusterId = ''): PaletteEntry {
   const { label, tab, words: alias = '' } = destination;
-  const about = tab ? tabNames[tab][0] : 'Fleet';
+  const about = tab ? clusterTabNames[tab][0] : 'Fleet';
   const kind = opensDialog(destination) ? 'act' : 'go';
-  return { id: `${label} ${clusterId}`, kind, title, about, alias, run: () => goToDestination(destination, clusterId) };
+  return {
+    id: `${label} ${clusterId}`,
+    kind,
+    title,
+    about,
+    alias,
+    run: () => goToNavDestination(destination, clusterId),
+  };
 }

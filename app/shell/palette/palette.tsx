@@ -6,7 +6,7 @@ import { ArrowRight, Search, Zap } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
 import type { AvailableAction } from '../../../electron/contract/actions.ts';
 import { fleetStore } from '../../live/fleet.ts';
-import { engine } from '../../state/connection.ts';
+import { engineClient } from '../../state/connection.ts';
 import { persistedStore } from '../../state/preferences.ts';
 import { paletteEntries, type PaletteEntry } from './entries.ts';
 import { fuzzySearch } from './search.ts';
@@ -100,7 +100,7 @@ function useEntryGroups(): readonly (readonly PaletteEntry[])[] {
     const offers = new Map<string, readonly AvailableAction[]>();
     const lateAtMs = performance.now() + LATE_AFTER_MS;
     const requests = fleet.clusters.map(async ({ clusterId }) => {
-      offers.set(clusterId, await engine().actions.offers({ clusterId }));
+      offers.set(clusterId, await engineClient().actions.offers({ clusterId }));
       const all = paletteEntries(fleet, (id) => offers.get(id) ?? []);
       if (performance.now() < lateAtMs) return setGroups([all]);
       setGroups(([early = []]) => {

@@ -19,14 +19,14 @@ export type StoredPermission = z.infer<typeof storedPermissionSchema>;
 
 /** A user whose `passwordHash` is null logs in by certificate only, permanently. */
 const userSchema = z.object({ name, passwordHash: passwordHash.nullable(), roles: z.array(name) });
-export type User = z.infer<typeof userSchema>;
+export type AuthUser = z.infer<typeof userSchema>;
 
 const roleSchema = z.object({ name, permissions: z.array(storedPermissionSchema) });
-export type Role = z.infer<typeof roleSchema>;
+export type AuthRole = z.infer<typeof roleSchema>;
 
 /** `type` is etcd's number: no space, or corrupt. */
 const alarmSchema = z.object({ memberId: z.string().regex(/^\d{1,20}$/), type: z.literal([1, 2]) });
-export type Alarm = z.infer<typeof alarmSchema>;
+export type StoredAlarm = z.infer<typeof alarmSchema>;
 
 /** The address of a member that is not running. */
 const placeSchema = memberAddressSchema.pick({ nodeId: true, address: true, peerPort: true });
@@ -63,11 +63,11 @@ const authContentSchema = z.object({
   roles: z.array(roleSchema),
   signers: z.array(signer),
 });
-export type AuthContent = z.infer<typeof authContentSchema>;
+export type AuthStateData = z.infer<typeof authContentSchema>;
 
-export const adminContentSchema = z.object({
+export const adminStateDataSchema = z.object({
   auth: authContentSchema,
   alarms: z.array(alarmSchema),
   places: z.array(placeSchema),
 });
-export type AdminContent = z.infer<typeof adminContentSchema>;
+export type AdminStateData = z.infer<typeof adminStateDataSchema>;

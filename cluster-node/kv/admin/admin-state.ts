@@ -6,10 +6,10 @@ import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import { AlarmType } from '../../shared/contract/etcd/rpc.ts';
 import type { KvOperation } from '../command.ts';
 import { authErrors, type EtcdError, etcdErrors } from '../errors.ts';
-import type { Leases } from '../leases.ts';
-import { hasPut } from '../transaction.ts';
-import type { AdminChange, AdminContent, Alarm, MemberEndpoint } from './admin-change.ts';
-import { AuthStore, type AuthOutcome, ROOT_NAME } from './auth-store.ts';
+import type { LeaseTable } from '../leases.ts';
+import { txnHasPut } from '../transaction.ts';
+import type { AdminChange, AdminStateData, StoredAlarm, MemberEndpoint } from './admin-change.ts';
+import { AuthStore, type AuthChangeOutcome, ROOT_USER_AND_ROLE } from './auth-store.ts';
 import { type PermissionCheck, UserRights } from './rights.ts';
 
 const MAX_ALARMS = 256;
@@ -17,14 +17,14 @@ const PASS_ALARMS = new Set<KvOperation['kind']>(['admin', 'leaseRenew', 'leaseE
 
 export class AdminState {
   readonly auth = new AuthStore();
-  readonly #leases: Pick<Leases, 'get'>;
+  readonly #leases: Pick<LeaseTable, 'get'>;
   /** Each user's permissions, computed on first use after a change. */
   readonly #rights = new Map<string, UserRights>();
-  #alarms: Alarm[] = [];
+  #alarms: StoredAlarm[] = [];
   #places: MemberEndpoint[] = [];
   #isUsed = false;
 
-  constructor(leases: Pick<Leases, 'get'>) {
+  constructor(leases: Pick<LeaseTable, 'get'>) {
     this.#leases = leases;
   }
 
@@ -33,7 +33,7 @@ export class AdminState {
     return this.#isUsed;
   }
   /** Alarms that a client has activated. */
-  get alarms(): readonly Alarm[] {
+  get alarms(): readonly StoredAlarm[] {
     return this.#alarms;
   }
   /** Addresses that clients have given to members. Each change makes a new list. */
@@ -42,12 +42,12 @@ export class AdminState {
   }
 
   /** null if the state is unused. Later changes do not affect the returned value. */
-  content(): AdminContent | null {
+  content(): AdminStateData | null {
     return this.#isUsed ? { auth: this.auth.content(), alarms: this.#alarms, places: this.#places } : null;
   }
 
   /** Requires that `isUsed` is false. */
-  restore(content: AdminContent | null): void {
+  restore(content: AdminStateData | null): void {
     if (content === null) return;
     this.#isUsed = true;
     this.auth.restore(content.auth);
@@ -55,7 +55,7 @@ export class AdminState {
     this.#places = content.places;
   }
 
-  change(change: AdminChange): AuthOutcome {
+  change(change: AdminChange): AuthChangeOutcome {
     this.#isUsed = true;
     switch (change.verb) {
       case 'alarm activate':
@@ -76,7 +76,8 @@ export class AdminState {
     if (!this.auth.isEnabled || name === CONSOLE_USER) return null;
     if (name === '') return authErrors.userEmpty;
     const roles = this.auth.users.get(name)?.roles;
-    const isPermitted = roles !== undefined && (roles.includes(ROOT_NAME) || need(this.#rightsOf(name, roles)));
+    const isPermitted =
+      roles !== undefined && (roles.includes(ROOT_USER_AND_ROLE) || need(this.#rightsOf(name, roles)));
     return isPermitted ? null : authErrors.permissionDenied;
   }
 
@@ -100,15 +101,15 @@ export class AdminState {
   #alarmAgainst({ kind, request }: KvOperation): EtcdError | null {
     if (this.#alarms.length === 0 || PASS_ALARMS.has(kind)) return null;
     if (this.#alarms.some(({ type }) => type === AlarmType.CORRUPT)) return etcdErrors.corrupt;
-    const grows = kind === 'put' || kind === 'leaseGrant' || (kind === 'txn' && hasPut(request));
+    const grows = kind === 'put' || kind === 'leaseGrant' || (kind === 'txn' && txnHasPut(request));
     return grows ? etcdErrors.noSpace : null;
   }
 
-  #otherAlarms({ memberId, type }: Alarm): Alarm[] {
+  #otherAlarms({ memberId, type }: StoredAlarm): StoredAlarm[] {
     return this.#alarms.filter((one) => one.memberId !== memberId || one.type !== type);
   }
 
-  #setAlarms(alarms: Alarm[]): AuthOutcome {
+  #setAlarms(alarms: StoredAlarm[]): AuthChangeOutcome {
     if (alarms.length > MAX_ALARMS) return etcdErrors.tooManyRequests;
     const hasChanged = alarms.length !== this.#alarms.length;
     this.#alarms = alarms;

@@ -1,11 +1,11 @@
 /** Users and roles, changed by the log alone. Errors and their order are etcd's (server/auth/store.go). */
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import { authErrors, type EtcdError } from '../errors.ts';
-import type { AuthChange, AuthContent, StoredPermission, Role, User } from './admin-change.ts';
-import { compareKeys, textRangeEnd } from './key-set.ts';
+import type { AuthChange, AuthStateData, StoredPermission, AuthRole, AuthUser } from './admin-change.ts';
+import { compareRangeStarts, textRangeEnd } from './key-set.ts';
 
 /** The name of both the root user and the root role. The root role works without being created. */
-export const ROOT_NAME = 'root';
+export const ROOT_USER_AND_ROLE = 'root';
 
 /** A node adds a token signer at the first login after each start. When a signer is dropped, its tokens become invalid. */
 const MAX_SIGNERS = 256;
@@ -16,11 +16,11 @@ const MAX_BYTES = 8 * 1024 * 1024;
 const growing = new Set<AuthChange['verb']>(['user add', 'user grant-role', 'role add', 'role grant-permission']);
 
 /** True: the state has changed. False: nothing had to change. */
-export type AuthOutcome = EtcdError | boolean;
+export type AuthChangeOutcome = EtcdError | boolean;
 
 export class AuthStore {
-  readonly users = new NamedTable<User>();
-  readonly roles = new NamedTable<Role>();
+  readonly users = new NamedTable<AuthUser>();
+  readonly roles = new NamedTable<AuthRole>();
   #isEnabled = false;
   #revision = 1;
   #signers: string[] = [];
@@ -37,13 +37,13 @@ export class AuthStore {
     return this.#signers.includes(signer);
   }
 
-  content(): AuthContent {
+  content(): AuthStateData {
     const { isEnabled, revision } = this;
     return { isEnabled, revision, users: this.users.all(), roles: this.roles.all(), signers: this.#signers };
   }
 
   /** The store must be empty. */
-  restore({ isEnabled, revision, users, roles, signers }: AuthContent): void {
+  restore({ isEnabled, revision, users, roles, signers }: AuthStateData): void {
     this.#isEnabled = isEnabled;
     this.#revision = revision;
     this.#signers = signers;
@@ -51,7 +51,7 @@ export class AuthStore {
     for (const role of roles) this.roles.set(role);
   }
 
-  change(change: AuthChange): AuthOutcome {
+  change(change: AuthChange): AuthChangeOutcome {
     if (growing.has(change.verb) && this.users.bytes + this.roles.bytes > MAX_BYTES) return authErrors.full;
     switch (change.verb) {
       case 'auth enable':
@@ -82,23 +82,23 @@ export class AuthStore {
     }
   }
 
-  #enable(): AuthOutcome {
+  #enable(): AuthChangeOutcome {
     if (this.#isEnabled) return false;
-    const root = this.users.get(ROOT_NAME);
+    const root = this.users.get(ROOT_USER_AND_ROLE);
     if (root === undefined) return authErrors.noRootUser;
-    if (!root.roles.includes(ROOT_NAME)) return authErrors.noRootRole;
+    if (!root.roles.includes(ROOT_USER_AND_ROLE)) return authErrors.noRootRole;
     this.#isEnabled = true;
     return true;
   }
 
-  #disable(): AuthOutcome {
+  #disable(): AuthChangeOutcome {
     if (!this.#isEnabled) return false;
     this.#isEnabled = false;
     this.#signers = [];
     return this.#commit();
   }
 
-  #addUser(name: string, passwordHash: string | null): AuthOutcome {
+  #addUser(name: string, passwordHash: string | null): AuthChangeOutcome {
     if (name === '') return authErrors.userEmpty;
     if (Buffer.byteLength(name) > MAX_NAME_BYTES) return authErrors.nameTooLong;
     if (name === CONSOLE_USER || this.users.get(name)) return authErrors.userExists;
@@ -106,31 +106,32 @@ export class AuthStore {
     return this.#commit();
   }
 
-  #deleteUser(name: string): AuthOutcome {
-    if (this.#isEnabled && name === ROOT_NAME) return authErrors.invalidManagement;
+  #deleteUser(name: string): AuthChangeOutcome {
+    if (this.#isEnabled && name === ROOT_USER_AND_ROLE) return authErrors.invalidManagement;
     if (!this.users.get(name)) return authErrors.userNotFound;
     this.users.delete(name);
     return this.#commit();
   }
 
-  #changePassword(name: string, passwordHash: string): AuthOutcome {
+  #changePassword(name: string, passwordHash: string): AuthChangeOutcome {
     const user = this.users.get(name);
     if (user === undefined) return authErrors.userNotFound;
     if (user.passwordHash !== null) this.users.set({ ...user, passwordHash });
     return this.#commit();
   }
 
-  #grantRole(name: string, role: string): AuthOutcome {
+  #grantRole(name: string, role: string): AuthChangeOutcome {
     const user = this.users.get(name);
     if (user === undefined) return authErrors.userNotFound;
-    if (role !== ROOT_NAME && !this.roles.get(role)) return authErrors.roleNotFound;
+    if (role !== ROOT_USER_AND_ROLE && !this.roles.get(role)) return authErrors.roleNotFound;
     if (user.roles.includes(role)) return false;
     this.users.set({ ...user, roles: [...user.roles, role].sort(compareByBytes) });
     return this.#commit();
   }
 
-  #revokeRole(name: string, role: string): AuthOutcome {
-    if (this.#isEnabled && name === ROOT_NAME && role === ROOT_NAME) return authErrors.invalidManagement;
+  #revokeRole(name: string, role: string): AuthChangeOutcome {
+    if (this.#isEnabled && name === ROOT_USER_AND_ROLE && role === ROOT_USER_AND_ROLE)
+      return authErrors.invalidManagement;
     const user = this.users.get(name);
     if (user === undefined) return authErrors.userNotFound;
     if (!user.roles.includes(role)) return authErrors.roleNotGranted;
@@ -138,30 +139,30 @@ export class AuthStore {
     return this.#commit();
   }
 
-  #addRole(name: string): AuthOutcome {
+  #addRole(name: string): AuthChangeOutcome {
     if (name === '') return authErrors.roleEmpty;
     if (this.roles.get(name)) return authErrors.roleExists;
     this.roles.set({ name, permissions: [] });
     return this.#commit();
   }
 
-  #deleteRole(name: string): AuthOutcome {
-    if (this.#isEnabled && name === ROOT_NAME) return authErrors.invalidManagement;
+  #deleteRole(name: string): AuthChangeOutcome {
+    if (this.#isEnabled && name === ROOT_USER_AND_ROLE) return authErrors.invalidManagement;
     if (!this.roles.get(name)) return authErrors.roleNotFound;
     this.roles.delete(name);
     for (const user of this.users.all()) if (user.roles.includes(name)) this.users.set(withoutRole(user, name));
     return this.#commit();
   }
 
-  #grantPermission(name: string, permission: StoredPermission): AuthOutcome {
+  #grantPermission(name: string, permission: StoredPermission): AuthChangeOutcome {
     if (permission.key === '' || textRangeEnd(permission) <= permission.key) return authErrors.invalidManagement;
     const role = this.roles.get(name);
     if (role === undefined) return authErrors.roleNotFound;
-    this.roles.set({ name, permissions: [...otherPermissions(role, permission), permission].sort(compareKeys) });
+    this.roles.set({ name, permissions: [...otherPermissions(role, permission), permission].sort(compareRangeStarts) });
     return this.#commit();
   }
 
-  #revokePermission(name: string, range: Omit<StoredPermission, 'type'>): AuthOutcome {
+  #revokePermission(name: string, range: Omit<StoredPermission, 'type'>): AuthChangeOutcome {
     const role = this.roles.get(name);
     if (role === undefined) return authErrors.roleNotFound;
     const permissions = otherPermissions(role, range);
@@ -176,12 +177,12 @@ export class AuthStore {
   }
 }
 
-function withoutRole(user: User, role: string): User {
+function withoutRole(user: AuthUser, role: string): AuthUser {
   return { ...user, roles: user.roles.filter((one) => one !== role) };
 }
 
 function otherPermissions(
-  { permissions }: Role,
+  { permissions }: AuthRole,
   { key, rangeEnd }: Omit<StoredPermission, 'type'>,
 ): StoredPermission[] {
   return permissions.filter((one) => one.key !== key || one.rangeEnd !== rangeEnd);

@@ -15,17 +15,17 @@ export function textRangeEnd({ key, rangeEnd }: TextRange): KeyText {
   return rangeEnd === '\0' ? AFTER_ALL : rangeEnd;
 }
 
-export function compareKeys(left: TextRange, right: TextRange): number {
+export function compareRangeStarts(left: TextRange, right: TextRange): number {
   return Number(left.key > right.key) - Number(left.key < right.key);
 }
 
-export class KeySet {
+export class KeyRangeUnion {
   /** Ascending, with a gap between any two. */
   readonly #spans: { readonly from: KeyText; end: KeyText }[] = [];
   readonly #ends: readonly KeyText[];
 
   constructor(ranges: readonly TextRange[]) {
-    for (const range of ranges.filter((one) => one.key < textRangeEnd(one)).sort(compareKeys)) {
+    for (const range of ranges.filter((one) => one.key < textRangeEnd(one)).sort(compareRangeStarts)) {
       const last = this.#spans.at(-1);
       const end = textRangeEnd(range);
       if (last === undefined || range.key > last.end) this.#spans.push({ from: range.key, end });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Permission_Type as Type } from '../../shared/contract/etcd/auth.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
-import { Leases } from '../leases.ts';
+import { LeaseTable } from '../leases.ts';
 import type { StoredPermission } from './admin-change.ts';
 import { UserRights } from './rights.ts';
 
@@ -17,7 +17,7 @@ const deletion = (key: string, rangeEnd = '', prevKv = false) => ({ ...range(key
 const txn = (request: Partial<pb.TxnRequest>): pb.TxnRequest => ({ compare: [], success: [], failure: [], ...request });
 
 /** Lease 1 holds the key "a", lease 2 holds "a" and "z". */
-const leases = new Leases();
+const leases = new LeaseTable();
 for (const [at, keys] of [['a'], ['a', 'z']].entries()) {
   const id = BigInt(at + 1);
   leases.grant({ id, ttl: 60, renewedAt: 1 });

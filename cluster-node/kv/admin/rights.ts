@@ -2,11 +2,11 @@
 import { Permission_Type as Type } from '../../shared/contract/etcd/auth.ts';
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../../shared/contract/etcd/rpc.ts';
 import type { KvOperation } from '../command.ts';
-import type { Leases } from '../leases.ts';
+import type { LeaseTable } from '../leases.ts';
 import { keyText } from '../ordered-map.ts';
 import type { KeyRange } from '../store.ts';
 import type { StoredPermission } from './admin-change.ts';
-import { KeySet } from './key-set.ts';
+import { KeyRangeUnion } from './key-set.ts';
 
 /** What a call requires of a user other than root. */
 export type PermissionCheck = (rights: UserRights) => boolean;
@@ -14,13 +14,13 @@ export type PermissionCheck = (rights: UserRights) => boolean;
 export const rootOnly: PermissionCheck = () => false;
 
 export class UserRights {
-  readonly #readable: KeySet;
-  readonly #writable: KeySet;
-  readonly #leases: Pick<Leases, 'get'>;
+  readonly #readable: KeyRangeUnion;
+  readonly #writable: KeyRangeUnion;
+  readonly #leases: Pick<LeaseTable, 'get'>;
 
-  constructor(permissions: readonly StoredPermission[], leases: Pick<Leases, 'get'>) {
-    this.#readable = new KeySet(permissions.filter(({ type }) => type !== Type.WRITE));
-    this.#writable = new KeySet(permissions.filter(({ type }) => type !== Type.READ));
+  constructor(permissions: readonly StoredPermission[], leases: Pick<LeaseTable, 'get'>) {
+    this.#readable = new KeyRangeUnion(permissions.filter(({ type }) => type !== Type.WRITE));
+    this.#writable = new KeyRangeUnion(permissions.filter(({ type }) => type !== Type.READ));
     this.#leases = leases;
   }
 
@@ -91,7 +91,7 @@ export class UserRights {
     return this.#writable.covers(keyRangeAsText(request)) && (!request.prevKv || this.mayRead(request));
   }
 
-  #coversLease(keys: KeySet, id: bigint): boolean {
+  #coversLease(keys: KeyRangeUnion, id: bigint): boolean {
     for (const key of this.#leases.get(id)?.keys ?? []) if (!keys.covers({ key, rangeEnd: '' })) return false;
     return true;
   }

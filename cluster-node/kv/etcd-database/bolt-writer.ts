@@ -8,11 +8,11 @@ import {
   BOLT_BUCKET_BYTES,
   BOLT_ELEMENT_BYTES,
   BOLT_BUCKET_FLAG,
-  metaOffsets,
-  metaChecksum,
-  PAGE_HEADER_BYTES,
-  pageOffsets,
-  pageKind,
+  boltMetaOffsets,
+  boltMetaChecksum,
+  BOLT_PAGE_HEADER_BYTES,
+  boltPageOffsets,
+  boltPageKinds,
 } from '../../shared/formats/bolt-format.ts';
 
 const PAGE_BYTES = 4096;
@@ -31,16 +31,16 @@ export interface LazyBytes {
   writeTo(page: Buffer, at: number): void;
 }
 
-export interface BucketEntry {
+export interface BoltBucketEntry {
   readonly key: Uint8Array | LazyBytes;
   readonly value: Uint8Array | LazyBytes;
 }
 
 /** The entries of each bucket by key ascending. They must be the same each time they are iterated. */
-export type BoltBuckets = Readonly<Record<string, Iterable<BucketEntry>>>;
+export type BoltBuckets = Readonly<Record<string, Iterable<BoltBucketEntry>>>;
 
 interface Child {
-  readonly key: BucketEntry['key'];
+  readonly key: BoltBucketEntry['key'];
   readonly id: number;
 }
 
@@ -48,19 +48,19 @@ interface Child {
 interface TreeNode {
   readonly id: number;
   readonly pages: number;
-  readonly elements: readonly (BucketEntry | Child)[];
+  readonly elements: readonly (BoltBucketEntry | Child)[];
   readonly kind: number;
   readonly flags: number;
 }
 
 /** Yields the file in cheap chunks, each valid until the next is requested. The first pass yields empty chunks. */
-export function* writeBolt(buckets: BoltBuckets): Generator<Uint8Array, void, void> {
+export function* writeBoltFile(buckets: BoltBuckets): Generator<Uint8Array, void, void> {
   let root = { id: 0, pages: 0 };
   for (const batch of inBatches(new Layout().nodes(buckets))) {
     root = batch.at(-1) ?? root;
     yield NOTHING;
   }
-  yield Buffer.concat([metaPage(0, root), metaPage(1, root), emptyPage(FREE_LIST_PAGE, pageKind.freeList)]);
+  yield Buffer.concat([metaPage(0, root), metaPage(1, root), emptyPage(FREE_LIST_PAGE, boltPageKinds.freeList)]);
   let memory = Buffer.alloc(0);
   for (const batch of inBatches(new Layout().nodes(buckets))) {
     const bytes = batch.reduce((sum, { pages }) => sum + pages, 0) * PAGE_BYTES;
@@ -77,19 +77,19 @@ class Layout {
 
   /** Yields the tree nodes in page order; the root comes last. */
   *nodes(buckets: BoltBuckets): Generator<TreeNode, void, void> {
-    const roots: BucketEntry[] = [];
+    const roots: BoltBucketEntry[] = [];
     for (const name of Object.keys(buckets).sort()) {
       const value = Buffer.alloc(BOLT_BUCKET_BYTES);
       value.writeBigUInt64LE(BigInt(yield* this.#tree(buckets[name] ?? [])));
       roots.push({ key: Buffer.from(name), value });
     }
-    yield { ...this.#node(pageKind.leaf, roots), flags: BOLT_BUCKET_FLAG };
+    yield { ...this.#node(boltPageKinds.leaf, roots), flags: BOLT_BUCKET_FLAG };
   }
 
   /** Returns the page of the tree's root. */
-  *#tree(entries: Iterable<BucketEntry>): Generator<TreeNode, number, void> {
-    let level = yield* this.#level(pageKind.leaf, leavesOf(entries));
-    while (level.length > 1) level = yield* this.#level(pageKind.branch, branchesOf(level));
+  *#tree(entries: Iterable<BoltBucketEntry>): Generator<TreeNode, number, void> {
+    let level = yield* this.#level(boltPageKinds.leaf, leavesOf(entries));
+    while (level.length > 1) level = yield* this.#level(boltPageKinds.branch, branchesOf(level));
     return (level[0] as Child).id;
   }
 
@@ -105,22 +105,22 @@ class Layout {
 
   #node(kind: number, elements: TreeNode['elements']): TreeNode {
     const id = this.#nextId;
-    const pages = Math.ceil(elements.reduce((sum, one) => sum + bytesOf(one), PAGE_HEADER_BYTES) / PAGE_BYTES);
+    const pages = Math.ceil(elements.reduce((sum, one) => sum + bytesOf(one), BOLT_PAGE_HEADER_BYTES) / PAGE_BYTES);
     this.#nextId += pages;
     return { id, pages, elements, kind, flags: 0 };
   }
 }
 
 /** An empty bucket has one empty leaf. */
-function* leavesOf(entries: Iterable<BucketEntry>): Generator<BucketEntry[], void, void> {
-  let leaf: BucketEntry[] = [];
-  let bytes = PAGE_HEADER_BYTES;
+function* leavesOf(entries: Iterable<BoltBucketEntry>): Generator<BoltBucketEntry[], void, void> {
+  let leaf: BoltBucketEntry[] = [];
+  let bytes = BOLT_PAGE_HEADER_BYTES;
   for (const entry of entries) {
     const unused = Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES - bytes;
     if (leaf.length >= 2 && bytesOf(entry) > unused && unused <= bytes * MAX_UNUSED) {
       yield leaf;
       leaf = [];
-      bytes = PAGE_HEADER_BYTES;
+      bytes = BOLT_PAGE_HEADER_BYTES;
     }
     leaf.push(entry);
     bytes += bytesOf(entry);
@@ -144,7 +144,7 @@ function* inBatches(nodes: Iterable<TreeNode>): Generator<TreeNode[], void, void
   yield batch;
 }
 
-function bytesOf(element: BucketEntry | Child): number {
+function bytesOf(element: BoltBucketEntry | Child): number {
   return BOLT_ELEMENT_BYTES + element.key.length + ('value' in element ? element.value.length : 0);
 }
 
@@ -152,7 +152,7 @@ function bytesOf(element: BucketEntry | Child): number {
 function encodeNode(node: TreeNode, page: Buffer): void {
   const { elements, flags } = node;
   writePageHeader(node, page);
-  let at = PAGE_HEADER_BYTES;
+  let at = BOLT_PAGE_HEADER_BYTES;
   let keyAt = at + elements.length * BOLT_ELEMENT_BYTES;
   for (const element of elements) {
     const { key } = element;
@@ -174,15 +174,15 @@ function writeBytes(bytes: Uint8Array | LazyBytes, page: Buffer, at: number): vo
 }
 
 function metaPage(id: number, root: Pick<TreeNode, 'id' | 'pages'>): Buffer {
-  const page = emptyPage(id, pageKind.meta);
-  page.writeUInt32LE(BOLT_MAGIC, metaOffsets.magic);
-  page.writeUInt32LE(BOLT_VERSION, metaOffsets.version);
-  page.writeUInt32LE(PAGE_BYTES, metaOffsets.pageBytes);
-  page.writeBigUInt64LE(BigInt(root.id), metaOffsets.root);
-  page.writeBigUInt64LE(BigInt(FREE_LIST_PAGE), metaOffsets.freeList);
-  page.writeBigUInt64LE(BigInt(root.id + root.pages), metaOffsets.pages);
-  page.writeBigUInt64LE(BigInt(id), metaOffsets.transaction);
-  page.writeBigUInt64LE(metaChecksum(page), metaOffsets.checksum);
+  const page = emptyPage(id, boltPageKinds.meta);
+  page.writeUInt32LE(BOLT_MAGIC, boltMetaOffsets.magic);
+  page.writeUInt32LE(BOLT_VERSION, boltMetaOffsets.version);
+  page.writeUInt32LE(PAGE_BYTES, boltMetaOffsets.pageBytes);
+  page.writeBigUInt64LE(BigInt(root.id), boltMetaOffsets.root);
+  page.writeBigUInt64LE(BigInt(FREE_LIST_PAGE), boltMetaOffsets.freeList);
+  page.writeBigUInt64LE(BigInt(root.id + root.pages), boltMetaOffsets.pages);
+  page.writeBigUInt64LE(BigInt(id), boltMetaOffsets.transaction);
+  page.writeBigUInt64LE(boltMetaChecksum(page), boltMetaOffsets.checksum);
   return page;
 }
 
@@ -194,7 +194,7 @@ function emptyPage(id: number, kind: number): Buffer {
 
 function writePageHeader({ id, kind, pages, elements }: Omit<TreeNode, 'flags'>, page: Buffer): void {
   page.writeBigUInt64LE(BigInt(id));
-  page.writeUInt16LE(kind, pageOffsets.kind);
-  page.writeUInt16LE(elements.length, pageOffsets.count);
-  page.writeUInt32LE(pages - 1, pageOffsets.overflow);
+  page.writeUInt16LE(kind, boltPageOffsets.kind);
+  page.writeUInt16LE(elements.length, boltPageOffsets.count);
+  page.writeUInt32LE(pages - 1, boltPageOffsets.overflow);
 }

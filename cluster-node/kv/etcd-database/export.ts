@@ -3,15 +3,19 @@
  * revision, so they are listed and sorted first. That takes 32 bytes for each version; values stay in the store until
  * they are sent.
  */
-import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { encodeProtobufMessage } from '../../shared/basics/encode-message.ts';
 import { KeyValue } from '../../shared/contract/etcd/kv.ts';
-import { REVISION_BYTES, stateBuckets, writeRevisionKey } from '../../shared/formats/etcd-buckets.ts';
-import type { MachineContent } from '../machine.ts';
+import {
+  ETCD_REVISION_KEY_BYTES,
+  etcdMetadataBuckets,
+  writeEtcdRevisionKey,
+} from '../../shared/formats/etcd-buckets.ts';
+import type { DatabaseExportSource } from '../machine.ts';
 import type { KeyText } from '../ordered-map.ts';
-import { FieldWriter, PairEncoder } from '../pair-encoding.ts';
-import type { StoreView } from '../store.ts';
+import { ProtobufFieldWriter, KeyValueEncoder } from '../pair-encoding.ts';
+import type { MvccStoreView } from '../store.ts';
 import { NO_VERSION, type VersionRef } from '../versions.ts';
-import { type BucketEntry, type LazyBytes, writeBolt } from './bolt-writer.ts';
+import { type BoltBucketEntry, type LazyBytes, writeBoltFile } from './bolt-writer.ts';
 import { OffHeapTable } from './rows.ts';
 
 const VERSIONS_AT_ONCE = 2048;
@@ -24,19 +28,19 @@ interface History {
   readonly order: Uint32Array;
 }
 
-/** Yields the file in chunks, like `writeBolt`. The caller closes the view. */
-export function* exportDatabase({ view, leases, auth }: MachineContent): Generator<Uint8Array, void, void> {
+/** Yields the file in chunks, like `writeBoltFile`. The caller closes the view. */
+export function* exportEtcdDatabase({ view, leases, auth }: DatabaseExportSource): Generator<Uint8Array, void, void> {
   const listing = listHistory(view);
   let step = listing.next();
   for (; !step.done; step = listing.next()) yield NOTHING;
   const history = step.value;
-  yield* writeBolt({
-    ...stateBuckets({ compactedUpTo: view.compactedUpTo, leases, auth }),
+  yield* writeBoltFile({
+    ...etcdMetadataBuckets({ compactedUpTo: view.compactedUpTo, leases, auth }),
     key: { [Symbol.iterator]: () => entriesOf(view, history) },
   });
 }
 
-function* listHistory(view: StoreView): Generator<void, History, void> {
+function* listHistory(view: MvccStoreView): Generator<void, History, void> {
   const { versions, compactedUpTo } = view;
   const keys: KeyText[] = [];
   const rows = new OffHeapTable(['ref', 'key', 'rank']);
@@ -57,8 +61,11 @@ function* listHistory(view: StoreView): Generator<void, History, void> {
   return { keys, rows, order: yield* rows.orderBy('rank', 2 * view.revision + 1) };
 }
 
-function* entriesOf({ versions }: StoreView, { keys, rows, order }: History): Generator<BucketEntry, void, void> {
-  const encoder = new PairEncoder(versions, false);
+function* entriesOf(
+  { versions }: MvccStoreView,
+  { keys, rows, order }: History,
+): Generator<BoltBucketEntry, void, void> {
+  const encoder = new KeyValueEncoder(versions, false);
   let key = new RevisionKey(0, 0, false);
   for (const row of order) {
     const ref = rows.get(row, 'ref');
@@ -69,7 +76,7 @@ function* entriesOf({ versions }: StoreView, { keys, rows, order }: History): Ge
 }
 
 function deletionOf(key: KeyText): Uint8Array {
-  return encodeMessage(KeyValue, KeyValue.create({ key: Buffer.from(key, 'latin1') }));
+  return encodeProtobufMessage(KeyValue, KeyValue.create({ key: Buffer.from(key, 'latin1') }));
 }
 
 class RevisionKey implements LazyBytes {
@@ -84,26 +91,26 @@ class RevisionKey implements LazyBytes {
   }
 
   get length(): number {
-    return REVISION_BYTES + Number(this.isDeletion);
+    return ETCD_REVISION_KEY_BYTES + Number(this.isDeletion);
   }
 
   writeTo(page: Buffer, at: number): void {
-    writeRevisionKey(this, page, at);
+    writeEtcdRevisionKey(this, page, at);
   }
 }
 
 class Pair implements LazyBytes {
   readonly length: number;
-  readonly #encoder: PairEncoder;
+  readonly #encoder: KeyValueEncoder;
   readonly #ref: VersionRef;
 
-  constructor(encoder: PairEncoder, ref: VersionRef) {
+  constructor(encoder: KeyValueEncoder, ref: VersionRef) {
     this.length = encoder.contentBytes(ref);
     this.#encoder = encoder;
     this.#ref = ref;
   }
 
   writeTo(page: Buffer, at: number): void {
-    this.#encoder.writeContent(new FieldWriter(page, at), this.#ref);
+    this.#encoder.writeContent(new ProtobufFieldWriter(page, at), this.#ref);
   }
 }

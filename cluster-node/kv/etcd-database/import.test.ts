@@ -2,12 +2,12 @@
 import { expect, test } from 'vitest';
 import { KeyValue } from '../../shared/contract/etcd/kv.ts';
 import { RangeRequest } from '../../shared/contract/etcd/rpc.ts';
-import { type DatabaseState, revisionKey, stateBuckets } from '../../shared/formats/etcd-buckets.ts';
+import { type EtcdDatabaseMetadata, etcdRevisionKey, etcdMetadataBuckets } from '../../shared/formats/etcd-buckets.ts';
 import { etcdErrors } from '../errors.ts';
 import { KeyValueMachine } from '../machine.ts';
-import { writeBolt } from './bolt-writer.ts';
-import { exportDatabase } from './export.ts';
-import { importDatabase } from './import.ts';
+import { writeBoltFile } from './bolt-writer.ts';
+import { exportEtcdDatabase } from './export.ts';
+import { importEtcdDatabase } from './import.ts';
 
 const LEASE = 7587869470123456789n;
 const FIRST_REVISION = 2;
@@ -39,18 +39,18 @@ const history = revisions.map(
 /** Each chunk is valid only until the next. */
 const joined = (chunks: Iterable<Uint8Array>) => Buffer.concat(Array.from(chunks, (chunk) => Buffer.from(chunk)));
 
-function fileOf(pairs: readonly KeyValue[], state: Partial<DatabaseState> = {}): Buffer {
+function fileOf(pairs: readonly KeyValue[], state: Partial<EtcdDatabaseMetadata> = {}): Buffer {
   const auth = { isEnabled: false, revision: 1, users: [], roles: [] };
   const key = pairs.map((pair, at) => ({
-    key: revisionKey(FIRST_REVISION + at, 0, pair.version === 0n),
+    key: etcdRevisionKey(FIRST_REVISION + at, 0, pair.version === 0n),
     value: KeyValue.encode(pair).finish(),
   }));
-  return joined(writeBolt({ ...stateBuckets({ compactedUpTo: -1, leases: [], auth, ...state }), key }));
+  return joined(writeBoltFile({ ...etcdMetadataBuckets({ compactedUpTo: -1, leases: [], auth, ...state }), key }));
 }
 
 function imported(file: Buffer, keepsHistory = true): Promise<KeyValueMachine> {
   const read = (position: number, length: number) => file.subarray(position, position + length);
-  return KeyValueMachine.restore(importDatabase({ bytes: file.length, read }, { keepsHistory }));
+  return KeyValueMachine.restore(importEtcdDatabase({ bytes: file.length, read }, { keepsHistory }));
 }
 
 const plain = (pair: KeyValue) => ({ ...pair, key: Buffer.from(pair.key), value: Buffer.from(pair.value) });
@@ -73,7 +73,7 @@ test.for([-1, ...revisions])('after a compaction at %i, every key that was live 
   const machine = await imported(fileOf(history, { compactedUpTo: at }));
   expectHistoryFrom(machine, at);
   const content = machine.openContent();
-  expectHistoryFrom(await imported(joined(exportDatabase(content))), at);
+  expectHistoryFrom(await imported(joined(exportEtcdDatabase(content))), at);
   content.view.close();
 });
 
@@ -115,5 +115,5 @@ test('users and roles are kept, and authentication stays enabled', async () => {
 });
 
 test('a file of another program is refused', async () => {
-  await expect(imported(joined(writeBolt({ other: [] })))).rejects.toThrow('it has no bucket "key"');
+  await expect(imported(joined(writeBoltFile({ other: [] })))).rejects.toThrow('it has no bucket "key"');
 });

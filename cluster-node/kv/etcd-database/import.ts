@@ -4,20 +4,20 @@
  */
 import { KeyValue } from '../../shared/contract/etcd/kv.ts';
 import { BoltReader, type ReadableFile } from '../../shared/formats/bolt-reader.ts';
-import { IMPORTED_SLOT, readChanges, readState } from '../../shared/formats/etcd-buckets.ts';
-import { adminContentOf } from '../admin/etcd-auth.ts';
+import { ETCD_IMPORT_SLOT, readEtcdChanges, readEtcdMetadata } from '../../shared/formats/etcd-buckets.ts';
+import { adminStateDataOf } from '../admin/etcd-auth.ts';
 import { keyText, OrderedMap } from '../ordered-map.ts';
 import {
   ADMIN_SNAPSHOT_FORMAT,
   DELETION_RECORD_BYTES,
-  END_RECORD_BYTES,
+  SNAPSHOT_END_RECORD_BYTES,
   SNAPSHOT_HEADER_BYTES,
   LEASE_RECORD_BYTES,
-  PAIR_RECORD_BYTES,
-  recordKind,
-  SNAPSHOT_FORMAT,
+  KEY_VALUE_RECORD_BYTES,
+  snapshotRecordKinds,
+  BASE_SNAPSHOT_FORMAT,
 } from '../../shared/formats/snapshot-format.ts';
-import { ChunkWriter, writeAdminState } from '../snapshot-view.ts';
+import { SnapshotChunkWriter, writeAdminState } from '../snapshot-view.ts';
 import { VERSION_OVERHEAD_BYTES } from '../store.ts';
 import { OffHeapTable } from './rows.ts';
 
@@ -43,24 +43,24 @@ interface Source {
 /**
  * A chunk is valid until the next is requested; some are empty. Throws an error that says what is wrong with the file.
  */
-export function* importDatabase(
+export function* importEtcdDatabase(
   file: ReadableFile,
   { keepsHistory }: { keepsHistory: boolean },
 ): Generator<Uint8Array, void, void> {
   const bolt = new BoltReader(file);
-  const state = readState(bolt);
+  const state = readEtcdMetadata(bolt);
   const index = yield* indexOf(bolt);
   const revision = Math.max(index.lastRevision, state.compactedUpTo);
   const compactedUpTo = keepsHistory ? state.compactedUpTo : revision;
-  const admin = adminContentOf(state.auth);
-  const format = admin === null ? SNAPSHOT_FORMAT : ADMIN_SNAPSHOT_FORMAT;
-  const out = new ChunkWriter();
-  out.record(recordKind.header, SNAPSHOT_HEADER_BYTES).u32(format).u64(IMPORTED_SLOT).u64(revision);
+  const admin = adminStateDataOf(state.auth);
+  const format = admin === null ? BASE_SNAPSHOT_FORMAT : ADMIN_SNAPSHOT_FORMAT;
+  const out = new SnapshotChunkWriter();
+  out.record(snapshotRecordKinds.header, SNAPSHOT_HEADER_BYTES).u32(format).u64(ETCD_IMPORT_SLOT).u64(revision);
   out.u64(compactedUpTo + 1);
   // The hash of changes and the schedule of snapshots start at zero.
   out.u32(0).u64(index.storedBytes).u64(0).u64(0).u64(0);
   for (const { id, ttl } of state.leases)
-    out.record(recordKind.lease, LEASE_RECORD_BYTES).i64(id).u64(ttl).u64(IMPORTED_SLOT);
+    out.record(snapshotRecordKinds.lease, LEASE_RECORD_BYTES).i64(id).u64(ttl).u64(ETCD_IMPORT_SLOT);
   if (admin !== null) writeAdminState(out, admin);
   yield* writeKeys(out, { file, index, compactedUpTo, leaseIds: new Set(state.leases.map(({ id }) => id)) });
   yield* out.rest();
@@ -71,7 +71,7 @@ function* indexOf(bolt: BoltReader): Generator<Uint8Array, Index, void> {
   const rows = new OffHeapTable(['revision', 'position', 'bytes', 'previous']);
   let lastRevision = 1;
   let storedBytes = 0;
-  for (const { revision, pair, position, bytes } of readChanges(bolt)) {
+  for (const { revision, pair, position, bytes } of readEtcdChanges(bolt)) {
     lastRevision = revision;
     if (pair.key.length === 0) continue;
     rows.add({ revision, position, bytes, previous: newest.set(keyText(pair.key), rows.length) ?? NO_ROW });
@@ -81,14 +81,14 @@ function* indexOf(bolt: BoltReader): Generator<Uint8Array, Index, void> {
   return { newest, rows, lastRevision, storedBytes };
 }
 
-function* writeKeys(out: ChunkWriter, source: Source): Generator<Uint8Array, void, void> {
+function* writeKeys(out: SnapshotChunkWriter, source: Source): Generator<Uint8Array, void, void> {
   const written = { keys: 0, versions: 0 };
   const next = source.index.newest.walk();
   for (let at = next(); at !== null; at = next()) {
     let isNewest = true;
     for (const pair of keptVersions(source, at.value)) {
       if (isNewest) {
-        out.record(recordKind.key, pair.key.length).bytes(pair.key);
+        out.record(snapshotRecordKinds.key, pair.key.length).bytes(pair.key);
         written.keys++;
         // If a key's lease is missing, etcd keeps the key for ever, as if it had no lease.
         if (!source.leaseIds.has(pair.lease)) pair.lease = 0n;
@@ -100,7 +100,7 @@ function* writeKeys(out: ChunkWriter, source: Source): Generator<Uint8Array, voi
     }
   }
   const crc = out.crc();
-  out.record(recordKind.end, END_RECORD_BYTES).u64(written.keys).u64(written.versions).u32(crc);
+  out.record(snapshotRecordKinds.end, SNAPSHOT_END_RECORD_BYTES).u64(written.keys).u64(written.versions).u32(crc);
 }
 
 /** A key's versions, newest first, without the compacted versions. A deletion has version 0. */
@@ -116,10 +116,13 @@ function* keptVersions(
   }
 }
 
-function writeVersion(out: ChunkWriter, { modRevision, createRevision, version, lease, value }: KeyValue): void {
-  if (version === 0n) out.record(recordKind.deletion, DELETION_RECORD_BYTES).i64(modRevision);
+function writeVersion(
+  out: SnapshotChunkWriter,
+  { modRevision, createRevision, version, lease, value }: KeyValue,
+): void {
+  if (version === 0n) out.record(snapshotRecordKinds.deletion, DELETION_RECORD_BYTES).i64(modRevision);
   else {
-    out.record(recordKind.pair, PAIR_RECORD_BYTES + value.length);
+    out.record(snapshotRecordKinds.pair, KEY_VALUE_RECORD_BYTES + value.length);
     out.i64(modRevision).i64(createRevision).i64(version).i64(lease).bytes(value);
   }
 }

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { packSample, recordedSampleSchema } from '../../shared/contract/calls/recording.ts';
 import type { AutoCompaction } from '../../shared/contract/cluster/cluster-settings.ts';
-import { trackFilePath, formatRecordLine, recorderFolder } from '../recorder/format.ts';
-import { type GrowthSample, GrowthMonitor } from './growth-monitor.ts';
+import { trackFilePath, formatFlightRecordLine, recorderFolder } from '../recorder/format.ts';
+import { type StorageGrowthSample, StorageGrowthMonitor } from './growth-monitor.ts';
 import { HOUR_MS } from './steady-growth.ts';
 
 const stampAt = (hour: number) => ({
@@ -13,7 +13,7 @@ const stampAt = (hour: number) => ({
   bootId: 'a',
   uptimeMs: hour * HOUR_MS,
 });
-const sampleAt = (hour: number): GrowthSample => ({
+const sampleAt = (hour: number): StorageGrowthSample => ({
   deletableBackupBytes: null,
   storeBytes: 10 * hour,
   quotaBytes: 2000,
@@ -27,14 +27,14 @@ async function restartedAfter(hours: number, compaction?: AutoCompaction, record
   const dataDir = mkdtempSync(join(tmpdir(), 'growth-'));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const lines = Array.from({ length: hours }, (_, at) =>
-    formatRecordLine(
+    formatFlightRecordLine(
       stampAt(at + 1),
       packSample(recordedSampleSchema.parse({ ...recorded(at + 1), atUnixMs: 0, spanMs: HOUR_MS, peers: [] })),
     ),
   );
   mkdirSync(recorderFolder(dataDir));
   writeFileSync(trackFilePath(recorderFolder(dataDir), 'hours', 1), lines.join(''));
-  const watch = new GrowthMonitor(compaction);
+  const watch = new StorageGrowthMonitor(compaction);
   expect(watch.take(recorded(hours), 0)).toBeUndefined();
   await watch.load(dataDir, 0, stampAt(hours));
   return watch;

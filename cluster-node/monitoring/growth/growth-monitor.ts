@@ -1,10 +1,10 @@
 /** Predicts once an hour when the quota and the data disk will be full. Earlier runs come from the flight record. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Measurement } from '../../shared/contract/calls/recording.ts';
+import type { UntimedSample } from '../../shared/contract/calls/recording.ts';
 import type { AutoCompaction } from '../../shared/contract/cluster/cluster-settings.ts';
 import type { StorageGrowth } from '../../shared/contract/common/growth.ts';
-import { recordTimeNow } from '../recorder/format.ts';
-import { RecordFiles, parseSampleLine } from '../recorder/record-files.ts';
+import { recorderTimestampNow } from '../recorder/format.ts';
+import { FlightRecordFiles, parseSampleLine } from '../recorder/record-files.ts';
 import { HOUR_MS, GROWTH_WINDOW_HOURS, detectSteadyGrowth } from './steady-growth.ts';
 
 /** Automatic compaction works in steps, so it keeps up to this many times the configured history. */
@@ -12,11 +12,11 @@ const RETAINED_RATIO = 1.1;
 const FIGURES = ['storeBytes', 'diskUsedRatio', 'deletableBackupBytes', 'revision'] as const;
 type Figure = (typeof FIGURES)[number];
 
-export interface GrowthSample extends Pick<Measurement, Figure | 'quotaBytes'> {
+export interface StorageGrowthSample extends Pick<UntimedSample, Figure | 'quotaBytes'> {
   readonly diskBytes: number | null;
 }
 
-export class GrowthMonitor {
+export class StorageGrowthMonitor {
   readonly #compaction: AutoCompaction | undefined;
   /** The highest value of each hour of the monotonic clock. Hours before its start are negative. */
   readonly #peaks: Record<Figure, Map<number, number>> = {
@@ -33,10 +33,10 @@ export class GrowthMonitor {
   }
 
   /** `nowMs` is monotonic. Rejects with the system's error, and then predicts from the present run alone. */
-  async load(dataDir: string, nowMs: number, now = recordTimeNow()): Promise<void> {
+  async load(dataDir: string, nowMs: number, now = recorderTimestampNow()): Promise<void> {
     try {
       let count = 0;
-      for await (const line of new RecordFiles(dataDir, { now }).lines(
+      for await (const line of new FlightRecordFiles(dataDir, { now }).lines(
         'hours',
         now.unixMs - GROWTH_WINDOW_HOURS * HOUR_MS,
       )) {
@@ -51,7 +51,7 @@ export class GrowthMonitor {
   }
 
   /** Call it for each sample. undefined: the record has not been read yet. */
-  take(sample: GrowthSample, nowMs: number): StorageGrowth | undefined {
+  take(sample: StorageGrowthSample, nowMs: number): StorageGrowth | undefined {
     const hour = Math.floor(nowMs / HOUR_MS);
     const knowsDisk = sample.diskBytes !== null;
     this.#note(sample, hour);
@@ -63,14 +63,14 @@ export class GrowthMonitor {
     return this.#judged?.growth;
   }
 
-  #note(sample: Pick<Measurement, Figure>, hour: number): void {
+  #note(sample: Pick<UntimedSample, Figure>, hour: number): void {
     for (const figure of FIGURES) {
       const [value, peaks] = [sample[figure], this.#peaks[figure]];
       if (value !== null) peaks.set(hour, Math.max(value, peaks.get(hour) ?? 0));
     }
   }
 
-  #predict({ quotaBytes, diskBytes }: GrowthSample, hour: number): StorageGrowth {
+  #predict({ quotaBytes, diskBytes }: StorageGrowthSample, hour: number): StorageGrowth {
     const hoursOf = (figure: Figure, unit: number) =>
       Array.from({ length: GROWTH_WINDOW_HOURS }, (_, ago) => {
         const peak = this.#peaks[figure].get(hour - 1 - ago);

@@ -4,7 +4,7 @@
  * which rules out a single import. A sawtooth cycle longer than all six segments passes that test, so the floor must
  * also have risen by much more than it has recently fallen.
  */
-import { type GrowthForecast, GROWTH_HORIZON_MS } from '../../shared/contract/common/growth.ts';
+import { type GrowthForecast, STORAGE_GROWTH_HORIZON_MS } from '../../shared/contract/common/growth.ts';
 
 export const HOUR_MS = 3_600_000;
 const SEGMENTS = 6;
@@ -48,7 +48,7 @@ function growthIn(hours: readonly (number | null)[], segmentHours: number, limit
   const observedMs = SEGMENTS * segmentMs;
   const fullInMs = (Math.max(0, limitBytes - Math.max(...segmentOf(hours, segmentHours, 0))) / step) * segmentMs;
   // Growth over a day or less may be just a working day or a nightly job, so it gets a shorter horizon.
-  const horizonMs = observedMs <= 24 * HOUR_MS ? 2 * observedMs : GROWTH_HORIZON_MS;
+  const horizonMs = observedMs <= 24 * HOUR_MS ? 2 * observedMs : STORAGE_GROWTH_HORIZON_MS;
   if (fullInMs > horizonMs * (isWarned ? WARNED_RATIO : 1)) return undefined;
 
   let rising = 1;

@@ -28,7 +28,7 @@ export function smartctlTypesFor(vendor: string, model: string): readonly string
 }
 
 /** Whether the disk is a volume of a controller that is queried through a device of its own. */
-export function isQueriedViaController({
+export function isBehindRaidController({
   vendor,
   model,
 }: {

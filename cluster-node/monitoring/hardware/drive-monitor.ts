@@ -1,11 +1,15 @@
 /** Follows the readings of a host's drives, and keeps what is known of them over restarts. */
 import type * as z from 'zod';
 import type { DriveBaseline } from '../../shared/contract/host/hardware.ts';
-import { DRIVES_FRESH_MS, type DriveReading, type HostReport } from '../../shared/contract/host/host-report.ts';
+import {
+  MAX_DRIVE_READING_AGE_MS,
+  type DriveReading,
+  type HostReport,
+} from '../../shared/contract/host/host-report.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import type { HostProblem } from '../../shared/judgement/host-problems.ts';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
-import type { DriveSource } from './drive-source.ts';
+import type { SmartDataSource } from './drive-source.ts';
 import {
   acceptDriveBaselines,
   updateKnownDrives,
@@ -14,8 +18,8 @@ import {
   savedDrivesSchema,
 } from './known-drives.ts';
 
-export interface DriveMonitorParts {
-  readonly source: DriveSource | null;
+export interface DriveMonitorDeps {
+  readonly source: SmartDataSource | null;
   readonly keptPath: string;
   /** Monotonic. */
   readonly nowMs: () => number;
@@ -23,17 +27,17 @@ export interface DriveMonitorParts {
 
 export class DriveMonitor {
   reasons: readonly HostProblem[] = [];
-  readonly #parts: DriveMonitorParts;
+  readonly #deps: DriveMonitorDeps;
   readonly #file: StateFile<z.infer<typeof savedDrivesSchema>>;
   readonly #loaded: Promise<void>;
   #known: readonly KnownDrive[] = [];
   #reading: DriveReading | null = null;
   #newsAtMs: number;
 
-  constructor(parts: DriveMonitorParts) {
-    this.#parts = parts;
-    this.#newsAtMs = parts.nowMs();
-    this.#file = new StateFile(parts.keptPath, jsonCodec(savedDrivesSchema));
+  constructor(deps: DriveMonitorDeps) {
+    this.#deps = deps;
+    this.#newsAtMs = deps.nowMs();
+    this.#file = new StateFile(deps.keptPath, jsonCodec(savedDrivesSchema));
     // Without a usable file, the next reading is the baseline.
     this.#loaded = this.#file.read().then((kept) => this.#know(kept?.drives ?? []));
   }
@@ -41,10 +45,10 @@ export class DriveMonitor {
   /** Rejects if the SMART source rejects. */
   async poll(): Promise<void> {
     await this.#loaded;
-    const reading = await this.#parts.source?.read();
+    const reading = await this.#deps.source?.read();
     if (reading === undefined || reading.atUnixMs === this.#reading?.atUnixMs) return;
     this.#reading = reading;
-    this.#newsAtMs = this.#parts.nowMs();
+    this.#newsAtMs = this.#deps.nowMs();
     this.#know(updateKnownDrives(this.#known, reading));
     // Findings must not wait for a disk that may be failing. The next reading tries again.
     if (this.#known.length > 0) void this.#keep();
@@ -75,18 +79,18 @@ export class DriveMonitor {
       readAtUnixMs: this.#reading?.atUnixMs ?? null,
       drives: this.fresh.length,
       unknown: this.#whyUnknown(),
-      isOverdue: this.#parts.source?.kind === 'timer' && this.#isStale,
+      isOverdue: this.#deps.source?.kind === 'timer' && this.#isStale,
     };
   }
 
   get #isStale(): boolean {
-    return this.#parts.nowMs() - this.#newsAtMs > DRIVES_FRESH_MS;
+    return this.#deps.nowMs() - this.#newsAtMs > MAX_DRIVE_READING_AGE_MS;
   }
 
   #whyUnknown(): string | null {
-    if (this.#parts.source === null)
+    if (this.#deps.source === null)
       return 'only root can read SMART data, and only the system installation mode reads it on a timer';
-    if (this.#isStale) return `SMART data has not been read for more than ${formatDuration(DRIVES_FRESH_MS)}`;
+    if (this.#isStale) return `SMART data has not been read for more than ${formatDuration(MAX_DRIVE_READING_AGE_MS)}`;
     if (this.#reading === null) return 'SMART data has not been read yet';
     const unread = this.#reading.found.find(({ unknown }) => unknown !== null);
     return this.#reading.unknown ?? (unread ? `${unread.device}: ${unread.unknown}` : null);

@@ -1,6 +1,6 @@
 /** Reads sensors, memory errors and RAID arrays from /sys and /proc. Anything missing is reported as missing. */
 import { join } from 'node:path';
-import type { Hardware } from '../../shared/contract/host/hardware.ts';
+import type { HardwareReadings } from '../../shared/contract/host/hardware.ts';
 import {
   mapSequentially,
   KERNEL_ROOTS,
@@ -12,15 +12,15 @@ import { readRaids } from './mdstat.ts';
 
 const MAX_SENSORS = 64;
 
-export async function readHardware(roots: Pick<KernelRoots, 'sys' | 'proc'> = KERNEL_ROOTS): Promise<Hardware> {
-  const [sensors, counters] = await Promise.all([readSensors(roots), readCounters(roots)]);
+export async function readHardware(roots: Pick<KernelRoots, 'sys' | 'proc'> = KERNEL_ROOTS): Promise<HardwareReadings> {
+  const [sensors, counters] = await Promise.all([readSensors(roots), readHardwareCounters(roots)]);
   return { ...sensors, ...counters };
 }
 
 /** Asks devices, which may be slow. It reads one file at a time, so a sensor that hangs holds one thread of the pool. */
 export async function readSensors(
   roots: Pick<KernelRoots, 'sys' | 'proc'> = KERNEL_ROOTS,
-): Promise<Pick<Hardware, 'temperatures'>> {
+): Promise<Pick<HardwareReadings, 'temperatures'>> {
   const temperatures = await readTemperatures(roots.sys);
   return {
     temperatures: {
@@ -31,9 +31,9 @@ export async function readSensors(
 }
 
 /** Asks only the kernel. */
-export async function readCounters(
+export async function readHardwareCounters(
   roots: Pick<KernelRoots, 'sys' | 'proc'> = KERNEL_ROOTS,
-): Promise<Pick<Hardware, 'memory' | 'raids'>> {
+): Promise<Pick<HardwareReadings, 'memory' | 'raids'>> {
   const [memory, raids] = await Promise.all([readMemory(roots.sys), readRaids(roots)]);
   return {
     memory: {
@@ -49,7 +49,7 @@ export async function readCounters(
 }
 
 /** Documentation/hwmon/sysfs-interface.rst: millidegrees; a sensor without a label is named after its file. */
-async function readTemperatures(sys: string): Promise<Hardware['temperatures']['found']> {
+async function readTemperatures(sys: string): Promise<HardwareReadings['temperatures']['found']> {
   const chips = listKernelFolder(join(sys, 'class/hwmon'));
   const ofChips = await mapSequentially(chips, (chip) => temperaturesOf(join(sys, 'class/hwmon', chip)));
   const found = ofChips.flat();
@@ -60,7 +60,7 @@ async function readTemperatures(sys: string): Promise<Hardware['temperatures']['
   return ofZones.flat().slice(0, MAX_SENSORS);
 }
 
-async function temperaturesOf(chip: string): Promise<Hardware['temperatures']['found']> {
+async function temperaturesOf(chip: string): Promise<HardwareReadings['temperatures']['found']> {
   const chipName = (await text(join(chip, 'name'))) ?? 'sensor';
   const inputs = listKernelFolder(chip).filter((name) => /^temp\d+_input$/.test(name));
   const read = await mapSequentially(inputs, async (input) => {
@@ -75,7 +75,7 @@ async function temperaturesOf(chip: string): Promise<Hardware['temperatures']['f
   return read.flat();
 }
 
-async function temperatureOfZone(zone: string): Promise<Hardware['temperatures']['found']> {
+async function temperatureOfZone(zone: string): Promise<HardwareReadings['temperatures']['found']> {
   const [type, celsius] = await Promise.all([text(join(zone, 'type')), milli(join(zone, 'temp'))]);
   return celsius === null ? [] : [{ sensor: type ?? 'thermal zone', celsius, criticalCelsius: null }];
 }
@@ -86,7 +86,7 @@ function sane(celsius: number | null): number | null {
 }
 
 /** Documentation/admin-guide/RAS: counters since boot, of each controller and each module. */
-async function readMemory(sys: string): Promise<Hardware['memory']['found']> {
+async function readMemory(sys: string): Promise<HardwareReadings['memory']['found']> {
   const base = join(sys, 'devices/system/edac/mc');
   const controllers = listKernelFolder(base).filter((name) => /^mc\d+$/.test(name));
   const read = await Promise.all(

@@ -1,7 +1,7 @@
 /** What a node knows of its host, for Prometheus. What it cannot read has no series. */
 import { hostComponents } from '../../shared/contract/host/host-report.ts';
 import { smartMeaningOf } from '../../shared/judgement/drive-meaning.ts';
-import { lifeUsedPercent } from '../../shared/judgement/drive-wear.ts';
+import { driveLifeUsedPercent } from '../../shared/judgement/drive-wear.ts';
 import type { PrometheusExposition } from '../metrics/exposition.ts';
 import type { HostMonitor } from './host-monitor.ts';
 
@@ -73,7 +73,7 @@ function putDrives(text: PrometheusExposition, { drives: { fresh, report } }: Ho
   const heat = drives.map(({ at, celsius }): Row => [at, celsius]);
   put(text, ['synod_drive_temperature_celsius', 'Temperature of a drive.'], heat);
   const wear = drives.map((drive): Row => {
-    const used = lifeUsedPercent(drive);
+    const used = driveLifeUsedPercent(drive);
     return [drive.at, used === null ? null : used / 100];
   });
   put(text, ['synod_drive_life_used_ratio', 'Used share of the rated write endurance.'], wear);

@@ -3,9 +3,9 @@
  * reading, and a hanging reading does not delay the others.
  */
 import type { Logger } from 'pino';
-import { DEVICES_INTERVAL_MS } from '../../shared/contract/host/devices.ts';
-import type { Hardware } from '../../shared/contract/host/hardware.ts';
-import { FINDING_REPEAT_MS, type HostFinding, type HostReport } from '../../shared/contract/host/host-report.ts';
+import { DEVICE_POLL_INTERVAL_MS } from '../../shared/contract/host/devices.ts';
+import type { HardwareReadings } from '../../shared/contract/host/hardware.ts';
+import { HOST_FINDING_REPEAT_MS, type HostFinding, type HostReport } from '../../shared/contract/host/host-report.ts';
 import { drivesAtFault } from '../../shared/judgement/device-problems.ts';
 import {
   type HostProblem,
@@ -16,14 +16,14 @@ import {
 } from '../../shared/judgement/host-problems.ts';
 import type { HostMetricsReader } from '../recorder/host-figures.ts';
 import type { FlightRecorder } from '../recorder/recorder.ts';
-import { DeviceMonitor, type DeviceMonitorParts } from './devices/device-monitor.ts';
-import { DriveMonitor, type DriveMonitorParts } from './drive-monitor.ts';
-import { readCounters, readSensors } from './hardware.ts';
+import { DeviceMonitor, type DeviceMonitorDeps } from './devices/device-monitor.ts';
+import { DriveMonitor, type DriveMonitorDeps } from './drive-monitor.ts';
+import { readHardwareCounters, readSensors } from './hardware.ts';
 
-export interface HostMonitorParts extends DriveMonitorParts {
+export interface HostMonitorDeps extends DriveMonitorDeps {
   readonly recorder: Pick<FlightRecorder, 'event'> & { readonly host: Pick<HostMetricsReader, 'space' | 'isBusy'> };
   readonly logger: Pick<Logger, 'info' | 'warn'>;
-  readonly devices: DeviceMonitorParts;
+  readonly devices: DeviceMonitorDeps;
 }
 
 const COUNTERS_MS = 5000;
@@ -36,43 +36,43 @@ const UNREAD = { found: [], unknown: 'not read yet' };
 export class HostMonitor {
   readonly drives: DriveMonitor;
   readonly devices: DeviceMonitor;
-  readonly hardware: Hardware = { temperatures: UNREAD, memory: UNREAD, raids: UNREAD };
-  readonly #parts: HostMonitorParts;
+  readonly hardware: HardwareReadings = { temperatures: UNREAD, memory: UNREAD, raids: UNREAD };
+  readonly #deps: HostMonitorDeps;
   readonly #jobs: { readonly everyMs: number; readonly run: () => Promise<unknown>; dueAtMs: number }[];
   /** Keyed by subject. */
   readonly #recorded = new Map<string, { readonly finding: HostFinding; readonly atMs: number }>();
   #findings: HostFinding[] = [];
 
-  constructor(parts: HostMonitorParts) {
-    this.#parts = parts;
-    this.drives = new DriveMonitor(parts);
-    this.devices = new DeviceMonitor(parts.devices);
+  constructor(deps: HostMonitorDeps) {
+    this.#deps = deps;
+    this.drives = new DriveMonitor(deps);
+    this.devices = new DeviceMonitor(deps.devices);
     this.#jobs = [
-      { everyMs: DEVICES_INTERVAL_MS, run: () => this.devices.poll() },
+      { everyMs: DEVICE_POLL_INTERVAL_MS, run: () => this.devices.poll() },
       {
         everyMs: COUNTERS_MS,
-        run: async () => Object.assign(this.hardware, await readCounters(parts.devices.sources)),
+        run: async () => Object.assign(this.hardware, await readHardwareCounters(deps.devices.sources)),
       },
-      { everyMs: SENSORS_MS, run: async () => Object.assign(this.hardware, await readSensors(parts.devices.sources)) },
-      { everyMs: parts.source?.everyMs ?? Infinity, run: () => this.drives.poll() },
+      { everyMs: SENSORS_MS, run: async () => Object.assign(this.hardware, await readSensors(deps.devices.sources)) },
+      { everyMs: deps.source?.everyMs ?? Infinity, run: () => this.drives.poll() },
     ].map((job) => ({ ...job, dueAtMs: 0 }));
   }
 
   get space(): HostMetricsReader['space'] {
-    return this.#parts.recorder.host.space;
+    return this.#deps.recorder.host.space;
   }
 
   get report(): HostReport {
     return {
       findings: this.#findings,
       smart: this.drives.report,
-      ...(this.#parts.recorder.host.isBusy && { isBusy: true }),
+      ...(this.#deps.recorder.host.isBusy && { isBusy: true }),
     };
   }
 
   /** Resolves when the readings that this call started have been evaluated. Never rejects. */
   async check(): Promise<void> {
-    const nowMs = this.#parts.nowMs();
+    const nowMs = this.#deps.nowMs();
     const due = this.#jobs.filter(({ dueAtMs }) => nowMs >= dueAtMs);
     // Readings that keep failing are reported as missing.
     await Promise.allSettled(
@@ -106,15 +106,15 @@ export class HostMonitor {
     ]
       .sort((a, b) => Number(b.level === 'bad') - Number(a.level === 'bad'))
       .slice(0, MAX_FINDINGS);
-    this.#record(this.#parts.nowMs());
+    this.#record(this.#deps.nowMs());
   }
 
   #record(nowMs: number): void {
-    const { recorder, logger } = this.#parts;
+    const { recorder, logger } = this.#deps;
     for (const [subject, { finding, atMs }] of this.#recorded) {
       if (this.#findings.some((one) => one.subject === subject)) continue;
       // A figure that swings around a limit must not flood the record.
-      if (finding.part === 'space' && nowMs - atMs < FINDING_REPEAT_MS.bad) continue;
+      if (finding.part === 'space' && nowMs - atMs < HOST_FINDING_REPEAT_MS.bad) continue;
       this.#recorded.delete(subject);
       const text = `no longer finds a problem with ${subject}`;
       recorder.event({ kind: 'hostMended', finding, text });
@@ -123,7 +123,7 @@ export class HostMonitor {
     for (const finding of this.#findings) {
       const before = this.#recorded.get(finding.subject);
       const isNews = before?.finding.level !== finding.level;
-      if (!isNews && nowMs - before.atMs < FINDING_REPEAT_MS[finding.level]) continue;
+      if (!isNews && nowMs - before.atMs < HOST_FINDING_REPEAT_MS[finding.level]) continue;
       this.#recorded.set(finding.subject, { finding, atMs: nowMs });
       const text = `finds a problem with ${finding.subject}: ${finding.text}`;
       recorder.event({ kind: 'hostFinding', finding, text });

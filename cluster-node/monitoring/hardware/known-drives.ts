@@ -11,7 +11,7 @@ import {
   driveSchema,
 } from '../../shared/contract/host/hardware.ts';
 import type { DriveReading } from '../../shared/contract/host/host-report.ts';
-import { isDetachable, isRaidVolume } from '../../shared/formats/smartctl.ts';
+import { isDetachableDrive, isRaidVolume } from '../../shared/formats/smartctl.ts';
 import { driveBaselineOf, driveIdentityOf, judgeDrive, driveName } from '../../shared/judgement/drive-verdict.ts';
 import type { HostProblem } from '../../shared/judgement/host-problems.ts';
 
@@ -44,7 +44,7 @@ export function updateKnownDrives(known: readonly KnownDrive[], reading: DriveRe
   // Whether `now` is the same drive or its replacement. After a reboot, another known drive may have a dead drive's name.
   const succeeds = (now: Drive, then: Drive) =>
     driveIdentityOf(now) === driveIdentityOf(then) ||
-    (isAtSamePlace(now, then) && !before.has(driveIdentityOf(now)) && !isDetachable(now));
+    (isAtSamePlace(now, then) && !before.has(driveIdentityOf(now)) && !isDetachableDrive(now));
   const sleeps = (drive: Drive) => found.some((now) => now.obstacle === 'asleep' && isAtSamePlace(now, drive));
   const absent = known
     .filter(({ drive }) => !answering.some((now) => succeeds(now, drive)))
@@ -56,7 +56,7 @@ export function updateKnownDrives(known: readonly KnownDrive[], reading: DriveRe
       const isSure = reading.unknown === null && (one.isSilent || !found.some((now) => isAtSamePlace(now, one.drive)));
       return { ...one, isSilent, isGone: isSilent && (one.isGone === true || isSure) };
     })
-    .filter(({ drive, isGone }) => !(isGone && isDetachable(drive)));
+    .filter(({ drive, isGone }) => !(isGone && isDetachableDrive(drive)));
   return [...present, ...absent].slice(0, MAX_KNOWN);
 }
 
@@ -85,7 +85,7 @@ export function driveProblems({
   const { reasons } = judgeDrive(drive, baseline);
   if (!isSilent) return reasons;
   const bad = reasons.find(({ level }) => level === 'bad');
-  if (isLostByArray || (isGone && isDetachable(drive)) || (bad === undefined && !isGone)) return [];
+  if (isLostByArray || (isGone && isDetachableDrive(drive)) || (bad === undefined && !isGone)) return [];
   const serial = drive.serial === null ? '' : ` Its serial number is ${drive.serial}.`;
   const text = `It no longer answers.${serial}${bad === undefined ? '' : ` The last report was: “${bad.text}”`}`;
   const nextStep = "Replace the drive. If you have removed it, accept the host's hardware changes.";

@@ -8,14 +8,14 @@ import type { Drive, Drives } from '../../shared/contract/host/hardware.ts';
 import {
   type DriveAddress,
   isRaidVolume,
-  parseDrive,
+  parseSmartctlDrive,
   parseSmartctlScan,
   smartctlArguments,
 } from '../../shared/formats/smartctl.ts';
 import {
   type RaidControllerTarget,
   findRaidControllers,
-  isQueriedViaController,
+  isBehindRaidController,
   smartctlTypesFor,
 } from './controllers.ts';
 
@@ -28,7 +28,7 @@ const MAX_OUTPUT_BYTES = 1 << 20;
 /** Matches the path in /sys of a device behind iSCSI, Fibre Channel, NVMe over Fabrics or USB. */
 const EXTERNAL_PATH = /\/(session\d+|rport-[\d:-]+|nvme-fabrics|usb\d+)\//;
 
-export const NO_SMARTCTL = 'smartctl is not installed on the host (package smartmontools)';
+export const NO_SMARTCTL_MESSAGE = 'smartctl is not installed on the host (package smartmontools)';
 
 /** Standard output of smartctl with these arguments, whatever its exit code; null: there is no smartctl. */
 export type RunSmartctl = (args: readonly string[]) => Promise<string | null>;
@@ -40,7 +40,7 @@ interface Disk {
   readonly isExternal?: boolean;
 }
 
-export interface SmartParts {
+export interface SmartReaderDeps {
   readonly run: RunSmartctl;
   /** Disks as the kernel lists them: name, vendor, model. */
   readonly disks: () => Promise<readonly Disk[]>;
@@ -48,37 +48,37 @@ export interface SmartParts {
   readonly nowMs: () => number;
 }
 
-export const systemSmartParts: SmartParts = {
+export const systemSmartDeps: SmartReaderDeps = {
   run: runSmartctl,
   disks: () => listDisks('/sys'),
   controllers: () => findRaidControllers('/sys'),
   nowMs: () => performance.now(),
 };
 
-export async function readDrives(parts: SmartParts = systemSmartParts): Promise<Drives> {
-  const endMs = parts.nowMs() + ALL_MS;
-  const scan = await parts.run(['--json', '--scan-open']);
-  if (scan === null) return { found: [], unknown: NO_SMARTCTL };
+export async function readDrives(deps: SmartReaderDeps = systemSmartDeps): Promise<Drives> {
+  const endMs = deps.nowMs() + ALL_MS;
+  const scan = await deps.run(['--json', '--scan-open']);
+  if (scan === null) return { found: [], unknown: NO_SMARTCTL_MESSAGE };
   const found: Drive[] = [];
-  const isOver = () => found.length >= MAX_DRIVES || parts.nowMs() >= endMs;
-  const [disks, controllers] = await Promise.all([parts.disks(), parts.controllers()]);
+  const isOver = () => found.length >= MAX_DRIVES || deps.nowMs() >= endMs;
+  const [disks, controllers] = await Promise.all([deps.disks(), deps.controllers()]);
   // Volumes of these controllers report nothing; their drives are queried through the controller.
-  const elsewhere = new Set(disks.filter(isQueriedViaController).map(({ name }) => `/dev/${name}`));
+  const elsewhere = new Set(disks.filter(isBehindRaidController).map(({ name }) => `/dev/${name}`));
   const scanned = parseSmartctlScan(scan).filter(({ device }) => !elsewhere.has(device));
   for (const address of scanned) {
     if (isOver()) break;
-    const drive = await ask(parts, address);
-    found.push(...(isRaidVolume(drive) ? await drivesOfVolume(parts, { volume: drive, scanned }, isOver) : [drive]));
+    const drive = await ask(deps, address);
+    found.push(...(isRaidVolume(drive) ? await drivesOfVolume(deps, { volume: drive, scanned }, isOver) : [drive]));
   }
   for (const { device, types } of controllers)
-    for (const numbered of types) found.push(...(await askBehind(parts, { device, types: numbered }, isOver)));
+    for (const numbered of types) found.push(...(await askBehind(deps, { device, types: numbered }, isOver)));
   const known = new Set(scanned.map(({ device }) => device));
   const hasNumbered = scanned.some(({ type }) => /,\d/.test(type));
   for (const disk of disks) {
     const device = `/dev/${disk.name}`;
     // A scanned controller has already listed its drives; its volume is not a drive.
     const isShown = known.has(device) || known.has(controllerOf(device)) || (isVolume(disk) && hasNumbered);
-    if (!isShown && !elsewhere.has(device) && !isOver()) found.push(...(await askHidden(parts, disk, isOver)));
+    if (!isShown && !elsewhere.has(device) && !isOver()) found.push(...(await askHidden(deps, disk, isOver)));
   }
   const external = new Set(
     disks.filter(({ isExternal }) => isExternal).map(({ name }) => controllerOf(`/dev/${name}`)),
@@ -86,7 +86,7 @@ export async function readDrives(parts: SmartParts = systemSmartParts): Promise<
   const drives = onceEach(found).map((drive) =>
     external.has(controllerOf(drive.device)) ? { ...drive, isExternal: true } : drive,
   );
-  const late = parts.nowMs() >= endMs ? 'not all drives responded in time' : null;
+  const late = deps.nowMs() >= endMs ? 'not all drives responded in time' : null;
   return {
     found: drives,
     unknown: late ?? (drives.length === 0 ? 'no drive was found that smartctl can query' : null),
@@ -105,34 +105,34 @@ function onceEach(drives: readonly Drive[]): Drive[] {
   return drives.filter((drive, at) => !drives.slice(0, at).some((before) => isSame(before, drive)));
 }
 
-async function ask({ run }: SmartParts, address: DriveAddress): Promise<Drive> {
+async function ask({ run }: SmartReaderDeps, address: DriveAddress): Promise<Drive> {
   const type = address.type === 'auto' ? [] : ['--device', address.type];
-  return parseDrive((await run([...smartctlArguments, ...type, address.device])) ?? '', address);
+  return parseSmartctlDrive((await run([...smartctlArguments, ...type, address.device])) ?? '', address);
 }
 
 /** The volume itself is listed only if it fails, or if none of its drives can be seen. */
 async function drivesOfVolume(
-  parts: SmartParts,
+  deps: SmartReaderDeps,
   { volume, scanned }: { volume: Drive; scanned: readonly DriveAddress[] },
   isOver: () => boolean,
 ): Promise<Drive[]> {
   const types = smartctlTypesFor('', volume.model ?? '').filter((type) => type.includes(','));
   const areScanned = scanned.some(({ type }) => types.includes(type.replace('sat+', '')));
-  const behind = areScanned ? [] : await askBehind(parts, { device: volume.device, types }, isOver);
+  const behind = areScanned ? [] : await askBehind(deps, { device: volume.device, types }, isOver);
   return volume.passed !== false && (areScanned || behind.length > 0) ? behind : [volume, ...behind];
 }
 
 /** Queries a disk that smartctl's scan missed: directly first, then with the controller types that may be behind it. */
-async function askHidden(parts: SmartParts, disk: Disk, isOver: () => boolean): Promise<Drive[]> {
+async function askHidden(deps: SmartReaderDeps, disk: Disk, isOver: () => boolean): Promise<Drive[]> {
   const device = `/dev/${disk.name}`;
-  const plain = await ask(parts, { device, type: 'auto' });
+  const plain = await ask(deps, { device, type: 'auto' });
   if (plain.unknown === null || plain.obstacle !== undefined) return [plain];
-  const behind = await askBehind(parts, { device, types: smartctlTypesFor(disk.vendor, disk.model) }, isOver);
+  const behind = await askBehind(deps, { device, types: smartctlTypesFor(disk.vendor, disk.model) }, isOver);
   return behind.length > 0 ? behind : [plain];
 }
 
 async function askBehind(
-  parts: SmartParts,
+  deps: SmartReaderDeps,
   { device, types }: { readonly device: string; readonly types: readonly string[] },
   isOver: () => boolean,
 ): Promise<Drive[]> {
@@ -140,7 +140,7 @@ async function askBehind(
   let empty = 0;
   for (const type of types) {
     if (empty >= EMPTY_IN_A_ROW || isOver()) break;
-    const drive = await ask(parts, { device, type });
+    const drive = await ask(deps, { device, type });
     const isThere = drive.unknown === null || drive.obstacle === 'asleep';
     if (isThere) behind.push(drive);
     empty = isThere ? 0 : empty + 1;

@@ -5,12 +5,12 @@
 import { posix } from 'node:path';
 import type { ResourceShortage } from '../../shared/contract/calls/sample.ts';
 import { parsePressure } from './proc.ts';
-import { readOrEmpty } from './read-proc.ts';
+import { readFileOrEmpty } from './read-proc.ts';
 
 /** Percent of the last ten seconds. */
 const SHORT_FROM = { memory: 20, cpu: 40 } as const;
 
-type Read = typeof readOrEmpty;
+type Read = typeof readFileOrEmpty;
 
 const groupOf = (pid: number | 'self', read: Read) => /^0::(.*)$/m.exec(read(`/proc/${pid}/cgroup`))?.[1];
 
@@ -20,7 +20,7 @@ const pressureOf = (group: string, resource: ResourceShortage, read: Read) =>
   read(posix.join('/sys/fs/cgroup/unified', group, `${resource}.pressure`));
 
 /** What the control group of a process is waiting for. Memory comes first, because reclaiming it also takes CPU time. */
-export function cgroupShortageOf(pid: number, read: Read = readOrEmpty): ResourceShortage | undefined {
+export function cgroupShortageOf(pid: number, read: Read = readFileOrEmpty): ResourceShortage | undefined {
   const group = groupOf(pid, read);
   // A process that a signal has stopped waits for nothing, whatever the rest of its group does.
   if (group === undefined || /^State:\s+T/im.test(read(`/proc/${pid}/status`))) return undefined;
@@ -30,7 +30,7 @@ export function cgroupShortageOf(pid: number, read: Read = readOrEmpty): Resourc
 }
 
 /** Reads the parent of this process's group, because systemd resets a unit's own counters when it restarts the unit. */
-export function memoryWaitTotalMs(read: Read = readOrEmpty): number | null {
+export function memoryWaitTotalMs(read: Read = readFileOrEmpty): number | null {
   const group = groupOf('self', read);
   const found = group && /^some .*total=(\d+)/.exec(pressureOf(posix.dirname(group), 'memory', read));
   return found ? Math.round(Number(found[1]) / 1000) : null;

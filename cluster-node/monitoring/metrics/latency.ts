@@ -1,4 +1,4 @@
-import type { Latency } from '../../shared/contract/calls/sample.ts';
+import type { LatencyPercentiles } from '../../shared/contract/calls/sample.ts';
 
 /** Beyond this many latencies, reservoir sampling keeps each latency with the same probability. */
 const KEPT = 4096;
@@ -15,7 +15,7 @@ export class LatencyWindow {
   }
 
   /** The percentiles (nearest rank) of the interval; starts a new interval. */
-  take(): Latency {
+  take(): LatencyPercentiles {
     const count = this.#count;
     this.#count = 0;
     if (count === 0) return { p50Ms: null, p99Ms: null, count };

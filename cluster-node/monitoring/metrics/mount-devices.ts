@@ -2,11 +2,11 @@
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { mapSequentially, KERNEL_ROOTS, type KernelRoots, listKernelFolder, readKernelFile } from './kernel-files.ts';
-import { type DiskCounters, type Mount, mountOf, parseMounts } from './proc.ts';
+import { type DiskCounters, type Mount, mountContaining, parseMounts } from './proc.ts';
 
 /** `path` has no symbolic links. */
 export async function mountAt(path: string, roots = KERNEL_ROOTS): Promise<Mount | null> {
-  return mountOf(parseMounts(await readFile(`${roots.proc}/self/mountinfo`, 'utf8').catch(() => '')), path);
+  return mountContaining(parseMounts(await readFile(`${roots.proc}/self/mountinfo`, 'utf8').catch(() => '')), path);
 }
 
 /** The kernel's device names, such as "sda1". btrfs and ZFS may have several devices, and some mounts have none. */
@@ -24,7 +24,7 @@ export function zfsPoolOf({ source }: Mount): string {
 }
 
 export async function btrfsUuidOf({ source }: Mount, roots: KernelRoots): Promise<string | null> {
-  const name = await kernelNameOf(source, roots);
+  const name = await kernelDeviceNameOf(source, roots);
   const uuids = listKernelFolder(`${roots.sys}/fs/btrfs`).filter((one) => one.includes('-'));
   const found = uuids.find(
     (uuid) => uuid === name || listKernelFolder(`${roots.sys}/fs/btrfs/${uuid}/devices`).includes(name),
@@ -33,7 +33,7 @@ export async function btrfsUuidOf({ source }: Mount, roots: KernelRoots): Promis
 }
 
 /** "dm-3" for "/dev/mapper/data". */
-export async function kernelNameOf(path: string, { sys }: KernelRoots): Promise<string> {
+export async function kernelDeviceNameOf(path: string, { sys }: KernelRoots): Promise<string> {
   if (path.startsWith('/dev/mapper/'))
     for (const name of listKernelFolder(`${sys}/class/block`))
       if (name.startsWith('dm-') && (await readKernelFile(`${sys}/class/block/${name}/dm/name`)) === basename(path))

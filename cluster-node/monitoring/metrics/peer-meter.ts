@@ -11,7 +11,7 @@ class PeerTotals {
   readonly roundTrips = new Histogram();
 }
 
-export class PeerMeter {
+export class PeerTrafficMeter {
   readonly #peers = new Map<MemberSlot, PeerTotals>();
 
   of(member: MemberSlot): PeerTotals {

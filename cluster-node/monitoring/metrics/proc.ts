@@ -29,7 +29,7 @@ export interface MemoryInfo {
 }
 
 /** The kernel counts ZFS' cache as used, although it shrinks on demand. `arcstats` is empty without ZFS. */
-export function parseMemory(meminfo: string, arcstats = ''): MemoryInfo {
+export function parseMeminfo(meminfo: string, arcstats = ''): MemoryInfo {
   const bytes = (name: string) => {
     const kibibytes = numberOrNull(new RegExp(`^${name}: +(\\d+) kB$`, 'm').exec(meminfo)?.[1]);
     return kibibytes === null ? null : kibibytes * 1024;
@@ -50,14 +50,14 @@ export function parsePressure(text: string): { someAvg10: number; fullAvg10: num
   return someAvg10 === null ? null : { someAvg10, fullAvg10: average('full') };
 }
 
-export interface InterfaceBytes {
+export interface NetworkInterfaceBytes {
   readonly name: string;
   /** Totals since the interface came up. */
   readonly received: number;
   readonly sent: number;
 }
 
-export function parseInterfaces(netDev: string): InterfaceBytes[] {
+export function parseNetworkInterfaces(netDev: string): NetworkInterfaceBytes[] {
   return [...netDev.matchAll(/^ *([^\s:|]+): *(.+)$/gm)].flatMap(([, name = '', rest = '']) => {
     const fields = rest.trim().split(/ +/).map(Number);
     const [received, sent] = [fields[0], fields[8]];
@@ -102,7 +102,7 @@ export function isReadOnlyMount({ options }: Mount): boolean {
 }
 
 /** The mount that holds an absolute path without symbolic links. */
-export function mountOf(mounts: readonly Mount[], path: string): Mount | null {
+export function mountContaining(mounts: readonly Mount[], path: string): Mount | null {
   let found: Mount | null = null;
   for (const mount of mounts) {
     const prefix = mount.mountPoint === '/' ? '/' : `${mount.mountPoint}/`;

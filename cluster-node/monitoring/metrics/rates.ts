@@ -1,8 +1,8 @@
 /** Turns two readings of the kernel's totals into figures for the interval between them. Pure. */
-import type { CpuTimes, DiskCounters, InterfaceBytes } from './proc.ts';
+import type { CpuTimes, DiskCounters, NetworkInterfaceBytes } from './proc.ts';
 
 /** Busy share of all CPUs, 0 to 1; null without two readings. */
-export function cpuRatio(before: CpuTimes | null, now: CpuTimes | null): number | null {
+export function cpuBusyRatio(before: CpuTimes | null, now: CpuTimes | null): number | null {
   if (!before || !now) return null;
   const total = now.total - before.total;
   return total > 0 ? clampRatio((now.busy - before.busy) / total) : null;
@@ -13,10 +13,10 @@ export function cpuRatio(before: CpuTimes | null, now: CpuTimes | null): number 
  * on top of the card that carries it; where none has one (containers), all but the loopback; the loopback only where there
  * is nothing else.
  */
-export function countedInterfaces(
-  interfaces: readonly InterfaceBytes[],
+export function interfacesForNetworkRates(
+  interfaces: readonly NetworkInterfaceBytes[],
   withDevice: ReadonlySet<string>,
-): readonly InterfaceBytes[] {
+): readonly NetworkInterfaceBytes[] {
   const physical = interfaces.filter(({ name }) => withDevice.has(name));
   if (physical.length > 0) return physical;
   const outward = interfaces.filter(({ name }) => name !== 'lo');
@@ -30,8 +30,8 @@ export interface NetworkRates {
 
 /** Only interfaces in both readings count: one that has come or gone would show as a spike. */
 export function networkRates(
-  before: readonly InterfaceBytes[],
-  now: readonly InterfaceBytes[],
+  before: readonly NetworkInterfaceBytes[],
+  now: readonly NetworkInterfaceBytes[],
   elapsedMs: number,
 ): NetworkRates {
   const earlier = new Map(before.map((each) => [each.name, each]));

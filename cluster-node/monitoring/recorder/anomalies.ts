@@ -5,21 +5,21 @@
  */
 import {
   isCoarseSample,
-  type Measurement,
-  RECORDED_SLOW_COMMITS,
+  type UntimedSample,
+  SLOW_COMMIT_THRESHOLDS,
   type RecordedEvent,
 } from '../../shared/contract/calls/recording.ts';
 import { isProbeFailure } from '../../shared/contract/clients/probes.ts';
-import { pathStateOf } from '../../shared/contract/clients/serving.ts';
+import { probePathStateOf } from '../../shared/contract/clients/serving.ts';
 import { SLOW_SYNC_MS } from '../../shared/contract/common/conditions.ts';
 import { ClusterTrend } from '../../shared/judgement/cluster-trend.ts';
 import { waitsForCpu } from '../../shared/judgement/stalls.ts';
-import type { DetailTrack } from './format.ts';
+import type { AnomalyDetailTrack } from './format.ts';
 
 /** `lasting`: an anomaly continues unchanged. */
-export type Anomalies = Readonly<Record<DetailTrack, 'none' | 'lasting' | 'transition'>>;
+export type AnomalyStates = Readonly<Record<AnomalyDetailTrack, 'none' | 'lasting' | 'transition'>>;
 
-export const hasTransition = ({ failures, slowdowns }: Anomalies) =>
+export const hasAnomalyTransition = ({ failures, slowdowns }: AnomalyStates) =>
   failures === 'transition' || slowdowns === 'transition';
 
 const STALL_MS = 1000;
@@ -62,7 +62,7 @@ export class AnomalyDetector {
     return true;
   }
 
-  takeSample(sample: Measurement, atUnixMs: number): Anomalies {
+  takeSample(sample: UntimedSample, atUnixMs: number): AnomalyStates {
     const syncMs = Math.max(sample.fsyncP50Ms ?? -1, ...sample.peers.map((peer) => peer.syncMs ?? -1));
     const now = {
       failures: signatureOf(failuresIn(sample)),
@@ -71,9 +71,9 @@ export class AnomalyDetector {
         this.#slow.cpu.take(waitsForCpu(sample), sample),
       ]),
     };
-    const stateOf = (track: DetailTrack) =>
+    const stateOf = (track: AnomalyDetailTrack) =>
       now[track] !== this.#before[track] ? 'transition' : now[track] === '' ? 'none' : 'lasting';
-    const anomalies: Anomalies = {
+    const anomalies: AnomalyStates = {
       failures: this.#hasEvent ? 'transition' : stateOf('failures'),
       // Every slow sample is a transition: the baseline latency adapts while commits are slow, so the console needs the
       // whole period.
@@ -84,17 +84,17 @@ export class AnomalyDetector {
     return anomalies;
   }
 
-  #hasSlowCommits(sample: Measurement, atUnixMs: number): boolean {
+  #hasSlowCommits(sample: UntimedSample, atUnixMs: number): boolean {
     const commitP99Ms = isCoarseSample(sample) ? sample.commitP50Ms : sample.commitP99Ms;
     if (commitP99Ms === null) return false;
     const pace = { atUnixMs, commitP99Ms, isWaiting: false, servedMsAgo: null };
-    return this.#slow.commits.take(this.#commits.take(pace, RECORDED_SLOW_COMMITS) !== null, sample);
+    return this.#slow.commits.take(this.#commits.take(pace, SLOW_COMMIT_THRESHOLDS) !== null, sample);
   }
 }
 
 type Sign = number | boolean | null;
 
-function failuresIn(sample: Measurement): Sign[] {
+function failuresIn(sample: UntimedSample): Sign[] {
   return [
     sample.believedLeader === 0,
     (sample.hasQuorum ?? 1) < 1,
@@ -110,12 +110,12 @@ function failuresIn(sample: Measurement): Sign[] {
     sample.clientRefusal,
     sample.lockout,
     sample.inMaintenance,
-    isProbeFailure(pathStateOf(sample.ownProbe)),
+    isProbeFailure(probePathStateOf(sample.ownProbe)),
     ...sample.peers.flatMap((peer) => [
       (peer.silentMs ?? 0) >= STALL_MS,
       (peer.syncMs ?? 0) >= STALL_MS,
       peer.isDiskFull,
-      isProbeFailure(pathStateOf(peer.probe)),
+      isProbeFailure(probePathStateOf(peer.probe)),
     ]),
   ];
 }
@@ -128,7 +128,7 @@ class Sustained {
   #score = 0;
   #isOn = false;
 
-  take(isBad: boolean, { spanMs }: Measurement): boolean {
+  take(isBad: boolean, { spanMs }: UntimedSample): boolean {
     const change = (isBad ? 2 : -1) * Math.max(1, Math.round(spanMs / 1000));
     this.#score = Math.max(0, Math.min(8, this.#score + change));
     this.#isOn = this.#score > (this.#isOn ? 0 : 4);

@@ -1,7 +1,7 @@
 /** Combines consecutive measurements into one. */
 import {
-  type Aggregation,
-  type Measurement,
+  type MetricAggregation,
+  type UntimedSample,
   mapMetrics,
   nodeMetricAggregations,
   peerMetricAggregations,
@@ -9,13 +9,13 @@ import {
 
 const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
 
-const combinations: Record<Exclude<Aggregation, 'mean'>, (values: readonly number[]) => number | null> = {
+const combinations: Record<Exclude<MetricAggregation, 'mean'>, (values: readonly number[]) => number | null> = {
   last: (values) => values.at(-1) ?? null,
   max: (values) => Math.max(...values),
   sum,
 };
 
-export function combineMeasurements(parts: readonly Measurement[]): Measurement {
+export function combineMeasurements(parts: readonly UntimedSample[]): UntimedSample {
   if (parts.length === 1 && parts[0]) return parts[0];
   const byPeer = Map.groupBy(
     parts.flatMap(({ peers }) => peers),
@@ -29,12 +29,12 @@ export function combineMeasurements(parts: readonly Measurement[]): Measurement 
 }
 
 function combineFigures<Name extends string>(
-  figures: Record<Name, Aggregation>,
+  figures: Record<Name, MetricAggregation>,
   parts: readonly (Record<NoInfer<Name>, number | null> & { readonly spanMs?: number })[],
 ): Record<Name, number | null> {
   return mapMetrics(figures, (name) => {
     const known = parts.map((part): number | null => part[name]).filter((value) => value !== null);
-    const combination: Aggregation = figures[name];
+    const combination: MetricAggregation = figures[name];
     if (known.length === 0) return null;
     if (combination !== 'mean') return combinations[combination](known);
     // Parts from different tiers differ in length.

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { CrashHistory } from './crash-history.ts';
-import { announceKill, logExit } from './exit-log.ts';
+import { recordRequestedKill, appendToExitFile } from './exit-log.ts';
 import { recorderFolder } from './format.ts';
 
 test.each([
@@ -24,9 +24,9 @@ test.each([
   let history: CrashHistory | undefined;
   for (const text of exits.split(' ')) {
     now += seconds * 1000;
-    if (text === 'announced') announceKill(join(dataDir, 'exits'));
+    if (text === 'announced') recordRequestedKill(join(dataDir, 'exits'));
     if (text !== 'stopped')
-      logExit(join(dataDir, 'exits'), { atUnixMs: now, status: text === 'requested' ? text : 'KILL' });
+      appendToExitFile(join(dataDir, 'exits'), { atUnixMs: now, status: text === 'requested' ? text : 'KILL' });
     history = new CrashHistory({ dataDir, firstStartPath: join(dataDir, 'born.json') }, clock);
     await history.noteStart(
       { way: text === 'stopped' ? text : 'killed', text, agoMs: 200 },
@@ -51,7 +51,7 @@ test.each([
   const dataDir = mkdtempSync(join(tmpdir(), 'crashes-'));
   mkdirSync(recorderFolder(dataDir));
   for (const [at, status] of statuses.split(' ').entries())
-    logExit(join(dataDir, 'exits'), { atUnixMs: at * 10_000, status });
+    appendToExitFile(join(dataDir, 'exits'), { atUnixMs: at * 10_000, status });
   const afterStart = async (way: 'killed' | 'stopped') => {
     const history = new CrashHistory({ dataDir, firstStartPath: join(dataDir, 'born.json') }, () => 60_000);
     await history.noteStart({ way, text: way, agoMs: 200 }, { wasInjected: false });
@@ -70,7 +70,7 @@ test.each([
   mkdirSync(recorderFolder(dataDir));
   let history: CrashHistory | undefined;
   for (const statuses of [['KILL'], ['KILL'], [status, 'ABRT']]) {
-    for (const one of statuses) logExit(join(dataDir, 'exits'), { atUnixMs: 60_000, status: one });
+    for (const one of statuses) appendToExitFile(join(dataDir, 'exits'), { atUnixMs: 60_000, status: one });
     history = new CrashHistory({ dataDir, firstStartPath: join(dataDir, 'born.json') }, () => 60_000);
     await history.noteStart({ way: 'killed', text: 'was killed', agoMs: 200 }, { wasInjected: false });
   }

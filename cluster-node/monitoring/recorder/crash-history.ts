@@ -7,7 +7,7 @@ import type { RepeatedCrashes } from '../../shared/contract/calls/sample.ts';
 import { nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
-import { type LoggedExit, readExits } from './exit-log.ts';
+import { type ExitFileEntry, readExitFile } from './exit-log.ts';
 import { recorderFolder } from './format.ts';
 import { describeExitCode } from './last-run.ts';
 
@@ -41,7 +41,7 @@ export class CrashHistory {
    * An orderly stop resets the count, and an injected fault or an operator's kill leaves it as it is. Never rejects.
    */
   async noteStart(lastRun: NodeRunEnd | undefined, { wasInjected }: { readonly wasInjected: boolean }): Promise<void> {
-    const exits = await readExits(this.#exitsPath);
+    const exits = await readExitFile(this.#exitsPath);
     const stored = (await this.#file.read()) ?? [];
     const now = this.#clock();
     if (lastRun && isCrash(lastRun) && !wasInjected)
@@ -73,7 +73,7 @@ export class CrashHistory {
 
 function withNewCrashes(
   stored: Crashes,
-  { lastRun, exits, now }: { lastRun: NodeRunEnd | undefined; exits: readonly LoggedExit[]; now: number },
+  { lastRun, exits, now }: { lastRun: NodeRunEnd | undefined; exits: readonly ExitFileEntry[]; now: number },
 ): Crashes {
   const [ofServing, ...ofStarts] = exits;
   const whileStarting = ofStarts.flatMap(({ atUnixMs, status }) => {

@@ -1,18 +1,18 @@
 import { expect, test } from 'vitest';
 import { revisionStampOf } from '../../server/api/inspection/stamps.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
-import { authorText } from '../../shared/contract/clients/stamp.ts';
+import { encodeAuthor } from '../../shared/contract/clients/stamp.ts';
 import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
-import { DeletionMonitor } from './deletion-monitor.ts';
+import { MassDeletionMonitor } from './deletion-monitor.ts';
 
 function storeOf(folders: Record<string, number>) {
   const machine = new KeyValueMachine();
-  const watch = new DeletionMonitor((revision) => revisionStampOf({ machine }, revision));
+  const watch = new MassDeletionMonitor((revision) => revisionStampOf({ machine }, revision));
   let nowMs = 1000;
   const run = (operation: KvOperation, certificate: string) => {
     const sequence = machine.appliedUpTo + 1;
-    const stamp = { atUnixMs: nowMs, author: authorText({ address: 'a', certificate, user: null, why: 'secret/x' }) };
+    const stamp = { atUnixMs: nowMs, author: encodeAuthor({ address: 'a', certificate, user: null, why: 'secret/x' }) };
     const envelope = { request: { origin: 1, boot: 1, sequence }, acknowledgedBelow: sequence, stamp };
     machine.apply(sequence, encodeCommand(envelope, operation));
   };

@@ -22,7 +22,7 @@ interface Count {
   readonly atMs: number;
 }
 
-export class DeletionMonitor {
+export class MassDeletionMonitor {
   readonly #stampOf: (revision: number) => RevisionStamp | null;
   /** The key count before it began to fall, and the lowest count since. */
   #fall: { readonly from: Count; readonly to: Count } | null = null;

@@ -2,32 +2,32 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { diskExitsPathOf, noteDiskExit, readDiskExits } from './disk-exits.ts';
+import { diskErrorExitsPathOf, recordDiskErrorExit, readDiskErrorExits } from './disk-exits.ts';
 
 const exitAt = (atUnixMs: number) => ({ exitReason: 'diskReadOnly', atUnixMs }) as const;
 
 function newPath(): string {
   const folder = mkdtempSync(join(tmpdir(), 'synod-exits-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  return diskExitsPathOf(join(folder, 'born.json'));
+  return diskErrorExitsPathOf(join(folder, 'born.json'));
 }
 
 test('the newest twenty exits are kept', async () => {
   const path = newPath();
   const earlier = Array.from({ length: 20 }, (_, at) => exitAt(at));
   writeFileSync(path, JSON.stringify(earlier));
-  noteDiskExit(path, exitAt(20));
-  expect(await readDiskExits(path)).toEqual([...earlier.slice(1), exitAt(20)]);
+  recordDiskErrorExit(path, exitAt(20));
+  expect(await readDiskErrorExits(path)).toEqual([...earlier.slice(1), exitAt(20)]);
 });
 
 test('a damaged file tells nothing, and is replaced', async () => {
   const path = newPath();
   writeFileSync(path, '[{"exitRea');
-  expect(await readDiskExits(path)).toEqual([]);
-  noteDiskExit(path, exitAt(1));
-  expect(await readDiskExits(path)).toEqual([exitAt(1)]);
+  expect(await readDiskErrorExits(path)).toEqual([]);
+  recordDiskErrorExit(path, exitAt(1));
+  expect(await readDiskErrorExits(path)).toEqual([exitAt(1)]);
 });
 
 test('a file that cannot be written does not change how the node ends', () => {
-  expect(() => noteDiskExit(join(newPath(), 'below'), exitAt(1))).not.toThrow();
+  expect(() => recordDiskErrorExit(join(newPath(), 'below'), exitAt(1))).not.toThrow();
 });

@@ -16,10 +16,10 @@ const exitsSchema = z.array(
 );
 type Exits = z.infer<typeof exitsSchema>;
 
-export const diskExitsPathOf = (firstStartPath: string) => join(dirname(firstStartPath), nodeLayout.diskExits);
+export const diskErrorExitsPathOf = (firstStartPath: string) => join(dirname(firstStartPath), nodeLayout.diskExits);
 
 /** Synchronous, because the node must do nothing more after a failed write. Never throws. */
-export function noteDiskExit(path: string, exit: Exits[number]): void {
+export function recordDiskErrorExit(path: string, exit: Exits[number]): void {
   try {
     const exits = [...(fileAt(path).readSync() ?? []), exit].slice(-KEPT_EXITS);
     replaceFileSync(path, JSON.stringify(exits), { isDurable: true });
@@ -29,7 +29,7 @@ export function noteDiskExit(path: string, exit: Exits[number]): void {
 }
 
 /** Oldest first. Empty if the file is missing or damaged. */
-export async function readDiskExits(path: string): Promise<Exits> {
+export async function readDiskErrorExits(path: string): Promise<Exits> {
   return (await fileAt(path).read()) ?? [];
 }
 

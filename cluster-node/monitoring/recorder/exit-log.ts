@@ -7,14 +7,14 @@ import { readFile } from 'node:fs/promises';
 import { MAX_LOGGED_EXITS } from '../../shared/contract/host/host-layout.ts';
 import { replaceFileSync } from '../../storage/files.ts';
 
-export interface LoggedExit {
+export interface ExitFileEntry {
   readonly atUnixMs: number;
   /** An exit code, a signal such as `KILL` (as in systemd's `$EXIT_STATUS`), or `requested`. Empty: unknown. */
   readonly status: string;
 }
 
 /** Never throws. */
-export function logExit(path: string, { atUnixMs, status }: LoggedExit): void {
+export function appendToExitFile(path: string, { atUnixMs, status }: ExitFileEntry): void {
   try {
     const earlier = existsSync(path) ? (readFileSync(path, 'utf8').match(/.*\n/g) ?? []) : [];
     const lines = [...earlier, `${Math.floor(atUnixMs / 1000)} ${status}\n`];
@@ -28,7 +28,7 @@ export function logExit(path: string, { atUnixMs, status }: LoggedExit): void {
  * Marks the next SIGKILL as requested, because systemd logs all SIGKILLs alike. The agent may run as root, so this only
  * creates a new file and never follows a link. The file does not exist while a node serves. Never throws.
  */
-export function announceKill(path: string): void {
+export function recordRequestedKill(path: string): void {
   try {
     const file = openSync(path, 'wx');
     try {
@@ -43,7 +43,7 @@ export function announceKill(path: string): void {
 }
 
 /** Oldest first, without damaged lines. Empty if the file cannot be read. */
-export async function readExits(path: string): Promise<LoggedExit[]> {
+export async function readExitFile(path: string): Promise<ExitFileEntry[]> {
   const text = await readFile(path, 'utf8').catch(() => '');
   const resolved = text.replace(/^killing\n(\d+) KILL$/m, '$1 requested');
   return [...resolved.matchAll(/^(\d+) (\w*)$/gm)].map(([, seconds, status = '']) => ({

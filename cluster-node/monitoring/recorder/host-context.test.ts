@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { type Measurement, recordedSampleSchema } from '../../shared/contract/calls/recording.ts';
+import { type UntimedSample, recordedSampleSchema } from '../../shared/contract/calls/recording.ts';
 import { HostContextRecorder } from './host-context.ts';
 
 /** The second of each event, while the node has these figures and one alarm for `seconds`. */
-async function recorded(seconds: number, figures: (second: number) => Partial<Measurement>): Promise<string[]> {
+async function recorded(seconds: number, figures: (second: number) => Partial<UntimedSample>): Promise<string[]> {
   const events: string[] = [];
   let second = 0;
   const circumstances = new HostContextRecorder(

@@ -8,8 +8,8 @@ import type { DiskSpace } from '../../shared/judgement/host-problems.ts';
 import { waitsForCpu } from '../../shared/judgement/stalls.ts';
 import { memoryWaitTotalMs } from '../metrics/cgroup-pressure.ts';
 import { countersOfMount, devicesOfMount, mountAt } from '../metrics/mount-devices.ts';
-import { cpuRatio, diskRates } from '../metrics/rates.ts';
-import { readMemory, readProc } from '../metrics/read-proc.ts';
+import { cpuBusyRatio, diskRates } from '../metrics/rates.ts';
+import { readMemoryInfo, readProcFile } from '../metrics/read-proc.ts';
 import * as proc from '../metrics/proc.ts';
 
 /** The members of btrfs and ZFS can change while they are mounted. */
@@ -55,21 +55,21 @@ export class HostMetricsReader {
     const now = this.#totals();
     this.#before = now;
     const device = diskRates(before.disk, now.disk, spanMs);
-    const { totalBytes, availableBytes } = readMemory();
+    const { totalBytes, availableBytes } = readMemoryInfo();
     const heap = getHeapStatistics();
     const cpuWaitMs = known(Math.round((now.waitNs - before.waitNs) / 1e6));
     this.isBusy = spanMs > 0 && waitsForCpu({ cpuWaitMs, spanMs });
     const figures = {
       cpuRunMs: known(Math.round((now.runNs - before.runNs) / 1e6)),
       cpuWaitMs,
-      residentBytes: known(Number(/^VmRSS:\s+(\d+)/m.exec(readProc('self/status'))?.[1]) * 1024),
+      residentBytes: known(Number(/^VmRSS:\s+(\d+)/m.exec(readProcFile('self/status'))?.[1]) * 1024),
       heapUsedRatio: heap.used_heap_size / heap.heap_size_limit,
-      cpuRatio: cpuRatio(before.cpu, now.cpu),
+      cpuRatio: cpuBusyRatio(before.cpu, now.cpu),
       stolenRatio: known((now.stolenTicks - before.stolenTicks) / ((now.cpu?.total ?? 0) - (before.cpu?.total ?? 0))),
-      load1: proc.parseLoad1(readProc('loadavg')),
+      load1: proc.parseLoad1(readProcFile('loadavg')),
       memoryUsedRatio: totalBytes && availableBytes !== null ? 1 - availableBytes / totalBytes : null,
       memoryWaitTotalMs: memoryWaitTotalMs(),
-      oomKills: oomKillsNow(),
+      oomKills: readOomKillCount(),
       tcpRetransmits: known(now.retransmits - before.retransmits),
       tcpOutOfOrder: known(now.outOfOrder - before.outOfOrder),
       diskUsedRatio: this.#diskUsedRatio,
@@ -86,15 +86,15 @@ export class HostMetricsReader {
 
   /** Counters that only grow. NaN: the kernel does not report it. */
   #totals() {
-    const cpus = readProc('stat');
+    const cpus = readProcFile('stat');
     // This file covers only the main thread: Documentation/scheduler/sched-stats.rst.
-    const scheduled = /^([1-9]\d*) (\d+)/.exec(readProc('self/schedstat'));
+    const scheduled = /^([1-9]\d*) (\d+)/.exec(readProcFile('self/schedstat'));
     return {
       cpu: proc.parseCpuTimes(cpus),
       stolenTicks: Number(/^cpu +(?:\d+ ){7}(\d+)/.exec(cpus)?.[1]),
       runNs: Number(scheduled?.[1]),
       waitNs: Number(scheduled?.[2]),
-      retransmits: Number(/^Tcp: (?:-?\d+ ){11}(\d+)/m.exec(readProc('net/snmp'))?.[1]),
+      retransmits: Number(/^Tcp: (?:-?\d+ ){11}(\d+)/m.exec(readProcFile('net/snmp'))?.[1]),
       outOfOrder: outOfOrderSegments(),
       disk: this.#diskCounters(),
     };
@@ -104,7 +104,7 @@ export class HostMetricsReader {
   #diskCounters(): proc.DiskCounters | undefined {
     if (this.#devices === null) return undefined;
     const { mount, names } = this.#devices;
-    const lines = readProc('diskstats')
+    const lines = readProcFile('diskstats')
       .split('\n')
       .filter((line) => names.some((name) => line.includes(` ${name} `)));
     return countersOfMount(proc.parseDiskCounters(lines.join('\n')), mount, names);
@@ -113,12 +113,12 @@ export class HostMetricsReader {
 
 /** The file starts with a line of names and a line of values. The columns differ between kernels. */
 function outOfOrderSegments(): number {
-  const [names = '', values = ''] = readProc('net/netstat').split('\n', 2);
+  const [names = '', values = ''] = readProcFile('net/netstat').split('\n', 2);
   return Number(values.split(' ')[names.split(' ').indexOf('TCPOFOQueue')]);
 }
 
-export function oomKillsNow(): number | null {
-  return known(Number(/^oom_kill (\d+)/m.exec(readProc('vmstat'))?.[1]));
+export function readOomKillCount(): number | null {
+  return known(Number(/^oom_kill (\d+)/m.exec(readProcFile('vmstat'))?.[1]));
 }
 
 function known(value: number): number | null {

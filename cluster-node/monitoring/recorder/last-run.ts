@@ -4,9 +4,9 @@
  */
 import { type ExitReason, exitReasonOf, nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
 import type { NodeRunEnd } from '../../shared/contract/calls/recording.ts';
-import { type RecordTime, recordTimeNow } from './format.ts';
-import { oomKillsNow } from './host-figures.ts';
-import { parseEventLine, RecordFiles, parseSampleLine } from './record-files.ts';
+import { type RecorderTimestamp, recorderTimestampNow } from './format.ts';
+import { readOomKillCount } from './host-figures.ts';
+import { parseEventLine, FlightRecordFiles, parseSampleLine } from './record-files.ts';
 
 /**
  * The kernel counts OOM kills for the whole host. After this long, a new kill says little about this node.
@@ -17,11 +17,14 @@ const FULL_HEAP_RATIO = 0.9;
 const LAST_LINES = 20;
 
 /** The answer holds only if the process of that run is gone. null: there is no record. Throws the system's error. */
-export async function readLastRun(
+export async function readLastNodeRunEnd(
   dataDir: string,
-  { now, oomKills }: { now: RecordTime; oomKills: number | null } = { now: recordTimeNow(), oomKills: oomKillsNow() },
+  { now, oomKills }: { now: RecorderTimestamp; oomKills: number | null } = {
+    now: recorderTimestampNow(),
+    oomKills: readOomKillCount(),
+  },
 ): Promise<NodeRunEnd | null> {
-  const files = new RecordFiles(dataDir, { now });
+  const files = new FlightRecordFiles(dataDir, { now });
   const seconds = await files.newest('seconds', LAST_LINES);
   const eventLines = await files.newest('events', LAST_LINES);
   const [last] = [...seconds.slice(-1), ...eventLines.slice(-1)].sort((a, b) => b.atUnixMs - a.atUnixMs);

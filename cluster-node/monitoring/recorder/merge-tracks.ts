@@ -1,13 +1,19 @@
 /** Several tracks cover the same time. These functions stream them as one sequence without overlaps, oldest first. */
 import type { RecordedPeriod } from '../../shared/contract/calls/recording.ts';
-import { type DetailTrack, isDetailTrack, sampleSpanOf, TIER_STEP_MS, type SampleTier } from './format.ts';
-import type { RecordLine, RecordFiles } from './record-files.ts';
+import {
+  type AnomalyDetailTrack,
+  isAnomalyDetailTrack,
+  sampleSpanOf,
+  SAMPLE_TIER_STEP_MS,
+  type SampleTier,
+} from './format.ts';
+import type { FlightRecordLine, FlightRecordFiles } from './record-files.ts';
 
-export type SampleSource = SampleTier | DetailTrack;
+export type SampleSourceTrack = SampleTier | AnomalyDetailTrack;
 
 export interface SampleLine {
-  readonly line: RecordLine;
-  readonly source: SampleSource;
+  readonly line: FlightRecordLine;
+  readonly source: SampleSourceTrack;
   readonly beganUnixMs: number;
 }
 
@@ -16,22 +22,22 @@ const SLACK_MS = 500;
 const ALL_TIME = { fromUnixMs: -Infinity, toUnixMs: Infinity };
 
 /** The samples from `fromUnixMs` on that lie wholly `within`. Each source fills the gaps of the sources before it. */
-export async function* sampleLines(
-  files: RecordFiles,
-  [source, ...others]: readonly SampleSource[],
+export async function* mergedSampleLines(
+  files: FlightRecordFiles,
+  [source, ...others]: readonly SampleSourceTrack[],
   { fromUnixMs, within = ALL_TIME }: { readonly fromUnixMs: number; readonly within?: RecordedPeriod },
 ): AsyncGenerator<SampleLine> {
   if (source === undefined) return;
   const period = { ...within, fromUnixMs: Math.max(fromUnixMs, within.fromUnixMs) };
-  const lines = isDetailTrack(source)
+  const lines = isAnomalyDetailTrack(source)
     ? files.savedLines(source, 'seconds', period)
     : files.lines(source, period.fromUnixMs);
-  const stepMs = source === 'minutes' || source === 'hours' ? TIER_STEP_MS[source] : 1;
+  const stepMs = source === 'minutes' || source === 'hours' ? SAMPLE_TIER_STEP_MS[source] : 1;
   let coveredUpTo = within.fromUnixMs;
   let previousUnixMs = -Infinity;
   const hasGapBefore = (toUnixMs: number) => toUnixMs - coveredUpTo > SLACK_MS && toUnixMs + SLACK_MS >= fromUnixMs;
   const fill = (toUnixMs: number) =>
-    sampleLines(files, others, { fromUnixMs, within: { fromUnixMs: coveredUpTo, toUnixMs } });
+    mergedSampleLines(files, others, { fromUnixMs, within: { fromUnixMs: coveredUpTo, toUnixMs } });
   for await (const line of lines) {
     const { atUnixMs } = line;
     const spanMs = sampleSpanOf(line.text);
@@ -50,7 +56,11 @@ export async function* sampleLines(
 }
 
 /** The track's lines from the start of the period on. Lines that the track has dropped come from the saved blocks. */
-export async function* linesWithSavedDetail(files: RecordFiles, track: 'events' | 'traffic', period: RecordedPeriod) {
+export async function* linesWithSavedDetail(
+  files: FlightRecordFiles,
+  track: 'events' | 'traffic',
+  period: RecordedPeriod,
+) {
   const { fromUnixMs } = period;
   const oldestUnixMs = (await files.lines(track, fromUnixMs).next()).value?.atUnixMs ?? Infinity;
   if (oldestUnixMs > fromUnixMs) {
@@ -65,9 +75,9 @@ export async function* linesWithSavedDetail(files: RecordFiles, track: 'events' 
 }
 
 async function* byTime(
-  some: AsyncGenerator<RecordLine>,
-  others: AsyncGenerator<RecordLine>,
-): AsyncGenerator<RecordLine> {
+  some: AsyncGenerator<FlightRecordLine>,
+  others: AsyncGenerator<FlightRecordLine>,
+): AsyncGenerator<FlightRecordLine> {
   let other = await others.next();
   for await (const line of some) {
     for (; !other.done && other.value.atUnixMs < line.atUnixMs; other = await others.next()) yield other.value;

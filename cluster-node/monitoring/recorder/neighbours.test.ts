@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { describeNeighbour } from '../../shared/contract/calls/recording.ts';
-import { busiestNeighbours } from './neighbours.ts';
+import { describeNeighbourProcess } from '../../shared/contract/calls/recording.ts';
+import { programsCausingShortage } from './neighbours.ts';
 
 const MIB = 2 ** 20;
 /** Long, so that the time of reading does not show in a rate. */
@@ -39,7 +39,7 @@ function busiest(resource: 'cpu' | 'disk' | 'memory', files: (share: number) => 
     write(files(1));
     return SECONDS * 1000;
   };
-  return busiestNeighbours(resource, { root, ownPid: 1, wait });
+  return programsCausingShortage(resource, { root, ownPid: 1, wait });
 }
 
 test('processes of one name count together, before their unit, and the node itself does not count', async () => {
@@ -50,7 +50,7 @@ test('processes of one name count together, before their unit, and the node itse
     ...process(4, 'gzip', 0.75 * share),
     ...unit('backup.service', 1.75 * share),
   }));
-  expect(found.map(describeNeighbour)).toEqual([
+  expect(found.map(describeNeighbourProcess)).toEqual([
     'the process "a) b" of backup.service used 100 % of a CPU',
     'the process "gzip" of backup.service used 75 % of a CPU',
   ]);

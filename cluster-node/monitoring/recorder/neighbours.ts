@@ -77,7 +77,7 @@ const meters: Readonly<Record<Resource, Record<NeighbourProcess['kind'], Meter> 
 };
 
 /** The other programs that use enough to explain a shortage. */
-export async function busiestNeighbours(resource: Resource, host = THIS_HOST): Promise<NeighbourProcess[]> {
+export async function programsCausingShortage(resource: Resource, host = THIS_HOST): Promise<NeighbourProcess[]> {
   return (await busiestPrograms(resource, host)).filter(({ amount }) => amount >= meters[resource].atLeast);
 }
 

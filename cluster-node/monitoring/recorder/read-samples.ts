@@ -2,31 +2,34 @@
 import {
   packSample,
   type PackedSample,
-  type RecordingPage,
-  type RecordingRequest,
+  type FlightRecordPage,
+  type FlightRecordRequest,
   unpackSample,
 } from '../../shared/contract/calls/recording.ts';
-import { AnomalyDetector, hasTransition } from './anomalies.ts';
+import { AnomalyDetector, hasAnomalyTransition } from './anomalies.ts';
 import { combineMeasurements } from './combine.ts';
-import { isDetailTrack, TIER_STEP_MS } from './format.ts';
-import { type SampleSource, sampleLines } from './merge-tracks.ts';
-import { parsePackedSample, type RecordFiles, transitionsIn } from './record-files.ts';
+import { isAnomalyDetailTrack, SAMPLE_TIER_STEP_MS } from './format.ts';
+import { type SampleSourceTrack, mergedSampleLines } from './merge-tracks.ts';
+import { parsePackedSample, type FlightRecordFiles, anomalyTransitionsIn } from './record-files.ts';
 
 /** Part of a page. `length` is its approximate size in characters. */
-export interface PageItem<T> {
+export interface RecordingPageItem<T> {
   readonly atUnixMs: number;
   readonly length: number;
   readonly value: T;
 }
-type SampleItem = PageItem<RecordingPage['samples'][number]>;
+type SampleItem = RecordingPageItem<FlightRecordPage['samples'][number]>;
 
 /** Samples are not combined for this long after a transition, even if no block holds them. */
 const DETAIL_AFTER_MS = 60_000;
 
 /** Ends with the first sample after the period, because a pause shows only in the sample that follows it. */
-export async function* readSamples(files: RecordFiles, request: RecordingRequest): AsyncGenerator<SampleItem> {
+export async function* readRecordedSamples(
+  files: FlightRecordFiles,
+  request: FlightRecordRequest,
+): AsyncGenerator<SampleItem> {
   if (request.stepMs !== undefined) return yield* combinedSamples(files, { ...request, stepMs: request.stepMs });
-  for await (const { line } of sampleLines(files, sourcesFor(request), request)) {
+  for await (const { line } of mergedSampleLines(files, sourcesFor(request), request)) {
     const packed = parsePackedSample(line);
     if (packed === undefined) continue;
     yield { atUnixMs: line.atUnixMs, length: line.text.length, value: [line.atUnixMs, packed] };
@@ -34,7 +37,7 @@ export async function* readSamples(files: RecordFiles, request: RecordingRequest
   }
 }
 
-async function* combinedSamples(files: RecordFiles, request: RecordingRequest & { readonly stepMs: number }) {
+async function* combinedSamples(files: FlightRecordFiles, request: FlightRecordRequest & { readonly stepMs: number }) {
   const { toUnixMs, stepMs, withDetail } = request;
   const detector = new AnomalyDetector();
   let detailUpTo = 0;
@@ -48,16 +51,17 @@ async function* combinedSamples(files: RecordFiles, request: RecordingRequest & 
         packSample(combineMeasurements(parts.map((part) => unpackSample(atUnixMs, part)))),
     ],
   });
-  for await (const { line, source } of sampleLines(files, sourcesFor(request), request)) {
+  for await (const { line, source } of mergedSampleLines(files, sourcesFor(request), request)) {
     const packed = parsePackedSample(line);
     if (packed === undefined) continue;
     const { atUnixMs } = line;
     if (
       withDetail &&
-      (transitionsIn(packed) ?? hasTransition(detector.takeSample(unpackSample(atUnixMs, packed), atUnixMs)))
+      (anomalyTransitionsIn(packed) ??
+        hasAnomalyTransition(detector.takeSample(unpackSample(atUnixMs, packed), atUnixMs)))
     )
       detailUpTo = atUnixMs + DETAIL_AFTER_MS;
-    const staysApart = atUnixMs > toUnixMs || atUnixMs <= detailUpTo || isDetailTrack(source);
+    const staysApart = atUnixMs > toUnixMs || atUnixMs <= detailUpTo || isAnomalyDetailTrack(source);
     const step = staysApart ? Number.NaN : sampleStepIndex({ atUnixMs, spanMs: packed[0] }, stepMs);
     if (group?.step !== step) {
       if (group) yield itemOf(group);
@@ -76,12 +80,12 @@ export function sampleStepIndex({ atUnixMs, spanMs }: { atUnixMs: number; spanMs
 }
 
 /** The preferred source comes first. */
-function sourcesFor({ stepMs, withDetail }: RecordingRequest): SampleSource[] {
+function sourcesFor({ stepMs, withDetail }: FlightRecordRequest): SampleSourceTrack[] {
   if (stepMs === undefined) return ['seconds', 'failures', 'slowdowns', 'tens', 'minutes', 'hours'];
   if (withDetail) return ['failures', 'slowdowns', 'seconds', 'tens', 'minutes', 'hours'];
   const tiers = ['seconds', 'tens', 'minutes', 'hours'] as const;
   return [
-    ...tiers.filter((tier) => TIER_STEP_MS[tier] <= stepMs).reverse(),
-    ...tiers.filter((tier) => TIER_STEP_MS[tier] > stepMs),
+    ...tiers.filter((tier) => SAMPLE_TIER_STEP_MS[tier] <= stepMs).reverse(),
+    ...tiers.filter((tier) => SAMPLE_TIER_STEP_MS[tier] > stepMs),
   ];
 }

@@ -1,30 +1,34 @@
 /** Reads one page of a flight record. It opens only the files that the page needs. */
-import type { RecordedEvent, RecordingPage, RecordingRequest } from '../../shared/contract/calls/recording.ts';
-import { LISTED_TRAFFIC_ROWS, mergeTraffic, type ClientTraffic } from '../../shared/contract/clients/traffic.ts';
-import { FINDING_REPEAT_MS } from '../../shared/contract/host/host-report.ts';
-import { TIER_STEP_MS } from './format.ts';
+import type { RecordedEvent, FlightRecordPage, FlightRecordRequest } from '../../shared/contract/calls/recording.ts';
+import {
+  MAX_LISTED_TRAFFIC_ROWS,
+  mergeTrafficPeriods,
+  type ClientTraffic,
+} from '../../shared/contract/clients/traffic.ts';
+import { HOST_FINDING_REPEAT_MS } from '../../shared/contract/host/host-report.ts';
+import { SAMPLE_TIER_STEP_MS } from './format.ts';
 import { linesWithSavedDetail } from './merge-tracks.ts';
-import { type PageItem, readSamples, sampleStepIndex } from './read-samples.ts';
-import { parseEventLine, RecordFiles, type RecordOptions, parseTrafficLine } from './record-files.ts';
+import { type RecordingPageItem, readRecordedSamples, sampleStepIndex } from './read-samples.ts';
+import { parseEventLine, FlightRecordFiles, type FlightRecordFilesOptions, parseTrafficLine } from './record-files.ts';
 
-type Page = Omit<RecordingPage, 'lastRun'>;
+type Page = Omit<FlightRecordPage, 'lastRun'>;
 
-interface ReadOptions extends RecordOptions {
+interface ReadOptions extends FlightRecordFilesOptions {
   /** Approximate limit for the samples of a page, in characters. Events and traffic may each add a third of it. */
   readonly pageLength?: number;
 }
 
 /** Throws the system's error. */
-export async function readRecording(
+export async function readFlightRecord(
   dataDir: string,
-  request: RecordingRequest,
+  request: FlightRecordRequest,
   { pageLength = Infinity, ...options }: ReadOptions = {},
 ): Promise<Page> {
-  const files = new RecordFiles(dataDir, options);
+  const files = new FlightRecordFiles(dataDir, options);
   /** The page's end time moves back when a list fills the page. */
   const page = { ...request };
-  const take = async <T>(items: AsyncIterable<PageItem<T>>, maxLength: number) => {
-    const taken: PageItem<T>[] = [];
+  const take = async <T>(items: AsyncIterable<RecordingPageItem<T>>, maxLength: number) => {
+    const taken: RecordingPageItem<T>[] = [];
     let length = 0;
     for await (const item of items) {
       const lastUnixMs = taken.at(-1)?.atUnixMs ?? Infinity;
@@ -42,13 +46,13 @@ export async function readRecording(
   // Combined traffic fills its share of the page first and so ends the page. Read fewer samples, since later ones would be
   // discarded.
   const samplesLength = request.withTraffic && request.stepMs ? pageLength / 8 : pageLength;
-  let samples = request.withoutSamples ? [] : await take(readSamples(files, page), samplesLength);
+  let samples = request.withoutSamples ? [] : await take(readRecordedSamples(files, page), samplesLength);
   const samplesUpTo = page.toUnixMs;
   const traffic = request.withTraffic ? await take(readTraffic(files, page, samples), pageLength / 3) : [];
   // A combined sample must not reach across the end of the page.
-  if (page.toUnixMs < samplesUpTo && page.stepMs) samples = await take(readSamples(files, page), Infinity);
+  if (page.toUnixMs < samplesUpTo && page.stepMs) samples = await take(readRecordedSamples(files, page), Infinity);
   const isLast = page.toUnixMs === request.toUnixMs;
-  const valuesOf = <T>(items: readonly PageItem<T>[]) =>
+  const valuesOf = <T>(items: readonly RecordingPageItem<T>[]) =>
     items.filter(({ atUnixMs }) => isLast || atUnixMs <= page.toUnixMs).map(({ value }) => value);
   return {
     samples: valuesOf(samples),
@@ -59,7 +63,7 @@ export async function readRecording(
 }
 
 /** Ends with the first start after the period, which says how the previous run ended. */
-async function* readEvents(files: RecordFiles, { fromUnixMs, toUnixMs }: RecordingRequest) {
+async function* readEvents(files: FlightRecordFiles, { fromUnixMs, toUnixMs }: FlightRecordRequest) {
   for await (const line of linesWithSavedDetail(files, 'events', { fromUnixMs, toUnixMs })) {
     const { atUnixMs, text: json } = line;
     const value = atUnixMs <= toUnixMs || json.includes('"kind":"runBegan"') ? parseEventLine(line) : undefined;
@@ -70,9 +74,9 @@ async function* readEvents(files: RecordFiles, { fromUnixMs, toUnixMs }: Recordi
 }
 
 /** The last event of each finding on the host that was still present at that time. */
-async function findingsBefore(files: RecordFiles, toUnixMs: number): Promise<RecordedEvent[]> {
+async function findingsBefore(files: FlightRecordFiles, toUnixMs: number): Promise<RecordedEvent[]> {
   const present = new Map<string, RecordedEvent>();
-  const fromUnixMs = toUnixMs - FINDING_REPEAT_MS.warn - TIER_STEP_MS.minutes;
+  const fromUnixMs = toUnixMs - HOST_FINDING_REPEAT_MS.warn - SAMPLE_TIER_STEP_MS.minutes;
   for await (const line of linesWithSavedDetail(files, 'events', { fromUnixMs, toUnixMs })) {
     if (line.atUnixMs >= toUnixMs) break;
     const event = parseEventLine(line);
@@ -86,16 +90,16 @@ async function findingsBefore(files: RecordFiles, toUnixMs: number): Promise<Rec
 
 /** Ends with the first lists after the period. Lists are combined except in minutes that have one-second samples. */
 async function* readTraffic(
-  files: RecordFiles,
-  { fromUnixMs, toUnixMs, stepMs }: RecordingRequest,
-  samples: readonly PageItem<Page['samples'][number]>[],
-): AsyncGenerator<PageItem<ClientTraffic>> {
-  const minuteOf = ({ atUnixMs }: { atUnixMs: number }) => Math.floor(atUnixMs / TIER_STEP_MS.minutes);
+  files: FlightRecordFiles,
+  { fromUnixMs, toUnixMs, stepMs }: FlightRecordRequest,
+  samples: readonly RecordingPageItem<Page['samples'][number]>[],
+): AsyncGenerator<RecordingPageItem<ClientTraffic>> {
+  const minuteOf = ({ atUnixMs }: { atUnixMs: number }) => Math.floor(atUnixMs / SAMPLE_TIER_STEP_MS.minutes);
   const detailed = new Set(
-    samples.filter(({ value: [, [spanMs]] }) => spanMs < 2 * TIER_STEP_MS.seconds).map(minuteOf),
+    samples.filter(({ value: [, [spanMs]] }) => spanMs < 2 * SAMPLE_TIER_STEP_MS.seconds).map(minuteOf),
   );
   const itemOf = (parts: readonly ClientTraffic[]) => {
-    const value = (parts.length === 1 && parts[0]) || mergeTraffic(parts, LISTED_TRAFFIC_ROWS);
+    const value = (parts.length === 1 && parts[0]) || mergeTrafficPeriods(parts, MAX_LISTED_TRAFFIC_ROWS);
     return { atUnixMs: value.atUnixMs, length: JSON.stringify(value).length, value };
   };
   const parts: ClientTraffic[] = [];

@@ -9,28 +9,28 @@ import {
   unpackSample,
 } from '../../shared/contract/calls/recording.ts';
 import { type ClientTraffic, clientTrafficSchema } from '../../shared/contract/clients/traffic.ts';
-import { FileCache, type TrackFile } from './file-cache.ts';
+import { RecorderFileCache, type RecorderTrackFile } from './file-cache.ts';
 import {
-  parseLineContent,
-  type DetailTrack,
-  linesInBlock,
+  parseRecorderLineContent,
+  type AnomalyDetailTrack,
+  linesInDetailBlock,
   recorderFolder,
-  type RecordTime,
-  type StampedLine,
-  recordTimeNow,
-  parseRecordTime,
+  type RecorderTimestamp,
+  type RawFlightRecordLine,
+  recorderTimestampNow,
+  parseRecorderTimestamp,
   type RecorderTrack,
 } from './format.ts';
 
 /** The two clocks of a stamp are not read simultaneously. A smaller difference is not a clock step. */
 const SAME_CLOCK_MS = 250;
 
-export interface RecordLine extends StampedLine {
+export interface FlightRecordLine extends RawFlightRecordLine {
   /** On the reader's clock. */
   readonly atUnixMs: number;
 }
 
-interface DatedFile extends TrackFile {
+interface DatedFile extends RecorderTrackFile {
   readonly fromUnixMs: number;
   readonly toUnixMs: number;
   /** Keyed by boot id: puts a stamp of that boot on the reader's clock. */
@@ -39,25 +39,28 @@ interface DatedFile extends TrackFile {
 
 interface TrackIndex {
   readonly timeOf: ReturnType<typeof createTimeCorrector>;
-  readonly undated: TrackFile[];
+  readonly undated: RecorderTrackFile[];
   readonly dated: DatedFile[];
 }
 
-export interface RecordOptions {
-  readonly now?: RecordTime | undefined;
+export interface FlightRecordFilesOptions {
+  readonly now?: RecorderTimestamp | undefined;
   /** Shared by the requests for one record. */
-  readonly cache?: FileCache | undefined;
+  readonly cache?: RecorderFileCache | undefined;
 }
 
 /** Its methods throw the system's error. Call them one at a time. */
-export class RecordFiles {
-  readonly #now: RecordTime;
-  readonly #cache: FileCache;
+export class FlightRecordFiles {
+  readonly #now: RecorderTimestamp;
+  readonly #cache: RecorderFileCache;
   readonly #indexes = new Map<RecorderTrack, TrackIndex>();
 
   constructor(
     dataDir: string,
-    { now = recordTimeNow(), cache = new FileCache(recorderFolder(dataDir)) }: RecordOptions = {},
+    {
+      now = recorderTimestampNow(),
+      cache = new RecorderFileCache(recorderFolder(dataDir)),
+    }: FlightRecordFilesOptions = {},
   ) {
     this.#now = now;
     this.#cache = cache;
@@ -69,14 +72,14 @@ export class RecordFiles {
   }
 
   /** The last lines of the track's newest file. */
-  async newest(track: RecorderTrack, count: number): Promise<readonly RecordLine[]> {
+  async newest(track: RecorderTrack, count: number): Promise<readonly FlightRecordLine[]> {
     const [file] = await this.#filesFrom(track, Infinity);
     if (file === undefined) return [];
     return (await this.#cache.lines(file)).slice(-count).flatMap((text) => lineIn(track, file, text) ?? []);
   }
 
   /** In the order of writing, beginning with the last line before `fromUnixMs`. */
-  async *lines(track: RecorderTrack, fromUnixMs: number): AsyncGenerator<RecordLine, undefined> {
+  async *lines(track: RecorderTrack, fromUnixMs: number): AsyncGenerator<FlightRecordLine, undefined> {
     let before: readonly string[] = [];
     let latestUnixMs = -Infinity;
     for (const file of await this.#filesFrom(track, fromUnixMs)) {
@@ -94,16 +97,16 @@ export class RecordFiles {
     }
   }
 
-  async linesAfter(track: RecorderTrack, afterUnixMs: number): Promise<RecordLine[]> {
-    const lines: RecordLine[] = [];
+  async linesAfter(track: RecorderTrack, afterUnixMs: number): Promise<FlightRecordLine[]> {
+    const lines: FlightRecordLine[] = [];
     for await (const line of this.lines(track, afterUnixMs)) if (line.atUnixMs > afterUnixMs) lines.push(line);
     return lines;
   }
 
   /** The lines of `track` that the blocks of `saved` hold, beginning with the last block before `fromUnixMs`. */
-  async *savedLines(saved: DetailTrack, track: RecorderTrack, period: { fromUnixMs: number; toUnixMs: number }) {
+  async *savedLines(saved: AnomalyDetailTrack, track: RecorderTrack, period: { fromUnixMs: number; toUnixMs: number }) {
     for await (const { stamp, atUnixMs, text } of this.lines(saved, period.fromUnixMs)) {
-      yield* dated(linesInBlock(text), { ...stamp, unixMs: atUnixMs }).filter((line) => line.track === track);
+      yield* dated(linesInDetailBlock(text), { ...stamp, unixMs: atUnixMs }).filter((line) => line.track === track);
       if (atUnixMs > period.toUnixMs) return;
     }
   }
@@ -128,8 +131,8 @@ export class RecordFiles {
   }
 }
 
-function lineIn(track: RecorderTrack, { clocks }: DatedFile, text: string): RecordLine | null {
-  const stamp = parseRecordTime(text);
+function lineIn(track: RecorderTrack, { clocks }: DatedFile, text: string): FlightRecordLine | null {
+  const stamp = parseRecorderTimestamp(text);
   return stamp && { track, stamp, text, atUnixMs: clocks.get(stamp.bootId)?.(stamp) ?? stamp.unixMs };
 }
 
@@ -144,7 +147,7 @@ function lastIndexWhere(sorted: readonly string[], holds: (text: string) => bool
   return low;
 }
 
-function dated(lines: readonly StampedLine[], end: RecordTime): RecordLine[] {
+function dated(lines: readonly RawFlightRecordLine[], end: RecorderTimestamp): FlightRecordLine[] {
   const timeOf = createTimeCorrector(end);
   return lines
     .toReversed()
@@ -155,29 +158,29 @@ function dated(lines: readonly StampedLine[], end: RecordTime): RecordLine[] {
 const TRANSITIONS = Object.keys(nodeMetricAggregations).indexOf('transitions');
 
 /** Much cheaper than unpacking the sample. null: the sample is from 0.4.0 or earlier. */
-export const transitionsIn = ([, values]: PackedSample) => values[TRANSITIONS] ?? null;
+export const anomalyTransitionsIn = ([, values]: PackedSample) => values[TRANSITIONS] ?? null;
 
 const eventSchema = recordedEventFields.omit({ atUnixMs: true });
 const listsSchema = clientTrafficSchema.omit({ atUnixMs: true });
 
 // These functions return undefined for a damaged line.
 
-export function parsePackedSample({ text }: RecordLine): PackedSample | undefined {
-  return packedSampleSchema.safeParse(parseLineContent(text)).data;
+export function parsePackedSample({ text }: FlightRecordLine): PackedSample | undefined {
+  return packedSampleSchema.safeParse(parseRecorderLineContent(text)).data;
 }
 
-export function parseSampleLine(line: RecordLine): RecordedSample | undefined {
+export function parseSampleLine(line: FlightRecordLine): RecordedSample | undefined {
   const packed = parsePackedSample(line);
   return packed && unpackSample(line.atUnixMs, packed);
 }
 
-export function parseEventLine({ atUnixMs, text }: RecordLine): RecordedEvent | undefined {
-  const event = eventSchema.safeParse(parseLineContent(text)).data;
+export function parseEventLine({ atUnixMs, text }: FlightRecordLine): RecordedEvent | undefined {
+  const event = eventSchema.safeParse(parseRecorderLineContent(text)).data;
   return event && { atUnixMs, ...event };
 }
 
-export function parseTrafficLine({ atUnixMs, text }: RecordLine): ClientTraffic | undefined {
-  const lists = listsSchema.safeParse(parseLineContent(text)).data;
+export function parseTrafficLine({ atUnixMs, text }: FlightRecordLine): ClientTraffic | undefined {
+  const lists = listsSchema.safeParse(parseRecorderLineContent(text)).data;
   return lists && { atUnixMs, ...lists };
 }
 
@@ -185,7 +188,7 @@ export function parseTrafficLine({ atUnixMs, text }: RecordLine): ClientTraffic 
  * Puts the lines of a record on the reader's clock, even if the clock that wrote them was wrong.
  * The returned function takes the stamps of one track, newest first, and returns the time of each.
  */
-export function createTimeCorrector(now: RecordTime): (stamp: RecordTime) => number {
+export function createTimeCorrector(now: RecorderTimestamp): (stamp: RecorderTimestamp) => number {
   let later = { stamp: now, atUnixMs: now.unixMs };
   let bootUnixMs = now.unixMs - now.uptimeMs;
   return (stamp) => {
@@ -201,7 +204,10 @@ export function createTimeCorrector(now: RecordTime): (stamp: RecordTime) => num
  * The corrected time of a boot's last line. The clock was then either right, or off by as much as at the next boot's
  * first line. Either way, the line was written before the next boot began.
  */
-function endOfBoot(last: RecordTime, next: { readonly stamp: RecordTime; readonly atUnixMs: number }): number {
+function endOfBoot(
+  last: RecorderTimestamp,
+  next: { readonly stamp: RecorderTimestamp; readonly atUnixMs: number },
+): number {
   // A container may report the uptime of its host, which continues across container restarts.
   const latestUnixMs = next.atUnixMs - (next.stamp.uptimeMs < last.uptimeMs ? next.stamp.uptimeMs : 0);
   const possible = [last.unixMs, last.unixMs - (next.stamp.unixMs - next.atUnixMs)].filter(

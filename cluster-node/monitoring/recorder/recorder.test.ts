@@ -4,29 +4,29 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import {
-  type Measurement,
+  type UntimedSample,
   mapMetrics,
   nodeMetricAggregations,
   peerMetricAggregations,
   unpackSample,
 } from '../../shared/contract/calls/recording.ts';
 import {
-  TRACK_FILE_BYTES,
+  RECORDER_FILE_BYTES,
   trackFilePath,
   maxFilesPerTrack,
-  formatRecordLine,
+  formatFlightRecordLine,
   recorderFolder,
-  type RecordTime,
+  type RecorderTimestamp,
 } from './format.ts';
-import { readLastRun } from './last-run.ts';
-import { readRecording } from './read.ts';
+import { readLastNodeRunEnd } from './last-run.ts';
+import { readFlightRecord } from './read.ts';
 import { FlightRecorder } from './recorder.ts';
-import { TrackWriter } from './track-writer.ts';
+import { RecorderTrackWriter } from './track-writer.ts';
 
 const START = 1_800_000_000_000;
 const always = { fromUnixMs: 0, toUnixMs: Number.POSITIVE_INFINITY };
 let dataDir: string;
-let now: RecordTime;
+let now: RecorderTimestamp;
 let recorder: FlightRecorder;
 
 beforeEach(async () => {
@@ -37,14 +37,14 @@ beforeEach(async () => {
 });
 afterEach(() => rmSync(dataDir, { recursive: true }));
 
-const later = (ms: number): RecordTime => ({ ...now, unixMs: now.unixMs + ms, uptimeMs: now.uptimeMs + ms });
-const read = (period = always) => readRecording(dataDir, period, { now });
+const later = (ms: number): RecorderTimestamp => ({ ...now, unixMs: now.unixMs + ms, uptimeMs: now.uptimeMs + ms });
+const read = (period = always) => readFlightRecord(dataDir, period, { now });
 
 /** The figures of these tests count as a problem, so the blocks hold copies of some lines. */
 const removeBlocks = () => rmSync(trackFilePath(recorderFolder(dataDir), 'failures', 1));
 
 /** Records a node in a cluster of nine, with long figures. */
-async function record(seconds: number, figures: Partial<Measurement> = {}): Promise<void> {
+async function record(seconds: number, figures: Partial<UntimedSample> = {}): Promise<void> {
   const peers = Array.from({ length: 8 }, (_, at) => ({
     memberSlot: at + 2,
     ...mapMetrics(peerMetricAggregations, () => 20.5),
@@ -72,21 +72,21 @@ test('the last hour is kept by the second, and the time before it by ten seconds
   expect(samples.slice(-3600).every(({ spanMs }) => spanMs === 1000)).toBe(true);
   const bytesOf = (file: number) => statSync(trackFilePath(recorderFolder(dataDir), 'tens', file)).size;
   const tenBytes = (bytesOf(1) + bytesOf(2)) / 700;
-  expect(tenBytes * 8640).toBeLessThan((maxFilesPerTrack.tens - 1) * TRACK_FILE_BYTES);
+  expect(tenBytes * 8640).toBeLessThan((maxFilesPerTrack.tens - 1) * RECORDER_FILE_BYTES);
 });
 
 test('a flood of events stays within the files of its track', async () => {
   const folder = recorderFolder(dataDir);
-  const track = new TrackWriter(folder, 'events');
+  const track = new RecorderTrackWriter(folder, 'events');
   for (let line = 0; line < 40; line++) {
-    track.add(formatRecordLine(now, 'x'.repeat(TRACK_FILE_BYTES / 3)));
+    track.add(formatFlightRecordLine(now, 'x'.repeat(RECORDER_FILE_BYTES / 3)));
     await track.write({ sync: false });
   }
   const sizes = readdirSync(folder)
     .filter((name) => name.startsWith('events'))
     .map((name) => statSync(join(folder, name)).size);
   expect(sizes).toHaveLength(maxFilesPerTrack.events);
-  expect(Math.max(...sizes)).toBeLessThanOrEqual(TRACK_FILE_BYTES);
+  expect(Math.max(...sizes)).toBeLessThanOrEqual(RECORDER_FILE_BYTES);
 });
 
 test('what cannot be written waits, and what does not fit is counted', async () => {
@@ -114,7 +114,7 @@ test('pages give every line once', async () => {
   await record(50);
   const samples: unknown[] = [];
   for (let fromUnixMs: number | null = 0; fromUnixMs !== null; ) {
-    const page = await readRecording(dataDir, { ...always, fromUnixMs }, { now, pageLength: 5000 });
+    const page = await readFlightRecord(dataDir, { ...always, fromUnixMs }, { now, pageLength: 5000 });
     expect(page.samples.length).toBeLessThan(12);
     samples.push(...page.samples);
     fromUnixMs = page.nextUnixMs;
@@ -130,7 +130,8 @@ test('lines from before a step of the clock are dated by the clock as it is now'
 });
 
 test('the way a run ended is told from its last lines, the boot and the kills of the kernel', async () => {
-  const route = async (at: RecordTime, oomKills = 7) => (await readLastRun(dataDir, { now: at, oomKills }))?.way;
+  const route = async (at: RecorderTimestamp, oomKills = 7) =>
+    (await readLastNodeRunEnd(dataDir, { now: at, oomKills }))?.way;
   await record(2);
   expect(await route(later(1000))).toBe('killed');
   expect(await route(later(1000), 8)).toBe('outOfMemory');
@@ -141,7 +142,7 @@ test('the way a run ended is told from its last lines, the boot and the kills of
   recorder.end(0);
   expect(await route(later(1000), 8)).toBe('stopped');
   recorder.end(6);
-  expect(await readLastRun(dataDir, { now: later(500), oomKills: 7 })).toEqual({
+  expect(await readLastNodeRunEnd(dataDir, { now: later(500), oomKills: 7 })).toEqual({
     way: 'failed',
     text: 'stopped itself with exit code 6 (disk failed)',
     exitReason: 'diskFailed',

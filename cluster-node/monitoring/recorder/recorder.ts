@@ -6,29 +6,33 @@
 import type { Logger } from 'pino';
 import type { NodeEvent } from '../../shared/contract/calls/admin.ts';
 import {
-  type Measurement,
+  type UntimedSample,
   packSample,
   type RecordedEvent,
   type RecorderEventKind,
 } from '../../shared/contract/calls/recording.ts';
-import { mergeTraffic, RECORDED_TRAFFIC_ROWS, type ClientTraffic } from '../../shared/contract/clients/traffic.ts';
-import type { SystemError } from '../../shared/contract/common/system-error.ts';
-import { AnomalyDetector, hasTransition } from './anomalies.ts';
-import { AnomalyDetailSaver, MINUTES_BEFORE_ANOMALY } from './detail-keeper.ts';
 import {
-  detailTracks,
-  formatRecordLine,
+  mergeTrafficPeriods,
+  MAX_RECORDED_TRAFFIC_ROWS,
+  type ClientTraffic,
+} from '../../shared/contract/clients/traffic.ts';
+import type { SystemError } from '../../shared/contract/common/system-error.ts';
+import { AnomalyDetector, hasAnomalyTransition } from './anomalies.ts';
+import { AnomalyDetailSaver, MINUTES_SAVED_BEFORE_ANOMALY } from './detail-keeper.ts';
+import {
+  anomalyDetailTracks,
+  formatFlightRecordLine,
   recorderFolder,
-  TIER_STEP_MS,
-  type RecordTime,
-  recordTimeNow,
+  SAMPLE_TIER_STEP_MS,
+  type RecorderTimestamp,
+  recorderTimestampNow,
   type RecorderTrack,
 } from './format.ts';
-import { HostMetricsReader, oomKillsNow } from './host-figures.ts';
-import { describeExitCode, readLastRun } from './last-run.ts';
-import { type RecordLine, RecordFiles, parseSampleLine } from './record-files.ts';
+import { HostMetricsReader, readOomKillCount } from './host-figures.ts';
+import { describeExitCode, readLastNodeRunEnd } from './last-run.ts';
+import { type FlightRecordLine, FlightRecordFiles, parseSampleLine } from './record-files.ts';
 import { SampleRollups } from './rollups.ts';
-import { TrackWriter } from './track-writer.ts';
+import { RecorderTrackWriter } from './track-writer.ts';
 
 /** Ten one-second samples, minus a margin for ticks that come early. */
 const SYNC_MS = 9500;
@@ -36,7 +40,9 @@ const SYNC_MS = 9500;
 const MINUTES_PER_WRITE = 15;
 const MAX_TEXT_LENGTH = 1000;
 
-export type NewEvent = Omit<RecordedEvent, 'atUnixMs'> & { readonly kind: RecorderEventKind | NodeEvent['kind'] };
+export type NewRecorderEvent = Omit<RecordedEvent, 'atUnixMs'> & {
+  readonly kind: RecorderEventKind | NodeEvent['kind'];
+};
 
 export class FlightRecorder {
   readonly host: HostMetricsReader;
@@ -44,12 +50,12 @@ export class FlightRecorder {
   lastRun: RecordedEvent['lastRun'];
   readonly #dataDir: string;
   readonly #logger: Logger;
-  readonly #now: () => RecordTime;
-  readonly #tracks: Record<RecorderTrack, TrackWriter>;
+  readonly #now: () => RecorderTimestamp;
+  readonly #tracks: Record<RecorderTrack, RecorderTrackWriter>;
   readonly #detector = new AnomalyDetector();
   readonly #details = new AnomalyDetailSaver((track, block) => this.#tracks[track].add(block));
   readonly #rollups = new SampleRollups((tier, stamp, sample) => {
-    this.#tracks[tier].add(formatRecordLine(stamp, packSample(sample)));
+    this.#tracks[tier].add(formatFlightRecordLine(stamp, packSample(sample)));
     if (tier === 'minutes') this.#details.endMinute();
   });
   #unsyncedMs = 0;
@@ -57,12 +63,16 @@ export class FlightRecorder {
   #hasNews = false;
   #isFailing = false;
 
-  constructor({ dataDir, logger, now = recordTimeNow }: { dataDir: string; logger: Logger; now?: () => RecordTime }) {
+  constructor({
+    dataDir,
+    logger,
+    now = recorderTimestampNow,
+  }: { dataDir: string; logger: Logger; now?: () => RecorderTimestamp }) {
     this.host = new HostMetricsReader(dataDir);
     this.#dataDir = dataDir;
     this.#logger = logger;
     this.#now = now;
-    const writer = (track: RecorderTrack) => new TrackWriter(recorderFolder(dataDir), track);
+    const writer = (track: RecorderTrack) => new RecorderTrackWriter(recorderFolder(dataDir), track);
     this.#tracks = {
       events: writer('events'),
       seconds: writer('seconds'),
@@ -77,8 +87,8 @@ export class FlightRecorder {
 
   /** Records the start, and how the run before ended. The caller holds the lock of the data folder. Never throws. */
   async begin(): Promise<void> {
-    const oomKills = oomKillsNow();
-    const lastRun = await readLastRun(this.#dataDir, { now: this.#now(), oomKills }).catch(() => null);
+    const oomKills = readOomKillCount();
+    const lastRun = await readLastNodeRunEnd(this.#dataDir, { now: this.#now(), oomKills }).catch(() => null);
     await this.#resume().catch((err: unknown) => this.#logger.warn({ err }, 'the flight record cannot be read'));
     this.lastRun = lastRun ?? undefined;
     const text = lastRun === null ? 'starts' : `starts again after it ${lastRun.text}`;
@@ -86,16 +96,16 @@ export class FlightRecorder {
     await this.written();
   }
 
-  event(event: NewEvent): void {
+  event(event: NewRecorderEvent): void {
     this.#detector.takeEvent(event);
     this.#add('events', { ...event, text: event.text.slice(0, MAX_TEXT_LENGTH) });
     this.#write();
   }
 
-  sample(measured: Measurement): void {
+  sample(measured: UntimedSample): void {
     const stamp = this.#now();
     const anomalies = this.#detector.takeSample(measured, stamp.unixMs);
-    const sample = { ...measured, transitions: Number(hasTransition(anomalies)) };
+    const sample = { ...measured, transitions: Number(hasAnomalyTransition(anomalies)) };
     this.#rollups.closeBefore(stamp, sample);
     this.#add('seconds', packSample(sample), stamp);
     this.#details.note(anomalies);
@@ -107,7 +117,7 @@ export class FlightRecorder {
   /** The traffic is written with the next sample. */
   traffic(traffic: ClientTraffic): void {
     // The line has its own stamp.
-    const { atUnixMs: _, ...lists } = mergeTraffic([traffic], RECORDED_TRAFFIC_ROWS);
+    const { atUnixMs: _, ...lists } = mergeTrafficPeriods([traffic], MAX_RECORDED_TRAFFIC_ROWS);
     this.#add('traffic', lists);
   }
 
@@ -123,19 +133,19 @@ export class FlightRecorder {
       text: describeExitCode(exitCode),
       exitCode,
       systemError,
-    } satisfies NewEvent);
+    } satisfies NewRecorderEvent);
     for (const track of Object.values(this.#tracks)) track.writeAtExit();
   }
 
   /** Continues the coarse samples of the previous run, and saves the details of its last minutes. */
   async #resume(): Promise<void> {
-    const files = new RecordFiles(this.#dataDir, { now: this.#now() });
+    const files = new FlightRecordFiles(this.#dataDir, { now: this.#now() });
     // Samples from earlier releases have no count of transitions, so this detector computes it.
     const detector = new AnomalyDetector();
     for (const { tier, line } of await uncombinedSamples(files)) {
       const sample = parseSampleLine(line);
       if (sample === undefined) continue;
-      sample.transitions ??= Number(hasTransition(detector.takeSample(sample, line.atUnixMs)));
+      sample.transitions ??= Number(hasAnomalyTransition(detector.takeSample(sample, line.atUnixMs)));
       this.#rollups.add(tier, line.stamp, sample);
     }
     for (const minute of await unsavedMinutes(files)) {
@@ -145,7 +155,7 @@ export class FlightRecorder {
   }
 
   #add(track: 'seconds' | 'events' | 'traffic', content: unknown, stamp = this.#now()): void {
-    const line = formatRecordLine(stamp, content);
+    const line = formatFlightRecordLine(stamp, content);
     this.#tracks[track].add(line);
     this.#details.add({ track, stamp, text: line.slice(1) });
     this.#hasNews = true;
@@ -182,7 +192,7 @@ export class FlightRecorder {
   async #writeLongTerm(): Promise<void> {
     const { minutes, hours } = this.#tracks;
     if (minutes.waitingLines >= MINUTES_PER_WRITE || hours.waitingLines > 0) await minutes.write({ sync: false });
-    for (const track of ['hours', ...detailTracks] as const)
+    for (const track of ['hours', ...anomalyDetailTracks] as const)
       if (this.#tracks[track].waitingLines > 0) await this.#tracks[track].write({ sync: false });
   }
 
@@ -191,7 +201,7 @@ export class FlightRecorder {
       if (track.dropped === 0) continue;
       const text = `lost ${track.dropped} lines of its flight record (${name}): the disk was full or too slow`;
       track.dropped = 0;
-      this.#add('events', { kind: 'recordLost', text } satisfies NewEvent);
+      this.#add('events', { kind: 'recordLost', text } satisfies NewRecorderEvent);
     }
   }
 }
@@ -200,13 +210,13 @@ export class FlightRecorder {
  * Finds the samples that the previous run had not yet combined into coarser tiers.
  * Oldest first. Throws the system's error.
  */
-async function uncombinedSamples(files: RecordFiles) {
+async function uncombinedSamples(files: FlightRecordFiles) {
   // Earlier releases have no minutes and hours. Reading days of their samples would delay the node's start.
-  const previousHour = Math.floor((await files.endOf('seconds')) / TIER_STEP_MS.hours) - 1;
-  let afterUnixMs = Math.max(await files.endOf('hours'), previousHour * TIER_STEP_MS.hours);
-  const found: { tier: 'minutes' | 'tens' | 'seconds'; line: RecordLine }[] = [];
+  const previousHour = Math.floor((await files.endOf('seconds')) / SAMPLE_TIER_STEP_MS.hours) - 1;
+  let afterUnixMs = Math.max(await files.endOf('hours'), previousHour * SAMPLE_TIER_STEP_MS.hours);
+  const found: { tier: 'minutes' | 'tens' | 'seconds'; line: FlightRecordLine }[] = [];
   for (const tier of ['minutes', 'tens', 'seconds'] as const)
-    for (const line of await files.linesAfter(tier, afterUnixMs + TIER_STEP_MS.seconds / 2)) {
+    for (const line of await files.linesAfter(tier, afterUnixMs + SAMPLE_TIER_STEP_MS.seconds / 2)) {
       found.push({ tier, line });
       afterUnixMs = line.atUnixMs;
     }
@@ -214,12 +224,15 @@ async function uncombinedSamples(files: RecordFiles) {
 }
 
 /** The last minutes of the previous run, oldest first. Throws the system's error. */
-async function unsavedMinutes(files: RecordFiles): Promise<RecordLine[][]> {
-  const minuteOf = (atUnixMs: number) => Math.floor((atUnixMs - TIER_STEP_MS.seconds) / TIER_STEP_MS.minutes);
+async function unsavedMinutes(files: FlightRecordFiles): Promise<FlightRecordLine[][]> {
+  const minuteOf = (atUnixMs: number) =>
+    Math.floor((atUnixMs - SAMPLE_TIER_STEP_MS.seconds) / SAMPLE_TIER_STEP_MS.minutes);
   let afterUnixMs =
-    (minuteOf(await files.endOf('seconds')) - MINUTES_BEFORE_ANOMALY) * TIER_STEP_MS.minutes + TIER_STEP_MS.seconds - 1;
-  for (const track of detailTracks) afterUnixMs = Math.max(afterUnixMs, await files.endOf(track));
-  let lines: RecordLine[] = [];
+    (minuteOf(await files.endOf('seconds')) - MINUTES_SAVED_BEFORE_ANOMALY) * SAMPLE_TIER_STEP_MS.minutes +
+    SAMPLE_TIER_STEP_MS.seconds -
+    1;
+  for (const track of anomalyDetailTracks) afterUnixMs = Math.max(afterUnixMs, await files.endOf(track));
+  let lines: FlightRecordLine[] = [];
   for (const track of ['seconds', 'traffic', 'events'] as const)
     lines = lines.concat(await files.linesAfter(track, afterUnixMs));
   lines.sort((a, b) => a.atUnixMs - b.atUnixMs);

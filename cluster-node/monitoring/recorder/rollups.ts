@@ -2,24 +2,24 @@
  * Combines samples into the coarser tiers. A coarse sample ends with the first sample that reaches a multiple of its
  * step. So the tiers nest exactly, and frequent restarts do not produce additional coarse samples.
  */
-import type { Measurement } from '../../shared/contract/calls/recording.ts';
+import type { UntimedSample } from '../../shared/contract/calls/recording.ts';
 import { combineMeasurements } from './combine.ts';
-import { type RecordTime, TIER_STEP_MS, type SampleTier } from './format.ts';
+import { type RecorderTimestamp, SAMPLE_TIER_STEP_MS, type SampleTier } from './format.ts';
 
 type CoarseTier = Exclude<SampleTier, 'seconds'>;
 const nextTier = { seconds: 'tens', tens: 'minutes', minutes: 'hours', hours: null } as const;
 
 export class SampleRollups {
-  readonly #onSample: (tier: CoarseTier, stamp: RecordTime, sample: Measurement) => void;
-  readonly #parts: Record<CoarseTier, Measurement[]> = { tens: [], minutes: [], hours: [] };
-  #last: RecordTime | null = null;
+  readonly #onSample: (tier: CoarseTier, stamp: RecorderTimestamp, sample: UntimedSample) => void;
+  readonly #parts: Record<CoarseTier, UntimedSample[]> = { tens: [], minutes: [], hours: [] };
+  #last: RecorderTimestamp | null = null;
 
-  constructor(onSample: (tier: CoarseTier, stamp: RecordTime, sample: Measurement) => void) {
+  constructor(onSample: (tier: CoarseTier, stamp: RecorderTimestamp, sample: UntimedSample) => void) {
     this.#onSample = onSample;
   }
 
   /** Takes samples in the order of time. */
-  add(tier: Exclude<SampleTier, 'hours'>, stamp: RecordTime, sample: Measurement): void {
+  add(tier: Exclude<SampleTier, 'hours'>, stamp: RecorderTimestamp, sample: UntimedSample): void {
     const beganUnixMs = this.closeBefore(stamp, sample);
     this.#parts[nextTier[tier]].push(sample);
     this.#closeBetween(stamp, beganUnixMs);
@@ -27,7 +27,7 @@ export class SampleRollups {
   }
 
   /** Ends the coarse samples whose time ran out while the node was down. Returns when the given sample began. */
-  closeBefore(stamp: RecordTime, { spanMs }: Measurement): number {
+  closeBefore(stamp: RecorderTimestamp, { spanMs }: UntimedSample): number {
     const last = this.#last;
     const beganUnixMs = Math.max(stamp.unixMs - spanMs, Math.min(stamp.unixMs, last?.unixMs ?? 0));
     if (last !== null) this.#closeBetween(last, beganUnixMs);
@@ -35,9 +35,10 @@ export class SampleRollups {
   }
 
   /** Ends the sample of each tier that has a boundary between the two times. */
-  #closeBetween(stamp: RecordTime, otherUnixMs: number): void {
+  #closeBetween(stamp: RecorderTimestamp, otherUnixMs: number): void {
     for (const tier of ['tens', 'minutes', 'hours'] as const) {
-      if (Math.floor(stamp.unixMs / TIER_STEP_MS[tier]) === Math.floor(otherUnixMs / TIER_STEP_MS[tier])) return;
+      if (Math.floor(stamp.unixMs / SAMPLE_TIER_STEP_MS[tier]) === Math.floor(otherUnixMs / SAMPLE_TIER_STEP_MS[tier]))
+        return;
       if (this.#parts[tier].length === 0) continue;
       const sample = combineMeasurements(this.#parts[tier].splice(0));
       const next = nextTier[tier];

@@ -1,13 +1,13 @@
 import { expect, test, vi } from 'vitest';
-import { RecorderSampler, type SamplerParts } from './sampler.ts';
-import { SampleCounters } from './tally.ts';
+import { RecorderSampler, type RecorderSamplerDeps } from './sampler.ts';
+import { RecorderSampleCounters } from './tally.ts';
 
 test('records how many writes failed, and the last reason in words', () => {
-  const tally = new SampleCounters();
+  const tally = new RecorderSampleCounters();
   const recorder = { event: vi.fn(), sample: vi.fn(), traffic: vi.fn(), host: { take: () => ({}) } };
   const poll = () => ({ core: { peers: [] }, serving: { probes: [], refusal: null } });
   const parts = { recorder, tally, poll, alarms: { list: () => [] }, logger: { warn: () => {} }, self: 1 };
-  const sampler = new RecorderSampler(parts as unknown as SamplerParts);
+  const sampler = new RecorderSampler(parts as unknown as RecorderSamplerDeps);
   sampler.sample(0);
   tally.onWriteFailed('timeout');
   tally.onWriteFailed('slowDisk');

@@ -1,13 +1,17 @@
 /** Gives the recorder one sample a second, and an event for each figure that is over its limit. */
 import type { Logger } from 'pino';
 import type { Alarm } from '../../shared/contract/common/alarms.ts';
-import type { Measurement } from '../../shared/contract/calls/recording.ts';
-import { probeMetricValue, type ServingReport, servingMetrics } from '../../shared/contract/clients/serving.ts';
-import type { CoreStatus } from '../../paxos/interface.ts';
-import { LONG_PAUSE_MS, LONG_SYNC_MS } from '../../shared/contract/common/conditions.ts';
+import type { UntimedSample } from '../../shared/contract/calls/recording.ts';
+import {
+  probeMetricValue,
+  type ClientServiceReport,
+  clientServiceMetrics,
+} from '../../shared/contract/clients/serving.ts';
+import type { PaxosCoreStatus } from '../../paxos/interface.ts';
+import { LONG_EVENT_LOOP_PAUSE_MS, LONG_SYNC_MS } from '../../shared/contract/common/conditions.ts';
 import { HostContextRecorder } from './host-context.ts';
-import type { NewEvent, FlightRecorder } from './recorder.ts';
-import type { SampleCounters, UnavailableReason } from './tally.ts';
+import type { NewRecorderEvent, FlightRecorder } from './recorder.ts';
+import type { RecorderSampleCounters, UnavailableReason } from './tally.ts';
 
 const CLOCK_STEP_MS = 500;
 /** A lasting problem gets one event per interval of this length. The samples record the rest. */
@@ -22,19 +26,19 @@ const FAILURE_TEXTS: Readonly<Record<UnavailableReason, string>> = {
   stopping: 'it was stopping or out of service',
 };
 
-export interface SamplerParts {
+export interface RecorderSamplerDeps {
   readonly recorder: FlightRecorder;
-  readonly tally: SampleCounters;
+  readonly tally: RecorderSampleCounters;
   readonly logger: Logger;
   readonly alarms: { list(): readonly Alarm[] };
   /** This node's member slot. */
   readonly self: number;
   /** Called once for each sample. */
-  readonly events?: (nowMs: number) => readonly NewEvent[];
-  readonly onSample?: (measured: Measurement, nowMs: number) => void;
+  readonly events?: (nowMs: number) => readonly NewRecorderEvent[];
+  readonly onSample?: (measured: UntimedSample, nowMs: number) => void;
   readonly poll: () => {
     readonly core: Pick<
-      CoreStatus,
+      PaxosCoreStatus,
       'believedLeader' | 'leaderBallot' | 'quorumConnected' | 'decidedUpTo' | 'appliedUpTo' | 'undecidedSlots' | 'peers'
     >;
     readonly pendingRequests: number;
@@ -52,21 +56,21 @@ export interface SamplerParts {
     readonly isDiskFull: boolean;
     readonly isMemoryShort: boolean;
     readonly cgroupMemoryRatio: number | null;
-    readonly serving: ServingReport;
+    readonly serving: ClientServiceReport;
   };
 }
 
 export class RecorderSampler {
-  readonly #parts: SamplerParts;
+  readonly #deps: RecorderSamplerDeps;
   readonly #circumstances: HostContextRecorder;
-  readonly #reportedAtMs = new Map<NewEvent['kind'], number>();
+  readonly #reportedAtMs = new Map<NewRecorderEvent['kind'], number>();
   #sampledAtMs: number | null = null;
   /** Wall clock minus monotonic clock. */
   #clockGapMs: number | null = null;
 
-  constructor(parts: SamplerParts) {
-    this.#parts = parts;
-    this.#circumstances = new HostContextRecorder(parts.recorder);
+  constructor(deps: RecorderSamplerDeps) {
+    this.#deps = deps;
+    this.#circumstances = new HostContextRecorder(deps.recorder);
   }
 
   /** Call it after the tally's `onTick`, so that a pause is in the sample that covers it. `nowMs` is monotonic. */
@@ -76,19 +80,19 @@ export class RecorderSampler {
     this.#watchClock();
     // The first call only begins the counting.
     if (measured.spanMs === 0) return;
-    this.#parts.recorder.sample(measured);
-    this.#circumstances.onSample(measured, this.#parts.alarms.list(), nowMs);
-    this.#parts.onSample?.(measured, nowMs);
-    for (const event of this.#parts.events?.(nowMs) ?? []) this.#tell(event);
-    for (const event of overLimits(measured, this.#parts.tally.failure)) {
+    this.#deps.recorder.sample(measured);
+    this.#circumstances.onSample(measured, this.#deps.alarms.list(), nowMs);
+    this.#deps.onSample?.(measured, nowMs);
+    for (const event of this.#deps.events?.(nowMs) ?? []) this.#tell(event);
+    for (const event of overLimits(measured, this.#deps.tally.failure)) {
       if (nowMs - (this.#reportedAtMs.get(event.kind) ?? -REPEAT_MS) < REPEAT_MS) continue;
       this.#reportedAtMs.set(event.kind, nowMs);
       this.#tell(event);
     }
   }
 
-  #measure(nowMs: number): Measurement {
-    const { recorder, tally, poll, self } = this.#parts;
+  #measure(nowMs: number): UntimedSample {
+    const { recorder, tally, poll, self } = this.#deps;
     const { core, isDiskFull, isMemoryShort, serving, ...sizes } = poll();
     const { figures, traffic } = tally.clients.endSecond();
     if (traffic !== null) recorder.traffic(traffic);
@@ -108,7 +112,7 @@ export class RecorderSampler {
       ...sizes,
       ...figures,
       ...counted,
-      ...servingMetrics(serving, self),
+      ...clientServiceMetrics(serving, self),
       peers: peers.map((peer) => ({ ...peer, probe: probeMetricValue(serving.probes, peer.memberSlot) })),
       ...recorder.host.take(spanMs),
     };
@@ -129,19 +133,19 @@ export class RecorderSampler {
     });
   }
 
-  #tell(event: NewEvent): void {
-    this.#parts.recorder.event(event);
-    this.#parts.logger.warn({ event: event.kind }, event.text);
+  #tell(event: NewRecorderEvent): void {
+    this.#deps.recorder.event(event);
+    this.#deps.logger.warn({ event: event.kind }, event.text);
   }
 }
 
-function* overLimits(measured: Measurement, failure: UnavailableReason | null): Generator<NewEvent> {
+function* overLimits(measured: UntimedSample, failure: UnavailableReason | null): Generator<NewRecorderEvent> {
   const { failedWrites, spanMs, cpuRunMs, cpuWaitMs } = measured;
   const syncMs = Math.round(measured.longestSyncMs ?? 0);
   const pauseMs = measured.longestPauseMs ?? 0;
   if (syncMs - pauseMs >= LONG_SYNC_MS)
     yield { kind: 'slowSync', ms: syncMs, text: `waited ${syncMs} ms for a sync of its log` };
-  if (pauseMs >= LONG_PAUSE_MS || (measured.lateMs ?? 0) - (cpuRunMs ?? spanMs) > spanMs / 2) {
+  if (pauseMs >= LONG_EVENT_LOOP_PAUSE_MS || (measured.lateMs ?? 0) - (cpuRunMs ?? spanMs) > spanMs / 2) {
     const cpu =
       cpuRunMs === null
         ? ''

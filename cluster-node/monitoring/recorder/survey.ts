@@ -1,13 +1,13 @@
 /** Finds the parts of a record that may hold an incident. It reads finer tiers only where a coarse sample has transitions. */
 import {
-  MAX_SURVEY_PERIODS,
+  MAX_FLIGHT_SUMMARY_PERIODS,
   type RecordedPeriod,
   type FlightRecordSummary,
   unpackSample,
 } from '../../shared/contract/calls/recording.ts';
-import { AnomalyDetector, hasTransition } from './anomalies.ts';
-import { linesWithSavedDetail, sampleLines } from './merge-tracks.ts';
-import { parseEventLine, parsePackedSample, type RecordFiles, transitionsIn } from './record-files.ts';
+import { AnomalyDetector, hasAnomalyTransition } from './anomalies.ts';
+import { linesWithSavedDetail, mergedSampleLines } from './merge-tracks.ts';
+import { parseEventLine, parsePackedSample, type FlightRecordFiles, anomalyTransitionsIn } from './record-files.ts';
 
 /** A longer time between two samples is a gap in the record. */
 const GAP_MS = 15_000;
@@ -15,25 +15,32 @@ const GAP_MS = 15_000;
 const SAMPLES_PER_PAGE = 20_000;
 
 /** Throws the system's error. */
-export async function summarizeFlightRecord(files: RecordFiles, period: RecordedPeriod): Promise<FlightRecordSummary> {
+export async function summarizeFlightRecord(
+  files: FlightRecordFiles,
+  period: RecordedPeriod,
+): Promise<FlightRecordSummary> {
   const found: FlightRecordSummary = { recorded: [], transitions: [], summarized: [], nextUnixMs: null };
   await surveySamples(files, period, found);
   for (const { fromUnixMs, toUnixMs } of found.recorded) found.transitions.push(time(fromUnixMs), time(toUnixMs));
   await surveyEvents(files, { ...period, toUnixMs: found.nextUnixMs ?? period.toUnixMs }, found);
   return {
     // If there are too many periods, drop the oldest. Joining them across gaps would claim time that was not recorded.
-    recorded: joined(found.recorded, GAP_MS).slice(-MAX_SURVEY_PERIODS),
+    recorded: joined(found.recorded, GAP_MS).slice(-MAX_FLIGHT_SUMMARY_PERIODS),
     transitions: limited(found.transitions),
     summarized: limited(found.summarized),
     nextUnixMs: found.nextUnixMs,
   };
 }
 
-async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: FlightRecordSummary): Promise<void> {
+async function surveySamples(
+  files: FlightRecordFiles,
+  period: RecordedPeriod,
+  found: FlightRecordSummary,
+): Promise<void> {
   // Samples from earlier releases have no count of transitions, so this detector computes it.
   const detector = new AnomalyDetector();
   let samplesRead = 0;
-  for await (const { line, source, beganUnixMs } of sampleLines(
+  for await (const { line, source, beganUnixMs } of mergedSampleLines(
     files,
     ['hours', 'minutes', 'tens', 'seconds'],
     period,
@@ -48,17 +55,17 @@ async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: 
     const within = { fromUnixMs: beganUnixMs, toUnixMs: line.atUnixMs };
     append(found.recorded, within);
     let transitions =
-      transitionsIn(packed) ??
-      Number(hasTransition(detector.takeSample(unpackSample(line.atUnixMs, packed), line.atUnixMs)));
+      anomalyTransitionsIn(packed) ??
+      Number(hasAnomalyTransition(detector.takeSample(unpackSample(line.atUnixMs, packed), line.atUnixMs)));
     if (transitions === 0) continue;
     if (source === 'tens' || source === 'seconds') {
       appendEnds(found.transitions, within);
       continue;
     }
     const sources = ['tens', 'failures', 'slowdowns', 'seconds'] as const;
-    for await (const fine of sampleLines(files, sources, { ...within, within })) {
+    for await (const fine of mergedSampleLines(files, sources, { ...within, within })) {
       const finePacked = parsePackedSample(fine.line);
-      const count = (finePacked && transitionsIn(finePacked)) ?? 1;
+      const count = (finePacked && anomalyTransitionsIn(finePacked)) ?? 1;
       if (count > 0) appendEnds(found.transitions, { fromUnixMs: fine.beganUnixMs, toUnixMs: fine.line.atUnixMs });
       transitions -= count;
       samplesRead += 1;
@@ -67,7 +74,11 @@ async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: 
   }
 }
 
-async function surveyEvents(files: RecordFiles, period: RecordedPeriod, found: FlightRecordSummary): Promise<void> {
+async function surveyEvents(
+  files: FlightRecordFiles,
+  period: RecordedPeriod,
+  found: FlightRecordSummary,
+): Promise<void> {
   const detector = new AnomalyDetector();
   for await (const line of linesWithSavedDetail(files, 'events', period)) {
     const event = parseEventLine(line);
@@ -104,5 +115,5 @@ function joined(periods: readonly RecordedPeriod[], gapMs: number): RecordedPeri
 /** Joins the closest periods until they fit into an answer. */
 function limited(periods: readonly RecordedPeriod[], gapMs = GAP_MS): RecordedPeriod[] {
   const result = joined(periods, gapMs);
-  return result.length <= MAX_SURVEY_PERIODS ? result : limited(result, 2 * gapMs);
+  return result.length <= MAX_FLIGHT_SUMMARY_PERIODS ? result : limited(result, 2 * gapMs);
 }

@@ -1,11 +1,11 @@
 /** Counts what happens in the node between two samples of the recorder. Each call costs a few additions. */
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import type { Heartbeat } from '../../shared/contract/cluster/peer.ts';
-import type { Measurement } from '../../shared/contract/calls/recording.ts';
+import type { UntimedSample } from '../../shared/contract/calls/recording.ts';
 import { ClientMeter } from '../metrics/clients/client-meter.ts';
 import { LatencyWindow } from '../metrics/latency.ts';
-import { PeerMeter } from '../metrics/peer-meter.ts';
-import type { CoreStatus } from '../../paxos/interface.ts';
+import { PeerTrafficMeter } from '../metrics/peer-meter.ts';
+import type { PaxosCoreStatus } from '../../paxos/interface.ts';
 
 /** Timers are this late on an idle machine. */
 const PUNCTUAL_MS = 2;
@@ -27,14 +27,14 @@ interface PeerTally {
   counts: ReturnType<typeof noPeerCounts>;
 }
 
-export class SampleCounters {
+export class RecorderSampleCounters {
   counts = noCounts();
   /** Why the last write failed. */
   failure: UnavailableReason | null = null;
   /** The total since the process started. */
   failedProposals = 0;
   readonly clients = new ClientMeter();
-  readonly links = new PeerMeter();
+  readonly links = new PeerTrafficMeter();
   readonly commits = new LatencyWindow();
   readonly #syncs = new LatencyWindow();
   #peers = new Map<MemberSlot, PeerTally>();
@@ -86,7 +86,7 @@ export class SampleCounters {
   }
 
   /** Returns the figures since the last call. From now on it counts the heartbeats of `peers`. */
-  take(nowMs: number, peers: CoreStatus['peers']) {
+  take(nowMs: number, peers: PaxosCoreStatus['peers']) {
     const { counts } = this;
     this.counts = noCounts();
     const commits = this.commits.take();
@@ -102,7 +102,7 @@ export class SampleCounters {
     };
   }
 
-  #takePeers(nowMs: number, peers: CoreStatus['peers']): Measurement['peers'] {
+  #takePeers(nowMs: number, peers: PaxosCoreStatus['peers']): UntimedSample['peers'] {
     const before = this.#peers;
     this.#peers = new Map();
     return peers.flatMap(({ member, roundTripMs }) => {

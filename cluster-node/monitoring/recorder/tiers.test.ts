@@ -3,30 +3,30 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type Measurement, type RecordingRequest, unpackSample } from '../../shared/contract/calls/recording.ts';
+import { type UntimedSample, type FlightRecordRequest, unpackSample } from '../../shared/contract/calls/recording.ts';
 import {
-  TRACK_FILE_BYTES,
+  RECORDER_FILE_BYTES,
   trackFileNumbers,
   maxFilesPerTrack,
-  formatRecordLine,
+  formatFlightRecordLine,
   recorderFolder,
-  type RecordTime,
-  TIER_STEP_MS,
+  type RecorderTimestamp,
+  SAMPLE_TIER_STEP_MS,
   type RecorderTrack,
 } from './format.ts';
-import { readRecording } from './read.ts';
-import { RecordFiles } from './record-files.ts';
+import { readFlightRecord } from './read.ts';
+import { FlightRecordFiles } from './record-files.ts';
 import { FlightRecorder } from './recorder.ts';
 import { summarizeFlightRecord } from './survey.ts';
-import { TrackWriter } from './track-writer.ts';
+import { RecorderTrackWriter } from './track-writer.ts';
 
-const { minutes: MINUTE, hours: HOUR } = TIER_STEP_MS;
+const { minutes: MINUTE, hours: HOUR } = SAMPLE_TIER_STEP_MS;
 /** Samples of a real node do not end on whole seconds. */
 const START = 1_800_000_000_370;
 const always = { fromUnixMs: 0, toUnixMs: Infinity };
 const calm = { ...unpackSample(0, [1000, [], []]), believedLeader: 1, hasQuorum: 1, writes: 1, commitP99Ms: 4 };
 let dataDir: string;
-let now: RecordTime;
+let now: RecorderTimestamp;
 let recorder: FlightRecorder;
 
 beforeEach(async () => {
@@ -45,7 +45,7 @@ function pass(ms: number): void {
   now = { ...now, unixMs: now.unixMs + ms, uptimeMs: now.uptimeMs + ms };
 }
 
-async function record(seconds: number, figures: Partial<Measurement> = {}): Promise<void> {
+async function record(seconds: number, figures: Partial<UntimedSample> = {}): Promise<void> {
   for (let left = seconds - 1; left >= 0; left--) {
     pass(1000);
     recorder.sample({ ...calm, ...figures });
@@ -58,28 +58,28 @@ function expire(...tracks: RecorderTrack[]): void {
 }
 
 /** Reads small pages, so that every test also covers their boundaries. */
-async function read(request: Partial<RecordingRequest> = {}) {
+async function read(request: Partial<FlightRecordRequest> = {}) {
   const samples = [];
   for (let fromUnixMs: number | null = 0; fromUnixMs !== null; ) {
-    const page = await readRecording(dataDir, { ...always, ...request, fromUnixMs }, { now, pageLength: 30_000 });
+    const page = await readFlightRecord(dataDir, { ...always, ...request, fromUnixMs }, { now, pageLength: 30_000 });
     samples.push(...page.samples.map((packed) => unpackSample(...packed)));
     fromUnixMs = page.nextUnixMs;
   }
   return samples;
 }
 
-const writesIn = (samples: readonly Measurement[]) => samples.reduce((sum, { writes }) => sum + (writes ?? 0), 0);
+const writesIn = (samples: readonly UntimedSample[]) => samples.reduce((sum, { writes }) => sum + (writes ?? 0), 0);
 
-async function detailedMinutes(request: Partial<RecordingRequest> = {}): Promise<number[]> {
+async function detailedMinutes(request: Partial<FlightRecordRequest> = {}): Promise<number[]> {
   const seconds = (await read(request)).filter(({ spanMs }) => spanMs === 1000);
   return [...new Set(seconds.map(({ atUnixMs }) => Math.floor((atUnixMs - 1 - START) / MINUTE)))];
 }
 
 test('the files take at most 128 MiB, and hold 13 months of long lines', () => {
-  expect(Object.values(maxFilesPerTrack).reduce((sum, files) => sum + files * TRACK_FILE_BYTES, 0)).toBeLessThanOrEqual(
-    2 ** 27,
-  );
-  expect((maxFilesPerTrack.hours - 1) * TRACK_FILE_BYTES).toBeGreaterThan(397 * 24 * 1200);
+  expect(
+    Object.values(maxFilesPerTrack).reduce((sum, files) => sum + files * RECORDER_FILE_BYTES, 0),
+  ).toBeLessThanOrEqual(2 ** 27);
+  expect((maxFilesPerTrack.hours - 1) * RECORDER_FILE_BYTES).toBeGreaterThan(397 * 24 * 1200);
 });
 
 test('an hour with crashes and a reboot is one sample with all its counts and peaks', async () => {
@@ -111,18 +111,18 @@ test('seconds are kept around the start and the end of a lasting problem, but no
   expire('seconds', 'tens');
   expect(await detailedMinutes()).toEqual(expected);
   expect(writesIn(await read())).toBe(3600);
-  const { transitions, summarized } = await summarizeFlightRecord(new RecordFiles(dataDir, { now }), always);
+  const { transitions, summarized } = await summarizeFlightRecord(new FlightRecordFiles(dataDir, { now }), always);
   expect(transitions.map(({ fromUnixMs }) => Math.floor(fromUnixMs / 1000) % 7200)).toEqual([0, 630, 2430, 3600]);
   expect(summarized).toEqual([]);
 });
 
 test('a problem that recurs for days does not displace the blocks of earlier problems before they expire', async () => {
-  const track = new TrackWriter(recorderFolder(dataDir), 'slowdowns');
+  const track = new RecorderTrackWriter(recorderFolder(dataDir), 'slowdowns');
   const fillFiles = async (count: number, eachMs: number) => {
     for (let file = 0; file < count; file++) {
-      track.add(formatRecordLine(now, 'x'.repeat(0.6 * TRACK_FILE_BYTES)));
+      track.add(formatFlightRecordLine(now, 'x'.repeat(0.6 * RECORDER_FILE_BYTES)));
       pass(eachMs);
-      track.add(formatRecordLine(now, 'x'));
+      track.add(formatFlightRecordLine(now, 'x'));
       await track.write({ sync: false });
     }
     return trackFileNumbers(recorderFolder(dataDir), 'slowdowns');

@@ -3,24 +3,24 @@ import { appendFileSync } from 'node:fs';
 import { appendFile, rm, stat, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { makeFolder, syncFolder } from '../../storage/files.ts';
-import { firstAndLastTimes } from './file-cache.ts';
+import { trackFileTimeRange } from './file-cache.ts';
 import {
-  TRACK_FILE_BYTES,
+  RECORDER_FILE_BYTES,
   trackFileNumbers,
   trackFilePath,
-  isDetailTrack,
+  isAnomalyDetailTrack,
   maxFilesPerTrack,
   type RecorderTrack,
 } from './format.ts';
 
 /** About 15 minutes of one-second samples. Beyond it the oldest lines are dropped. */
-const MAX_WAITING_BYTES = TRACK_FILE_BYTES;
+const MAX_WAITING_BYTES = RECORDER_FILE_BYTES;
 /** With less free space than four segments of the log, short-term tracks shrink to two files and the others stop growing. */
 const SCARCE_BYTES = 64 * 2 ** 20;
 const FILES_WHEN_SCARCE = 2;
 const DETAIL_KEPT_MS = 30 * 24 * 3_600_000;
 
-export class TrackWriter {
+export class RecorderTrackWriter {
   /** Lines that were never written. The owner resets it. */
   dropped = 0;
   readonly #folder: string;
@@ -54,7 +54,7 @@ export class TrackWriter {
     if (this.#file !== null && last === undefined && (this.#isSynced || !sync)) return;
     const batch = Buffer.concat(this.#waiting);
     try {
-      if (this.#file === null || this.#file.bytes + batch.length > TRACK_FILE_BYTES)
+      if (this.#file === null || this.#file.bytes + batch.length > RECORDER_FILE_BYTES)
         this.#file = await this.#fileWithRoom(batch.length);
       await appendFile(this.#file.path, batch, { mode: 0o600, flush: sync });
       this.#file.bytes += batch.length;
@@ -91,14 +91,14 @@ export class TrackWriter {
     const newest = numbers.at(-1);
     if (newest !== undefined) {
       const { size } = await stat(pathOf(newest));
-      if (size + wantedBytes <= TRACK_FILE_BYTES) return { path: pathOf(newest), bytes: size };
+      if (size + wantedBytes <= RECORDER_FILE_BYTES) return { path: pathOf(newest), bytes: size };
     }
     const { bavail, bsize } = await statfs(this.#folder);
-    const isLongTerm = this.#track === 'minutes' || this.#track === 'hours' || isDetailTrack(this.#track);
+    const isLongTerm = this.#track === 'minutes' || this.#track === 'hours' || isAnomalyDetailTrack(this.#track);
     const whenScarce = Math.max(FILES_WHEN_SCARCE, isLongTerm ? numbers.length : 0);
     const kept = Math.min(maxFilesPerTrack[this.#track], bavail * bsize < SCARCE_BYTES ? whenScarce : Infinity);
     let paths = numbers.map(pathOf);
-    if (isDetailTrack(this.#track) && paths.length >= kept) paths = await leastValuableFirst(paths);
+    if (isAnomalyDetailTrack(this.#track) && paths.length >= kept) paths = await leastValuableFirst(paths);
     for (const old of paths.slice(0, 1 - kept)) await rm(old, { force: true });
     const path = pathOf((newest ?? 0) + 1);
     // Fails if something other than a file has this name. Opening a pipe would block for ever.
@@ -114,7 +114,7 @@ export class TrackWriter {
 async function leastValuableFirst(paths: readonly string[]): Promise<string[]> {
   const files: { path: string; fromUnixMs: number; toUnixMs: number | undefined }[] = [];
   for (const path of paths) {
-    const [first, last] = await firstAndLastTimes(path);
+    const [first, last] = await trackFileTimeRange(path);
     files.push({ path, fromUnixMs: first?.unixMs ?? 0, toUnixMs: last?.unixMs });
   }
   const nowUnixMs = files.at(-1)?.toUnixMs ?? files.at(-1)?.fromUnixMs ?? 0;

@@ -8,22 +8,22 @@ import {
   type AgentResult,
   agentCalls,
   agentRequestSchema,
-  type NodeCall,
-  nodeCalls,
+  type ForwardedAdminCall,
+  forwardedAdminCalls,
 } from '../../shared/contract/calls/agent.ts';
 import type { HostPaths } from '../../shared/contract/host/host-layout.ts';
 import { busiestPrograms } from '../../monitoring/recorder/neighbours.ts';
-import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import { CallFailedError, callFailedError } from '../supervisor/socket-call.ts';
 import { callNodeAdmin } from './ask-node.ts';
 import { KeyedQueue, singleFlight, withTimeout } from '../../server/process/bounded.ts';
-import { endDowntime, healInNode, injectFault, listFaults } from './faults.ts';
+import { endDowntimeFault, healFaultInNode, injectFault, listFaults } from './faults.ts';
 import { agentTimeoutsMs } from './limits.ts';
 import { listNodeFolders, type NodeFolder, openNodeFolder } from './node-folders.ts';
 import type { NodeService } from './node-service.ts';
 import { sourceAddresses } from './packets/addresses.ts';
 import { endPacketFaults } from './packets/packet-faults.ts';
-import { endPause, pauseNode } from './pauses.ts';
-import { recordingPage, readFlightRecordSummary } from './recording.ts';
+import { endPauseFault, pauseNode } from './pauses.ts';
+import { readFlightRecordPage, readFlightRecordSummary } from './recording.ts';
 import { removeNode } from './remove-node.ts';
 import { nodeServiceOf, serviceStateOfFolder } from './service.ts';
 
@@ -45,7 +45,7 @@ export function createAgentHandler(place: HostPaths): AgentRequestHandler {
       return { kind: 'reply', id, ok: true, result: await dispatch(actions, request) };
     } catch (error) {
       if (id === null) return null;
-      const failure = error instanceof CallFailedError ? error : failCall('failed', String(error));
+      const failure = error instanceof CallFailedError ? error : callFailedError('failed', String(error));
       return { kind: 'reply', id, ok: false, error: failure.callError };
     }
   };
@@ -58,7 +58,7 @@ function requestId(request: unknown): number | null {
 
 function dispatch(actions: Actions, request: unknown): Promise<unknown> {
   const { call, params } = parse(agentRequestSchema, request, 'the request');
-  if (!Object.hasOwn(agentCalls, call)) throw failCall('badRequest', `there is no call '${call}'`);
+  if (!Object.hasOwn(agentCalls, call)) throw callFailedError('badRequest', `there is no call '${call}'`);
   return run(actions, call as AgentCall, params);
 }
 
@@ -71,7 +71,7 @@ function parse<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   const faults = parsed.error.issues.map((issue) => `${issue.path.join('.') || 'as a whole'}: ${issue.message}`);
-  throw failCall('badRequest', `cannot accept ${what}: ${faults.join('; ')}`);
+  throw callFailedError('badRequest', `cannot accept ${what}: ${faults.join('; ')}`);
 }
 
 const measurePrograms = singleFlight(() =>
@@ -85,9 +85,9 @@ function agentActions(place: HostPaths): Actions {
     perNode.run(nodeId, async () => {
       const folder = await openFolder(place, nodeId);
       // A paused node could neither shut down cleanly nor answer.
-      await endPause(folder);
+      await endPauseFault(folder);
       // A disk that hangs must not keep an operator from stopping the node.
-      await withTimeout(endDowntime(folder), DOWNTIME_TIMEOUT_MS, false);
+      await withTimeout(endDowntimeFault(folder), DOWNTIME_TIMEOUT_MS, false);
       return job(nodeServiceOf(folder), folder);
     });
   return {
@@ -117,7 +117,7 @@ function agentActions(place: HostPaths): Actions {
         `searching the flight record of ${nodeId}`,
       ),
     recording: async ({ nodeId, ...request }) =>
-      onDisk(recordingPage(await openFolder(place, nodeId), request), `reading the flight record of ${nodeId}`),
+      onDisk(readFlightRecordPage(await openFolder(place, nodeId), request), `reading the flight record of ${nodeId}`),
     logPage: async ({ nodeId, ...request }) => {
       const folder = await openFolder(place, nodeId);
       return fromLog(folder, nodeServiceOf(folder).logPage(request));
@@ -131,27 +131,27 @@ function agentActions(place: HostPaths): Actions {
     healFault: async ({ nodeId, faultId }) => {
       if (await endPacketFaults(await openFolder(place, nodeId), faultId)) return { healed: true };
       // Queued, because a pause requested earlier may not have begun yet.
-      const endIt = async () => endPause(await openFolder(place, nodeId), faultId);
+      const endIt = async () => endPauseFault(await openFolder(place, nodeId), faultId);
       if (await perNode.run(nodeId, endIt)) return { healed: true };
-      return healInNode(await openFolder(place, nodeId), faultId);
+      return healFaultInNode(await openFolder(place, nodeId), faultId);
     },
     listFaults: async ({ nodeId }) => listFaults(await openFolder(place, nodeId)),
     ...nodeActions(place),
   };
 }
 
-/** Forwards each of `nodeCalls` to the node's admin socket. */
-function nodeActions(place: HostPaths): Pick<Actions, NodeCall> {
-  const ask = async (call: NodeCall, { nodeId, ...given }: { nodeId: string; [name: string]: unknown }) => {
-    const { field } = nodeCalls[call];
+/** Forwards each of `forwardedAdminCalls` to the node's admin socket. */
+function nodeActions(place: HostPaths): Pick<Actions, ForwardedAdminCall> {
+  const ask = async (call: ForwardedAdminCall, { nodeId, ...given }: { nodeId: string; [name: string]: unknown }) => {
+    const { field } = forwardedAdminCalls[call];
     const params = (field === null ? given : given[field]) as { readonly timeoutMs?: number };
     // The node itself ends the call after `timeoutMs`; the extra time covers the round trip.
     const timeoutMs = (params.timeoutMs ?? 0) + agentTimeoutsMs.answer;
     return callNodeAdmin(await openFolder(place, nodeId), { call, params, timeoutMs });
   };
-  const calls = Object.keys(nodeCalls) as NodeCall[];
-  const actions = calls.map((call) => [call, (params: AgentParams<NodeCall>) => ask(call, params)]);
-  return Object.fromEntries(actions) as Pick<Actions, NodeCall>;
+  const calls = Object.keys(forwardedAdminCalls) as ForwardedAdminCall[];
+  const actions = calls.map((call) => [call, (params: AgentParams<ForwardedAdminCall>) => ask(call, params)]);
+  return Object.fromEntries(actions) as Pick<Actions, ForwardedAdminCall>;
 }
 
 function openFolder(place: HostPaths, nodeId: string): Promise<NodeFolder> {
@@ -167,6 +167,9 @@ async function onDisk<T>(work: Promise<T>, what: string): Promise<T> {
   const late = Symbol('late');
   const done = await withTimeout(work, agentTimeoutsMs.disk, late);
   if (done === late)
-    throw failCall('timeout', `${what} took longer than ${formatDuration(agentTimeoutsMs.disk)}: the disk may be hung`);
+    throw callFailedError(
+      'timeout',
+      `${what} took longer than ${formatDuration(agentTimeoutsMs.disk)}: the disk may be hung`,
+    );
   return done;
 }

@@ -1,12 +1,12 @@
 /** Pages of a unit's log in the journal (contract/calls/log-page.ts), read from journalctl until the page is full. */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import type { LogEntry, LogPage, LogPageRequest } from '../../shared/contract/calls/log-page.ts';
-import { journalctlArguments, journalRecord } from '../../shared/formats/journalctl.ts';
-import { failCall } from '../supervisor/socket-call.ts';
+import type { ProcessLogEntry, LogPage, LogPageRequest } from '../../shared/contract/calls/log-page.ts';
+import { journalctlArguments, parseJournalRecord } from '../../shared/formats/journalctl.ts';
+import { callFailedError } from '../supervisor/socket-call.ts';
 import { agentTimeoutsMs } from './limits.ts';
-import { shortenLine, MAX_TAIL_BYTES } from './log-tail.ts';
-import { timeoutWhileBusy } from './still-working.ts';
+import { truncateLogLine, MAX_LOG_TAIL_BYTES } from './log-tail.ts';
+import { timeoutExtendedWhileBusy } from './still-working.ts';
 
 export async function pageOfJournal(unit: string, request: LogPageRequest): Promise<LogPage> {
   const words = ['--quiet', '--unit', unit, ...journalctlArguments(request)];
@@ -15,7 +15,7 @@ export async function pageOfJournal(unit: string, request: LogPageRequest): Prom
     env: { ...process.env, LC_ALL: 'C.UTF-8' },
   });
   const lines = createInterface({ input: child.stdout });
-  const patience = timeoutWhileBusy({ pids: [child.pid] }, 1.5 * agentTimeoutsMs.answer, () => {
+  const patience = timeoutExtendedWhileBusy({ pids: [child.pid] }, 1.5 * agentTimeoutsMs.answer, () => {
     child.kill('SIGKILL');
     lines.close();
   });
@@ -36,7 +36,7 @@ export async function pageOfJournal(unit: string, request: LogPageRequest): Prom
   child.kill('SIGKILL');
   const problem = hasStalled ? 'it stopped responding' : await ended;
   if (problem !== null && !isFull)
-    throw failCall('failed', `journalctl could not read the log of ${unit}: ${said.trim() || problem}`);
+    throw callFailedError('failed', `journalctl could not read the log of ${unit}: ${said.trim() || problem}`);
   return page.finished();
 }
 
@@ -48,7 +48,7 @@ export async function tailJournal(unit: string, lines: number): Promise<string[]
 
 class PageInTheMaking {
   readonly #request: LogPageRequest;
-  readonly #entries: LogEntry[] = [];
+  readonly #entries: ProcessLogEntry[] = [];
   #bytes = 0;
   #skipped = 0;
 
@@ -58,18 +58,18 @@ class PageInTheMaking {
 
   get isFull(): boolean {
     const { take, lines } = this.#request;
-    return take !== 'newest' && (this.#entries.length >= lines || this.#bytes > MAX_TAIL_BYTES);
+    return take !== 'newest' && (this.#entries.length >= lines || this.#bytes > MAX_LOG_TAIL_BYTES);
   }
 
   /** Returns false when no more lines are needed. */
   take(text: string): boolean {
-    const { identifier: _identifier, ...record } = journalRecord(text);
+    const { identifier: _identifier, ...record } = parseJournalRecord(text);
     const { from, lines } = this.#request;
     if (from.kind === 'entry' && record.position === from.position) return true;
-    const entry = { ...record, line: shortenLine(record.line) };
+    const entry = { ...record, line: truncateLogLine(record.line) };
     this.#entries.push(entry);
     this.#bytes += Buffer.byteLength(entry.line);
-    while (this.#request.take === 'newest' && (this.#entries.length > lines || this.#bytes > MAX_TAIL_BYTES)) {
+    while (this.#request.take === 'newest' && (this.#entries.length > lines || this.#bytes > MAX_LOG_TAIL_BYTES)) {
       this.#bytes -= Buffer.byteLength(this.#entries.shift()?.line ?? '');
       this.#skipped += 1;
     }

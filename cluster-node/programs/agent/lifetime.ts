@@ -4,7 +4,7 @@ import { access, readFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { type HostPaths, lingerFileOf, unitWantsLinkOf } from '../../shared/contract/host/host-layout.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
-import { isInSession, killsAtLogout, logindQueryArguments } from '../../shared/formats/logind.ts';
+import { isInLogindSession, logindKillsAtLogout, logindQueryArguments } from '../../shared/formats/logind.ts';
 import { withTimeout } from '../../server/process/bounded.ts';
 import { agentTimeoutsMs } from './limits.ts';
 
@@ -30,7 +30,7 @@ export class LogoutSurvivalCheck {
     const cgroups = await cgroupsOf(pid ?? 'self');
     const isInUnit = pid === null ? await exists(unit.path) : cgroups.includes(`/${unit.name}`);
     // Without lingering, the user's systemd instance stops when the user's last session ends.
-    if (isInUnit ? !lingers : isInSession(cgroups) && (await this.#kills())) return 'logout';
+    if (isInUnit ? !lingers : isInLogindSession(cgroups) && (await this.#kills())) return 'logout';
     return lingers && isEnabled ? undefined : 'reboot';
   }
 
@@ -53,7 +53,7 @@ function askLogind(user: string): Promise<boolean> {
       'busctl',
       logindQueryArguments,
       { timeout: agentTimeoutsMs.answer, killSignal: 'SIGKILL' },
-      (_error, stdout) => resolve(killsAtLogout(stdout, user) === true),
+      (_error, stdout) => resolve(logindKillsAtLogout(stdout, user) === true),
     );
   });
 }

@@ -4,9 +4,16 @@
  */
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
-import type { LogCursor, LogEntry, LogPage, LogPageRequest } from '../../shared/contract/calls/log-page.ts';
-import { defaultLogBounds, logFiles } from '../supervisor/node-log.ts';
-import { countNewlines, openIfExists, readBackwards, readRange, shortenLine, MAX_TAIL_BYTES } from './log-tail.ts';
+import type { LogCursor, ProcessLogEntry, LogPage, LogPageRequest } from '../../shared/contract/calls/log-page.ts';
+import { defaultLogRotationLimits, rotatedLogPaths } from '../supervisor/node-log.ts';
+import {
+  countNewlines,
+  openIfExists,
+  readLinesBackwards,
+  readFileRange,
+  truncateLogLine,
+  MAX_LOG_TAIL_BYTES,
+} from './log-tail.ts';
 
 const FIRST_LINE_BYTES = 4096;
 const CHUNK_BYTES = 64 * 1024;
@@ -26,7 +33,7 @@ interface Spot {
 
 /** Empty if there is no log. A position that has been rotated away maps to the oldest line still kept. */
 export async function pageOfLogFile(path: string, request: LogPageRequest): Promise<LogPage> {
-  const found = await Promise.all(logFiles(path, defaultLogBounds.files).map(openIfExists));
+  const found = await Promise.all(rotatedLogPaths(path, defaultLogRotationLimits.files).map(openIfExists));
   const handles = found.filter((file) => file !== null).reverse();
   if (handles.length === 0) return { entries: [], skippedLines: 0 };
   try {
@@ -46,14 +53,14 @@ export async function pageOfLogFile(path: string, request: LogPageRequest): Prom
 
 async function logFile(file: FileHandle): Promise<LogFile> {
   const { size } = await file.stat();
-  const beginning = await readRange(file, 0, Math.min(size, FIRST_LINE_BYTES));
+  const beginning = await readFileRange(file, 0, Math.min(size, FIRST_LINE_BYTES));
   const firstEnd = beginning.indexOf(10);
   const name = createHash('sha256')
     .update(firstEnd === -1 ? beginning : beginning.subarray(0, firstEnd))
     .digest('hex')
     .slice(0, 12);
   // A line that is still being written is read once it is complete.
-  const tail = await readRange(file, Math.max(0, size - CHUNK_BYTES), size);
+  const tail = await readFileRange(file, Math.max(0, size - CHUNK_BYTES), size);
   return { file, name, size: size - (tail.length - 1 - tail.lastIndexOf(10)) };
 }
 
@@ -71,14 +78,14 @@ async function spotOfTime(files: readonly LogFile[], unixMs: number): Promise<Sp
     let end = size;
     while (end - from > CHUNK_BYTES) {
       const middle = Math.floor((from + end) / 2);
-      const chunk = await readRange(file, middle, Math.min(end, middle + CHUNK_BYTES / 2));
+      const chunk = await readFileRange(file, middle, Math.min(end, middle + CHUNK_BYTES / 2));
       const dated = entriesIn(chunk, middle, '')
         .slice(1)
         .find((entry) => entry.atUnixMs !== null);
       if (dated === undefined || (dated.atUnixMs ?? 0) >= unixMs) end = middle;
       else from = Number(dated.position.split('.')[1]);
     }
-    const near = entriesIn(await readRange(file, from, Math.min(size, from + 2 * CHUNK_BYTES)), from, '');
+    const near = entriesIn(await readFileRange(file, from, Math.min(size, from + 2 * CHUNK_BYTES)), from, '');
     const first = near.find((entry) => (entry.atUnixMs ?? 0) >= unixMs);
     if (first !== undefined) return { index, offset: Number(first.position.split('.')[1]) };
   }
@@ -88,14 +95,14 @@ async function spotOfTime(files: readonly LogFile[], unixMs: number): Promise<Sp
 async function entriesBefore(
   files: readonly LogFile[],
   range: { readonly from: Spot; readonly end: Spot; readonly lines: number },
-): Promise<LogEntry[]> {
+): Promise<ProcessLogEntry[]> {
   const { from, end, lines } = range;
-  let entries: LogEntry[] = [];
-  let bytesLeft = MAX_TAIL_BYTES;
+  let entries: ProcessLogEntry[] = [];
+  let bytesLeft = MAX_LOG_TAIL_BYTES;
   for (let index = end.index; index >= from.index && entries.length < lines && bytesLeft > 0; index--) {
     const { file, size, name } = files[index] as LogFile;
     const wanted = { from: index === from.index ? from.offset : 0, end: index === end.index ? end.offset : size };
-    const { start, bytes } = await readBackwards(file, {
+    const { start, bytes } = await readLinesBackwards(file, {
       ...wanted,
       lines: lines - entries.length,
       bytesAtMost: bytesLeft,
@@ -106,13 +113,13 @@ async function entriesBefore(
   return entries;
 }
 
-async function entriesAfter(files: readonly LogFile[], from: Spot, lines: number): Promise<LogEntry[]> {
-  const entries: LogEntry[] = [];
-  let bytesLeft = MAX_TAIL_BYTES;
+async function entriesAfter(files: readonly LogFile[], from: Spot, lines: number): Promise<ProcessLogEntry[]> {
+  const entries: ProcessLogEntry[] = [];
+  let bytesLeft = MAX_LOG_TAIL_BYTES;
   for (const [index, { file, size, name }] of files.entries()) {
     let offset = index === from.index ? from.offset : 0;
     while (index >= from.index && offset < size && entries.length < lines && bytesLeft > 0) {
-      const bytes = await readRange(file, offset, Math.min(size, offset + Math.min(CHUNK_BYTES, bytesLeft)));
+      const bytes = await readFileRange(file, offset, Math.min(size, offset + Math.min(CHUNK_BYTES, bytesLeft)));
       const whole = bytes.lastIndexOf(10) + 1;
       if (whole === 0) break;
       entries.push(...entriesIn(bytes.subarray(0, whole), offset, name));
@@ -129,7 +136,7 @@ async function linesBetween(files: readonly LogFile[], from: Spot, end: Spot): P
     const { file, size } = files[index] as LogFile;
     const upTo = index === end.index ? end.offset : size;
     for (let offset = index === from.index ? from.offset : 0; offset < upTo; offset += CHUNK_BYTES)
-      lines += countNewlines(await readRange(file, offset, Math.min(upTo, offset + CHUNK_BYTES)));
+      lines += countNewlines(await readFileRange(file, offset, Math.min(upTo, offset + CHUNK_BYTES)));
   }
   return lines;
 }
@@ -137,12 +144,12 @@ async function linesBetween(files: readonly LogFile[], from: Spot, end: Spot): P
 /**
  * `start`: the offset of the bytes in their file. A position consists of the file's name and the line's start and end.
  */
-function entriesIn(bytes: Buffer, start: number, name: string): LogEntry[] {
-  const entries: LogEntry[] = [];
+function entriesIn(bytes: Buffer, start: number, name: string): ProcessLogEntry[] {
+  const entries: ProcessLogEntry[] = [];
   let from = 0;
   for (let end = bytes.indexOf(10); end !== -1; end = bytes.indexOf(10, from)) {
     const position = `${name}.${start + from}.${start + end + 1}`;
-    entries.push({ position, ...parseDatedLine(shortenLine(bytes.toString('utf8', from, end))) });
+    entries.push({ position, ...parseDatedLine(truncateLogLine(bytes.toString('utf8', from, end))) });
     from = end + 1;
   }
   return entries;
@@ -154,7 +161,7 @@ function entriesIn(bytes: Buffer, start: number, name: string): LogEntry[] {
  */
 const BEGINNING = /^\{"level":(\d+),"time":"([^"]+)"/;
 
-export function parseDatedLine(line: string): Omit<LogEntry, 'position'> {
+export function parseDatedLine(line: string): Omit<ProcessLogEntry, 'position'> {
   const [, level, time] = BEGINNING.exec(line) ?? [];
   const atUnixMs = Date.parse(time ?? '');
   return {

@@ -1,17 +1,17 @@
 /** The last lines of a node's log, read from its end backwards, so that the cost does not grow with the log. */
 import { type FileHandle, open } from 'node:fs/promises';
-import { defaultLogBounds, logFiles } from '../supervisor/node-log.ts';
+import { defaultLogRotationLimits, rotatedLogPaths } from '../supervisor/node-log.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 /** Total size of all lines. They must fit into one line of the protocol, with room for JSON's escapes. */
-export const MAX_TAIL_BYTES = 400 * 1024;
+export const MAX_LOG_TAIL_BYTES = 400 * 1024;
 const MAX_LINE_CHARACTERS = 8 * 1024;
 
 /** At most `lines` lines, oldest first; continues into the older files of a rotated log. Empty without a log. */
 export async function tailLogFile(path: string, lines: number): Promise<string[]> {
   let tail: string[] = [];
-  let bytesLeft = MAX_TAIL_BYTES;
-  for (const file of logFiles(path, defaultLogBounds.files)) {
+  let bytesLeft = MAX_LOG_TAIL_BYTES;
+  for (const file of rotatedLogPaths(path, defaultLogRotationLimits.files)) {
     if (tail.length >= lines || bytesLeft <= 0) break;
     const older = await tailFile(file, lines - tail.length, bytesLeft);
     bytesLeft -= older.readBytes;
@@ -25,10 +25,10 @@ async function tailFile(path: string, lines: number, bytesAtMost: number) {
   if (!file) return { lines: [], readBytes: 0 };
   try {
     const { size } = await file.stat();
-    const { bytes } = await readBackwards(file, { from: 0, end: size, lines, bytesAtMost });
+    const { bytes } = await readLinesBackwards(file, { from: 0, end: size, lines, bytesAtMost });
     const split = bytes.toString('utf8').split('\n');
     if (split.at(-1) === '') split.pop();
-    return { lines: split.slice(-lines).map(shortenLine), readBytes: bytes.length };
+    return { lines: split.slice(-lines).map(truncateLogLine), readBytes: bytes.length };
   } finally {
     await file.close();
   }
@@ -55,7 +55,10 @@ export interface ByteRange {
  * Reads backwards from `end` to a line start, returned as `start`: `lines` lines or more, unless a limit is reached
  * first.
  */
-export async function readBackwards(file: FileHandle, range: ByteRange): Promise<{ start: number; bytes: Buffer }> {
+export async function readLinesBackwards(
+  file: FileHandle,
+  range: ByteRange,
+): Promise<{ start: number; bytes: Buffer }> {
   const { from, end, lines, bytesAtMost } = range;
   let bytes = Buffer.alloc(0);
   let newlines = 0;
@@ -63,7 +66,7 @@ export async function readBackwards(file: FileHandle, range: ByteRange): Promise
   // Find one more newline than lines requested, because the last line ends with one.
   while (start > from && end - start < bytesAtMost && newlines <= lines) {
     const length = Math.min(CHUNK_BYTES, start - from, bytesAtMost - (end - start));
-    const chunk = await readRange(file, start - length, start);
+    const chunk = await readFileRange(file, start - length, start);
     newlines += countNewlines(chunk);
     bytes = Buffer.concat([chunk, bytes]);
     start -= length;
@@ -74,7 +77,7 @@ export async function readBackwards(file: FileHandle, range: ByteRange): Promise
 }
 
 /** Returns fewer bytes if the file has shrunk. */
-export async function readRange(file: FileHandle, from: number, end: number): Promise<Buffer> {
+export async function readFileRange(file: FileHandle, from: number, end: number): Promise<Buffer> {
   const { buffer, bytesRead } = await file.read(Buffer.alloc(end - from), 0, end - from, from);
   return buffer.subarray(0, bytesRead);
 }
@@ -85,7 +88,7 @@ export function countNewlines(bytes: Buffer): number {
   return count;
 }
 
-export function shortenLine(line: string): string {
+export function truncateLogLine(line: string): string {
   if (line.length <= MAX_LINE_CHARACTERS) return line;
   return `${line.slice(0, MAX_LINE_CHARACTERS)}… (${line.length} characters)`;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { NodeRunEnd } from '../../shared/contract/calls/recording.ts';
-import { exitsIn, lastExitIn, withExitReasons } from './logged-exits.ts';
+import { errorExitsInLog, lastExitInLog, withExitReasons } from './logged-exits.ts';
 
 const fatal = (exitCode: number) => JSON.stringify({ level: 60, exitCode, msg: 'in any words' });
 
@@ -8,7 +8,7 @@ const fatal = (exitCode: number) => JSON.stringify({ level: 60, exitCode, msg: '
 function ended(way: NodeRunEnd['way'], lines: Record<number, string>, bootSecond = 0): NodeRunEnd {
   const entries = Object.entries(lines).map(([at, line]) => ({ position: at, atUnixMs: +at * 1000, level: 0, line }));
   const times = { atUnixMs: 160_000, bootUnixMs: bootSecond * 1000 };
-  return withExitReasons({ way, text: '', agoMs: 60_000 }, exitsIn(entries), times);
+  return withExitReasons({ way, text: '', agoMs: 60_000 }, errorExitsInLog(entries), times);
 }
 
 test('a run whose record breaks off has failed if its log says so, by the first exit that says why', () => {
@@ -60,7 +60,7 @@ test("the system's error comes from the node's own line, and only for that exit"
   expect(ended('killed', { 101: own })).toMatchObject({ exitReason: 'accessDenied', systemError });
   const before = (status: number) => {
     const lines = [own, `synod-n.service: Main process exited, code=exited, status=${status}/n/a`];
-    return lastExitIn(lines.map((line) => ({ position: '', atUnixMs: 1, level: 0, line })))?.systemError;
+    return lastExitInLog(lines.map((line) => ({ position: '', atUnixMs: 1, level: 0, line })))?.systemError;
   };
   expect([before(15), before(203)]).toEqual([systemError, undefined]);
 });

@@ -3,12 +3,12 @@
  * writes, or if a start failed before the recorder ran.
  */
 import { type ExitReason, exitReasonOf } from '../../shared/contract/common/exit-codes.ts';
-import type { LogEntry } from '../../shared/contract/calls/log-page.ts';
+import type { ProcessLogEntry } from '../../shared/contract/calls/log-page.ts';
 import type { NodeRunEnd } from '../../shared/contract/calls/recording.ts';
 import { describeExitReason } from '../../monitoring/recorder/last-run.ts';
-import { exitInJournal } from './unit-status.ts';
+import { exitReasonInJournalLine } from './unit-status.ts';
 import type { SystemError } from '../../shared/contract/common/system-error.ts';
-import { readFatalLine } from '../supervisor/fatal-line.ts';
+import { parseFatalLogLine } from '../supervisor/fatal-line.ts';
 
 /** A start that fails this soon after a stop is a restart that went wrong. */
 const RESTART_MS = 5000;
@@ -22,19 +22,19 @@ export interface ExitLogEntry {
 }
 
 /** The exits with an error, oldest first. */
-export function exitsIn(entries: readonly LogEntry[]): ExitLogEntry[] {
+export function errorExitsInLog(entries: readonly ProcessLogEntry[]): ExitLogEntry[] {
   return entries.flatMap(({ line, atUnixMs }) => {
-    const own = readFatalLine(line);
+    const own = parseFatalLogLine(line);
     const exitReason = line.startsWith('{')
       ? own && exitReasonOf({ code: own.exitCode, signal: null })
-      : exitInJournal(line);
+      : exitReasonInJournalLine(line);
     return exitReason === null || atUnixMs === null ? [] : { exitReason, systemError: own?.systemError, atUnixMs };
   });
 }
 
 /** The newest exit. systemd logs it after the node's own line, which contains the system error. */
-export function lastExitIn(entries: readonly LogEntry[]): ExitLogEntry | undefined {
-  const [last, before] = exitsIn(entries)
+export function lastExitInLog(entries: readonly ProcessLogEntry[]): ExitLogEntry | undefined {
+  const [last, before] = errorExitsInLog(entries)
     .filter(({ exitReason }) => exitReason !== 'signal')
     .reverse();
   return last && !last.systemError && before?.exitReason === last.exitReason

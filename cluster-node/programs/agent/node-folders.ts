@@ -4,10 +4,10 @@ import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { type HostPaths, nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { nodeConfigSchema } from '../../shared/contract/cluster/node-config.ts';
-import { diskExitsPathOf } from '../../monitoring/recorder/disk-exits.ts';
+import { diskErrorExitsPathOf } from '../../monitoring/recorder/disk-exits.ts';
 import { assertSocketPath } from '../supervisor/control.ts';
-import { downtimePathOf } from '../supervisor/downtime-note.ts';
-import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import { downtimeFaultPathOf } from '../supervisor/downtime-note.ts';
+import { CallFailedError, callFailedError } from '../supervisor/socket-call.ts';
 
 interface Folder {
   readonly nodeId: string;
@@ -21,7 +21,7 @@ interface Folder {
 }
 
 /** A node in the `home` installation mode. */
-export interface SupervisedFolder extends Folder {
+export interface SupervisedNodeFolder extends Folder {
   readonly keeper: 'supervisor';
   readonly supervisorSocket: string;
   readonly logPath: string;
@@ -30,12 +30,12 @@ export interface SupervisedFolder extends Folder {
 }
 
 /** A node in the `system` installation mode. */
-export interface UnitFolder extends Folder {
+export interface SystemdNodeFolder extends Folder {
   readonly keeper: 'systemd';
   readonly unit: string;
 }
 
-export type NodeFolder = SupervisedFolder | UnitFolder;
+export type NodeFolder = SupervisedNodeFolder | SystemdNodeFolder;
 
 /** A folder named like a node; `folder` is null, with a reason, if it cannot be used. */
 export type FoundNodeFolder =
@@ -66,26 +66,27 @@ export async function listNodeFolders(place: HostPaths): Promise<FoundNodeFolder
 export async function openNodeFolder(place: HostPaths, nodeId: string): Promise<NodeFolder> {
   const { configDir, unit } = place.node(nodeId);
   const stat = await lstat(configDir).catch((cause: NodeJS.ErrnoException) => {
-    if (cause.code === 'ENOENT') throw failCall('notFound', `there is no node ${nodeId} on this host (${configDir})`);
+    if (cause.code === 'ENOENT')
+      throw callFailedError('notFound', `there is no node ${nodeId} on this host (${configDir})`);
     throw cause;
   });
   if (!stat.isDirectory()) {
     const message = `${configDir} is a link or a file, not a directory`;
-    throw failCall('refused', message, 'replace it with the actual directory, then try again');
+    throw callFailedError('refused', message, 'replace it with the actual directory, then try again');
   }
   const nodeDir = await realpath(configDir);
-  const config = await readConfig(join(nodeDir, nodeLayout.config));
+  const config = await readNodeConfigFile(join(nodeDir, nodeLayout.config));
   if (config.nodeId !== nodeId) {
     const message = `${join(nodeDir, nodeLayout.config)} belongs to node ${config.nodeId}`;
-    throw failCall('failed', message, `provision ${nodeId} again, which writes its own configuration there`);
+    throw callFailedError('failed', message, `provision ${nodeId} again, which writes its own configuration there`);
   }
   const folder: Folder = {
     nodeId,
     nodeDir,
     adminSocket: resolve(nodeDir, config.adminSocket),
     dataDir: resolve(nodeDir, config.dataDir),
-    downtimePath: downtimePathOf(resolve(nodeDir, config.birthFile)),
-    diskExitsPath: diskExitsPathOf(resolve(nodeDir, config.birthFile)),
+    downtimePath: downtimeFaultPathOf(resolve(nodeDir, config.birthFile)),
+    diskExitsPath: diskErrorExitsPathOf(resolve(nodeDir, config.birthFile)),
     devicesPath: resolve(nodeDir, config.birthFile, '..', nodeLayout.devices),
   };
   assertSocketPath(folder.adminSocket);
@@ -108,7 +109,7 @@ export async function openNodeFolder(place: HostPaths, nodeId: string): Promise<
 /** A cache by path: each configuration is read for every sample, and rarely changes. */
 const parsedConfigs = new Map<string, { readonly text: string; readonly config: z.infer<typeof nodeConfigSchema> }>();
 
-export async function readConfig(path: string) {
+export async function readNodeConfigFile(path: string) {
   try {
     const [text, known] = [await readFile(path, 'utf8'), parsedConfigs.get(path)];
     if (known?.text === text) return known.config;

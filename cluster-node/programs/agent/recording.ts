@@ -4,21 +4,21 @@ import { setFlagsFromString } from 'node:v8';
 import { MAX_AGENT_LINE_BYTES } from '../../shared/contract/calls/agent.ts';
 import type {
   RecordedPeriod,
-  RecordingPage,
-  RecordingRequest,
+  FlightRecordPage,
+  FlightRecordRequest,
   FlightRecordSummary,
   NodeRunEnd,
 } from '../../shared/contract/calls/recording.ts';
-import { readProc } from '../../monitoring/metrics/read-proc.ts';
-import { readDiskExits } from '../../monitoring/recorder/disk-exits.ts';
-import { FileCache } from '../../monitoring/recorder/file-cache.ts';
+import { readProcFile } from '../../monitoring/metrics/read-proc.ts';
+import { readDiskErrorExits } from '../../monitoring/recorder/disk-exits.ts';
+import { RecorderFileCache } from '../../monitoring/recorder/file-cache.ts';
 import { recorderFolder } from '../../monitoring/recorder/format.ts';
-import { readLastRun } from '../../monitoring/recorder/last-run.ts';
-import { readRecording } from '../../monitoring/recorder/read.ts';
-import { RecordFiles } from '../../monitoring/recorder/record-files.ts';
+import { readLastNodeRunEnd } from '../../monitoring/recorder/last-run.ts';
+import { readFlightRecord } from '../../monitoring/recorder/read.ts';
+import { FlightRecordFiles } from '../../monitoring/recorder/record-files.ts';
 import { summarizeFlightRecord } from '../../monitoring/recorder/survey.ts';
 import { KeyedQueue, withTimeout } from '../../server/process/bounded.ts';
-import { type ExitLogEntry, exitsIn, withExitReasons } from './logged-exits.ts';
+import { type ExitLogEntry, errorExitsInLog, withExitReasons } from './logged-exits.ts';
 import type { NodeFolder } from './node-folders.ts';
 import { nodeServiceOf } from './service.ts';
 
@@ -39,15 +39,15 @@ const reads = new KeyedQueue();
 
 /** A record's cache is released after this long without a request. */
 const CACHE_MS = 30_000;
-const caches = new Map<string, { readonly cache: FileCache; readonly expiry: NodeJS.Timeout }>();
+const caches = new Map<string, { readonly cache: RecorderFileCache; readonly expiry: NodeJS.Timeout }>();
 
 /** V8 flags that keep the agent small. Without them, garbage from reads and the optimizer use much of the host's memory. */
 const SMALL_HEAP = ['--semi-space-growth-factor=1', '--heap-growing-percent=30', '--optimize-for-size', '--no-opt'];
 
-function cacheOf({ dataDir }: NodeFolder): FileCache {
+function cacheOf({ dataDir }: NodeFolder): RecorderFileCache {
   if (caches.size === 0) for (const flag of SMALL_HEAP) setFlagsFromString(flag);
   const entry = caches.get(dataDir) ?? {
-    cache: new FileCache(recorderFolder(dataDir)),
+    cache: new RecorderFileCache(recorderFolder(dataDir)),
     expiry: setTimeout(() => caches.delete(dataDir), CACHE_MS).unref(),
   };
   caches.set(dataDir, entry);
@@ -57,7 +57,7 @@ function cacheOf({ dataDir }: NodeFolder): FileCache {
 
 export function readFlightRecordSummary(folder: NodeFolder, period: RecordedPeriod): Promise<FlightRecordSummary> {
   return reads.run(folder.nodeId, async () => {
-    const files = new RecordFiles(folder.dataDir, { cache: cacheOf(folder) });
+    const files = new FlightRecordFiles(folder.dataDir, { cache: cacheOf(folder) });
     const survey = await summarizeFlightRecord(files, period);
     const { state, pid } = await nodeServiceOf(folder).state();
     const endUnixMs = await files.endOf('seconds');
@@ -68,12 +68,12 @@ export function readFlightRecordSummary(folder: NodeFolder, period: RecordedPeri
   });
 }
 
-export function recordingPage(folder: NodeFolder, request: RecordingRequest): Promise<RecordingPage> {
+export function readFlightRecordPage(folder: NodeFolder, request: FlightRecordRequest): Promise<FlightRecordPage> {
   return reads.run(folder.nodeId, () => readPage(folder, request));
 }
 
-async function readPage(folder: NodeFolder, request: RecordingRequest): Promise<RecordingPage> {
-  const page = await readRecording(folder.dataDir, request, { pageLength: PAGE_LENGTH, cache: cacheOf(folder) });
+async function readPage(folder: NodeFolder, request: FlightRecordRequest): Promise<FlightRecordPage> {
+  const page = await readFlightRecord(folder.dataDir, request, { pageLength: PAGE_LENGTH, cache: cacheOf(folder) });
   if (page.nextUnixMs !== null) return { ...page, lastRun: null };
   const searched = new Set(page.events.filter((event) => event.lastRun).slice(-SEARCHED_ENDS));
   const [events, ended] = await Promise.all([
@@ -95,7 +95,7 @@ async function readPage(folder: NodeFolder, request: RecordingRequest): Promise<
 /** null: the run's process is still alive, or the flight record does not say. */
 async function endOfNewestRun(folder: NodeFolder): Promise<NodeRunEnd | null> {
   const { state, pid, exitReason, systemError } = await nodeServiceOf(folder).state();
-  const lastRun = state === 'unknown' ? null : await readLastRun(folder.dataDir);
+  const lastRun = state === 'unknown' ? null : await readLastNodeRunEnd(folder.dataDir);
   // A process that is younger than the last line is a new run that has not recorded its start yet.
   const hasEnded = lastRun !== null && (pid === null || ageMs(pid) < lastRun.agoMs);
   if (!hasEnded) return null;
@@ -111,16 +111,18 @@ async function withLog(
 ): Promise<NodeRunEnd> {
   if (end.way === 'stopped' && end.agoMs < PLAIN_RESTART_MS && known.length === 0) return end;
   const from = { kind: 'time', unixMs: Math.max(0, Math.floor(atUnixMs - end.agoMs)) } as const;
-  const noted = withTimeout(readDiskExits(folder.diskExitsPath), SEARCH_MS, null);
+  const noted = withTimeout(readDiskErrorExits(folder.diskExitsPath), SEARCH_MS, null);
   const read = nodeServiceOf(folder).logPage({ from, take: 'after', lines: SEARCHED_LINES });
   const page = await withTimeout(read, SEARCH_MS, null).catch(() => null);
   const bootUnixMs = Date.now() - uptime() * 1000;
-  const exits = [...((await noted) ?? []), ...exitsIn(page?.entries ?? [])].sort((a, b) => a.atUnixMs - b.atUnixMs);
+  const exits = [...((await noted) ?? []), ...errorExitsInLog(page?.entries ?? [])].sort(
+    (a, b) => a.atUnixMs - b.atUnixMs,
+  );
   return withExitReasons(end, [...exits, ...known], { atUnixMs, bootUnixMs });
 }
 
 /** Field 22 of proc_pid_stat(5) is the start, in hundredths of a second since boot. NaN: unknown. */
 function ageMs(pid: number): number {
-  const stat = readProc(`${pid}/stat`);
+  const stat = readProcFile(`${pid}/stat`);
   return uptime() * 1000 - Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]) * 10;
 }

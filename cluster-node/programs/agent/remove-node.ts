@@ -7,10 +7,15 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readdir, realpath, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
-import { dataDirOn, type HostPaths, type NodePaths, type NodeUnit } from '../../shared/contract/host/host-layout.ts';
-import { NODE_USER_FUNCTIONS } from '../../shared/contract/host/node-user.ts';
-import { findNodeProcess, findRecordedProcess } from '../supervisor/run-records.ts';
-import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import {
+  dataDirUnder,
+  type HostPaths,
+  type NodePaths,
+  type NodeSystemdUnit,
+} from '../../shared/contract/host/host-layout.ts';
+import { NODE_USER_SHELL_FUNCTIONS } from '../../shared/contract/host/node-user.ts';
+import { findNodeProcess, findProcessByPidFile } from '../supervisor/run-records.ts';
+import { CallFailedError, callFailedError } from '../supervisor/socket-call.ts';
 import { agentTimeoutsMs } from './limits.ts';
 import { type NodeFolder, openNodeFolder } from './node-folders.ts';
 import { endPacketFaults } from './packets/packet-faults.ts';
@@ -19,17 +24,17 @@ import { runSystemctl } from './systemctl.ts';
 
 const REMOVING_PREFIX = '.removing-';
 
-export interface RemoveRequest {
+export interface RemoveNodeRequest {
   readonly place: HostPaths;
   readonly nodeId: string;
   readonly confirmNodeId: string;
 }
 
 /** `removed` is false when there was no such node. Throws CallFailedError when it is not safe. */
-export async function removeNode(request: RemoveRequest): Promise<{ removed: boolean }> {
+export async function removeNode(request: RemoveNodeRequest): Promise<{ removed: boolean }> {
   const { place, nodeId } = request;
   if (request.confirmNodeId !== nodeId) {
-    throw failCall('badRequest', `confirmNodeId is ${request.confirmNodeId}, but ${nodeId} is to be removed`);
+    throw callFailedError('badRequest', `confirmNodeId is ${request.confirmNodeId}, but ${nodeId} is to be removed`);
   }
   const node = place.node(nodeId);
   const folder = await openIfThere(place, nodeId);
@@ -61,7 +66,7 @@ async function assertOwnFolder(place: HostPaths, { nodeId, nodeDir, dataDir }: N
   const above = dirname(place.roots.find((root) => isInside(root, configDir)) as string);
   const expected = join(await realpath(above), relative(above, configDir));
   if (nodeDir !== expected) {
-    throw failCall(
+    throw callFailedError(
       'refused',
       `${expected} leads to ${nodeDir} through a symbolic link`,
       'if you intend to delete it, remove it manually',
@@ -70,7 +75,11 @@ async function assertOwnFolder(place: HostPaths, { nodeId, nodeDir, dataDir }: N
   if (isInside(nodeDir, dataDir) || isInside(stateDir, dataDir)) return;
   if (place.name === 'system' && isChosenDataDir(nodeId, dataDir)) return;
   const message = `the data of ${nodeId} is in ${dataDir}, outside its directory ${nodeDir}`;
-  throw failCall('refused', message, 'move or remove the data manually and set dataDir to "data" in config.json');
+  throw callFailedError(
+    'refused',
+    message,
+    'move or remove the data manually and set dataDir to "data" in config.json',
+  );
 }
 
 function isInside(folder: string, path: string): boolean {
@@ -80,7 +89,7 @@ function isInside(folder: string, path: string): boolean {
 
 /** Whether the last three path components show that the folder belongs to this node alone. */
 function isChosenDataDir(nodeId: string, dataDir: string): boolean {
-  return dataDir.endsWith(dataDirOn('/', nodeId));
+  return dataDir.endsWith(dataDirUnder('/', nodeId));
 }
 
 async function assertStopped(folder: NodeFolder): Promise<void> {
@@ -88,14 +97,14 @@ async function assertStopped(folder: NodeFolder): Promise<void> {
   if (folder.keeper === 'systemd') {
     const { state } = await nodeServiceOf(folder).state();
     if (state === 'stopped' || state === 'failed') return;
-    throw failCall('refused', `node ${nodeId} is not stopped (${state})`, 'stop it first');
+    throw callFailedError('refused', `node ${nodeId} is not stopped (${state})`, 'stop it first');
   }
-  const alive = (await findRecordedProcess(nodeDir, 'supervisor')) ?? (await findNodeProcess(nodeDir));
-  if (alive) throw failCall('refused', `node ${nodeId} is not stopped (pid ${alive.pid})`, 'stop it first');
+  const alive = (await findProcessByPidFile(nodeDir, 'supervisor')) ?? (await findNodeProcess(nodeDir));
+  if (alive) throw callFailedError('refused', `node ${nodeId} is not stopped (pid ${alive.pid})`, 'stop it first');
 }
 
 /** Done first: the next boot must not start a half-removed node. */
-async function removeUnit({ scope, name, path }: NodeUnit): Promise<void> {
+async function removeUnit({ scope, name, path }: NodeSystemdUnit): Promise<void> {
   if (!existsSync(path)) return;
   const systemctl = (...words: readonly string[]) =>
     runSystemctl({ scope, arguments: words, timeoutMs: agentTimeoutsMs.disk });
@@ -123,10 +132,15 @@ async function removeOutside({ configDir, stateDir, runDir, versionLinks }: Node
 /** Node's `rm` descends by path, so it would follow a link that replaces a folder meanwhile. */
 function removeNodeFolder(path: string): Promise<void> {
   return new Promise((resolve, reject) => {
-    execFile('/bin/sh', ['-c', `${NODE_USER_FUNCTIONS}\nremove_node_folder "$1"`, 'sh', path], (error, _, stderr) => {
-      if (error === null) resolve();
-      else reject(failCall('failed', `${path} cannot be removed: ${stderr.trim()}`, 'fix that, then try again'));
-    });
+    execFile(
+      '/bin/sh',
+      ['-c', `${NODE_USER_SHELL_FUNCTIONS}\nremove_node_folder "$1"`, 'sh', path],
+      (error, _, stderr) => {
+        if (error === null) resolve();
+        else
+          reject(callFailedError('failed', `${path} cannot be removed: ${stderr.trim()}`, 'fix that, then try again'));
+      },
+    );
   });
 }
 

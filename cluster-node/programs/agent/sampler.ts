@@ -4,7 +4,7 @@
  */
 import { stat } from 'node:fs/promises';
 import { cgroupShortageOf } from '../../monitoring/metrics/cgroup-pressure.ts';
-import { LONG_PAUSE_MS } from '../../shared/contract/common/conditions.ts';
+import { LONG_EVENT_LOOP_PAUSE_MS } from '../../shared/contract/common/conditions.ts';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CallError } from '../../shared/contract/calls/admin.ts';
 import { type ActiveFault, faultName } from '../../shared/contract/faults/fault.ts';
@@ -22,9 +22,9 @@ import { agentTimeoutsMs } from './limits.ts';
 import { type FoundNodeFolder, listNodeFolders, type NodeFolder } from './node-folders.ts';
 import type { AgentOutbox } from './outbox.ts';
 import { savedPacketFaults, sweepPacketFaults } from './packets/packet-faults.ts';
-import { pauseOfProcess } from './pauses.ts';
+import { pauseFaultOfProcess } from './pauses.ts';
 import { serviceStateOfFolder } from './service.ts';
-import { cpuSecondsOf, takeSlowWaitFlag } from './still-working.ts';
+import { cpuSecondsOf, takeTimeoutExtendedFlag } from './still-working.ts';
 
 /** Longer than the supervisor's timeout, so anything that hangs beyond it is the disk. */
 const STATE_TIMEOUT_MS = agentTimeoutsMs.answerInSample + 150;
@@ -104,7 +104,13 @@ export class AgentSampler {
       ...usable.map((folder) => this.#pushEvents(folder)),
     ]);
     const sample = { capturedAtUnixMs, host, nodes, ...(records && { records }) };
-    if (this.#options.outbox.offer({ kind: 'sample', sample, ...(takeSlowWaitFlag() && { waitsForSlowWork: true }) }))
+    if (
+      this.#options.outbox.offer({
+        kind: 'sample',
+        sample,
+        ...(takeTimeoutExtendedFlag() && { waitsForSlowWork: true }),
+      })
+    )
       this.#host.given(host);
   }
 
@@ -140,9 +146,9 @@ export class AgentSampler {
         ),
       withTimeout(this.#auditBytesOf(nodeId), STATE_TIMEOUT_MS, undefined),
     ]);
-    const paused = node === null && service.pid !== null ? pauseOfProcess(service.pid) : null;
+    const paused = node === null && service.pid !== null ? pauseFaultOfProcess(service.pid) : null;
     const pid = node?.pid ?? service.pid;
-    const isStalling = node === null || (node.eventLoopLagMs ?? 0) >= LONG_PAUSE_MS;
+    const isStalling = node === null || (node.eventLoopLagMs ?? 0) >= LONG_EVENT_LOOP_PAUSE_MS;
     const shortage = isStalling && pid !== null && cgroupShortageOf(pid);
     return {
       service: { ...(node === null ? withWork(service, refusal) : service), ...(shortage && { shortage }) },

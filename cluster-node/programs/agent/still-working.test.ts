@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import { isUsingCpu, timeoutWhileBusy, takeSlowWaitFlag } from './still-working.ts';
+import { isUsingCpu, timeoutExtendedWhileBusy, takeTimeoutExtendedFlag } from './still-working.ts';
 
 let child: ChildProcess | null = null;
 afterEach(() => child?.kill('SIGKILL'));
@@ -26,11 +26,11 @@ it('waits longer for a process that runs than for one that is gone, and says so 
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const ended: string[] = [];
-  timeoutWhileBusy({ pids: [2 ** 22 + 1] }, 1000, () => ended.push('gone'));
+  timeoutExtendedWhileBusy({ pids: [2 ** 22 + 1] }, 1000, () => ended.push('gone'));
   // This process runs while it reads its own state.
-  timeoutWhileBusy({ pids: [process.pid] }, 1000, () => ended.push('running'));
+  timeoutExtendedWhileBusy({ pids: [process.pid] }, 1000, () => ended.push('running'));
   vi.advanceTimersByTime(10_000);
-  expect([ended, takeSlowWaitFlag(), takeSlowWaitFlag()]).toEqual([['gone'], true, false]);
+  expect([ended, takeTimeoutExtendedFlag(), takeTimeoutExtendedFlag()]).toEqual([['gone'], true, false]);
   vi.advanceTimersByTime(600_000);
   expect(ended).toEqual(['gone', 'running']);
 });

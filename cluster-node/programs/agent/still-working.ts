@@ -1,7 +1,7 @@
 /** Distinguishes a busy process from a stalled process by its state and its CPU time (proc(5), `stat`). */
 import { setTimeout as pause } from 'node:timers/promises';
 import { ProgressTimeout } from '../../shared/basics/progress-timeout.ts';
-import { readProc } from '../../monitoring/metrics/read-proc.ts';
+import { readProcFile } from '../../monitoring/metrics/read-proc.ts';
 import { parseProcessStat } from '../supervisor/process-identity.ts';
 
 /** A tick is 10 ms on every Linux (sysconf(3), _SC_CLK_TCK); an idle process uses none. */
@@ -24,10 +24,14 @@ interface Working {
 let hasStretched = false;
 
 /** Returns a timeout that is extended while one of these processes is running or waiting for a CPU. */
-export function timeoutWhileBusy({ pids, orDisk }: Working, limitMs: number, onEnd: () => void): ProgressTimeout {
+export function timeoutExtendedWhileBusy(
+  { pids, orDisk }: Working,
+  limitMs: number,
+  onEnd: () => void,
+): ProgressTimeout {
   const states = orDisk ? ['R', 'D'] : ['R'];
   const isSlow = () => {
-    const isOneSlow = pids.some((pid) => states.includes(parseProcessStat(readProc(`${pid}/stat`))?.state ?? ''));
+    const isOneSlow = pids.some((pid) => states.includes(parseProcessStat(readProcFile(`${pid}/stat`))?.state ?? ''));
     hasStretched ||= isOneSlow;
     return isOneSlow;
   };
@@ -35,7 +39,7 @@ export function timeoutWhileBusy({ pids, orDisk }: Working, limitMs: number, onE
 }
 
 /** Whether a wait was stretched since the last call. */
-export function takeSlowWaitFlag(): boolean {
+export function takeTimeoutExtendedFlag(): boolean {
   const was = hasStretched;
   hasStretched = false;
   return was;
@@ -48,7 +52,7 @@ export async function pollUntil(
   working: Working = { pids: [] },
 ): Promise<boolean> {
   const late = new AbortController();
-  const patience = timeoutWhileBusy(working, limitMs, () => late.abort());
+  const patience = timeoutExtendedWhileBusy(working, limitMs, () => late.abort());
   try {
     for (; !isDone(); await pause(POLL_MS)) if (late.signal.aborted) return false;
     return true;
@@ -65,7 +69,7 @@ export function cpuSecondsOf(pid: number): number | null {
 
 /** NaN: unknown. */
 function cpuTicksOf(pid: number): number {
-  const stat = readProc(`${pid}/stat`);
+  const stat = readProcFile(`${pid}/stat`);
   // The second field, the name in parentheses, may contain spaces; utime and stime are the 14th and 15th.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return Number(fields[11]) + Number(fields[12]);

@@ -9,25 +9,25 @@ import type { CallError } from '../../shared/contract/calls/admin.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { callSupervisor, type SupervisorCall, type SupervisorStatus } from '../supervisor/control.ts';
-import { launchRelease, programId, readLaunchConfig, supervisorArguments } from '../supervisor/launch.ts';
+import { launchRelease, launchProgramIdOf, readLaunchConfig, supervisorArguments } from '../supervisor/launch.ts';
 import { appendSupervisorLine, logLineMessage, openLogFile } from '../supervisor/node-log.ts';
 import {
   currentBootId,
-  hasExited,
+  hasProcessExited,
   identifyProcess,
-  isAlive,
+  isSameProcessAlive,
   type ProcessIdentity,
   signalProcess,
 } from '../supervisor/process-identity.ts';
-import { findNodeProcess, findRecordedProcess, readPidFile, removePidFile } from '../supervisor/run-records.ts';
-import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import { findNodeProcess, findProcessByPidFile, readPidFile, removePidFile } from '../supervisor/run-records.ts';
+import { CallFailedError, callFailedError } from '../supervisor/socket-call.ts';
 import { ALREADY_SUPERVISED_EXIT_CODE } from '../supervisor/supervise.ts';
 import { probeAdminSocket, STILL_LOADING_MESSAGE, unknownServiceState } from './answering.ts';
 import { cgroupsOf } from './lifetime.ts';
 import { agentTimeoutsMs } from './limits.ts';
 import { pageOfLogFile } from './log-file-pages.ts';
 import { tailLogFile } from './log-tail.ts';
-import type { SupervisedFolder } from './node-folders.ts';
+import type { SupervisedNodeFolder } from './node-folders.ts';
 import type { NodeService } from './node-service.ts';
 import { isUsingCpu, pollUntil } from './still-working.ts';
 import { runSystemctl } from './systemctl.ts';
@@ -38,7 +38,7 @@ const POLL_MS = 25;
 const REASON_LINES = 12;
 const SUPERVISOR_LEFT = 'its supervisor exited in the meantime: someone else stopped it';
 
-export function supervisedService(folder: SupervisedFolder): NodeService {
+export function supervisedService(folder: SupervisedNodeFolder): NodeService {
   return {
     state: (timeoutMs) => serviceState(folder, timeoutMs),
     start: () => startNode(folder),
@@ -51,7 +51,7 @@ export function supervisedService(folder: SupervisedFolder): NodeService {
 }
 
 /** The supervisor's answer; null when there is no supervisor. */
-async function askIfThere<C extends SupervisorCall>(folder: SupervisedFolder, call: C, timeoutMs: number) {
+async function askIfThere<C extends SupervisorCall>(folder: SupervisedNodeFolder, call: C, timeoutMs: number) {
   try {
     return await callSupervisor(folder.supervisorSocket, call, timeoutMs);
   } catch (error) {
@@ -60,7 +60,7 @@ async function askIfThere<C extends SupervisorCall>(folder: SupervisedFolder, ca
   }
 }
 
-async function serviceState(folder: SupervisedFolder, timeoutMs = agentTimeoutsMs.answer): Promise<ServiceState> {
+async function serviceState(folder: SupervisedNodeFolder, timeoutMs = agentTimeoutsMs.answer): Promise<ServiceState> {
   try {
     const status = await askIfThere(folder, 'status', timeoutMs);
     if (status?.triedAfter?.systemError && (await probeAdminSocket(folder))?.starting !== null) {
@@ -73,15 +73,15 @@ async function serviceState(folder: SupervisedFolder, timeoutMs = agentTimeoutsM
   }
 }
 
-function stateOfStatus(folder: SupervisedFolder, status: SupervisorStatus): ServiceState {
+function stateOfStatus(folder: SupervisedNodeFolder, status: SupervisorStatus): ServiceState {
   const state = status.state === 'stopping' ? (status.node ? 'running' : 'stopped') : status.state;
   const { restarts, reason, exitReason, systemError } = status;
   return { nodeId: folder.nodeId, state, pid: status.node?.pid ?? null, restarts, reason, exitReason, systemError };
 }
 
-async function stateWithoutSupervisor(folder: SupervisedFolder): Promise<ServiceState> {
+async function stateWithoutSupervisor(folder: SupervisedNodeFolder): Promise<ServiceState> {
   const absent = { nodeId: folder.nodeId, pid: null, restarts: 0 };
-  const node = await findRecordedProcess(folder.nodeDir, 'node');
+  const node = await findProcessByPidFile(folder.nodeDir, 'node');
   if (node) {
     const reason =
       'its supervisor is gone, so it would not be restarted automatically; "start" creates a new supervisor';
@@ -91,13 +91,13 @@ async function stateWithoutSupervisor(folder: SupervisedFolder): Promise<Service
   if (misplaced !== null) return { ...absent, state: 'failed', reason: misplaced, exitReason: 'badConfig' };
   const supervisor = await readPidFile(folder.nodeDir, 'supervisor');
   // A supervisor records its pid before it listens, and removes the record after it has closed its socket.
-  if (!supervisor || !hasExited(supervisor)) return { ...absent, state: 'stopped', reason: null };
+  if (!supervisor || !hasProcessExited(supervisor)) return { ...absent, state: 'stopped', reason: null };
   const why = supervisor.bootId === currentBootId() ? 'its supervisor was killed' : 'the host was restarted';
   return { ...absent, state: 'failed', reason: `${why} without the node having been stopped; start it again` };
 }
 
 /** The paths in the launch file are absolute. null: the runtime is there, or the file cannot be read. */
-function whyMisplaced({ nodeDir }: SupervisedFolder): string | null {
+function whyMisplaced({ nodeDir }: SupervisedNodeFolder): string | null {
   let runtime: string;
   try {
     ({ runtime } = readLaunchConfig(nodeDir));
@@ -112,19 +112,19 @@ function isFailing({ state, isFailing }: SupervisorStatus): boolean {
   return state === 'failed' || (state === 'restarting' && isFailing);
 }
 
-async function startNode(folder: SupervisedFolder): Promise<ServiceState> {
+async function startNode(folder: SupervisedNodeFolder): Promise<ServiceState> {
   const status = await askIfThere(folder, 'status', agentTimeoutsMs.answer);
   if (status && isFailing(status)) return restartNode(folder);
   return waitUntilAnswering(folder, status ? () => SUPERVISOR_LEFT : await startSupervisor(folder));
 }
 
 /** True if the supervisor was started before the node had a unit. It may then end with the session that started it. */
-async function runsBesideUnit({ userUnit, nodeDir }: SupervisedFolder): Promise<boolean> {
-  const supervisor = userUnit === null ? null : await findRecordedProcess(nodeDir, 'supervisor');
+async function runsBesideUnit({ userUnit, nodeDir }: SupervisedNodeFolder): Promise<boolean> {
+  const supervisor = userUnit === null ? null : await findProcessByPidFile(nodeDir, 'supervisor');
   return supervisor !== null && !(await cgroupsOf(supervisor.pid)).includes(`/${userUnit}`);
 }
 
-async function restartNode(folder: SupervisedFolder): Promise<ServiceState> {
+async function restartNode(folder: SupervisedNodeFolder): Promise<ServiceState> {
   if (await runsBesideUnit(folder)) await stopNode(folder);
   await endOutdatedSupervisor(folder);
   await superviseOrphan(folder);
@@ -136,10 +136,10 @@ async function restartNode(folder: SupervisedFolder): Promise<ServiceState> {
  * Kills a supervisor whose release or runtime differs from the one that the node will use next. SIGKILL leaves the node
  * running, so the node stays up if this agent loses its session before the next supervisor has taken over.
  */
-async function endOutdatedSupervisor(folder: SupervisedFolder): Promise<void> {
+async function endOutdatedSupervisor(folder: SupervisedNodeFolder): Promise<void> {
   const status = await askIfThere(folder, 'status', agentTimeoutsMs.answer);
   if (status === null || status.state === 'stopping') return;
-  const wanted = programId(readLaunchConfig(folder.nodeDir));
+  const wanted = launchProgramIdOf(readLaunchConfig(folder.nodeDir));
   const supervisor = identifyProcess(status.supervisorPid);
   if (wanted === undefined || wanted === status.programId || supervisor === null) return;
   appendSupervisorLine(folder.logPath, 'info', `replacing the supervisor with ${wanted}`);
@@ -150,7 +150,7 @@ async function endOutdatedSupervisor(folder: SupervisedFolder): Promise<void> {
     const answer = await askIfThere(folder, 'status', agentTimeoutsMs.answerInSample).catch(() => status);
     if (answer?.supervisorPid !== supervisor.pid) return;
     if (performance.now() > deadline)
-      throw failCall(
+      throw callFailedError(
         'timeout',
         `the supervisor (pid ${supervisor.pid}) of ${folder.nodeId} did not exit`,
         'restart the node again',
@@ -160,7 +160,7 @@ async function endOutdatedSupervisor(folder: SupervisedFolder): Promise<void> {
 }
 
 /** Starts a supervisor for a node that runs without one, and waits until it has adopted the node. */
-async function superviseOrphan(folder: SupervisedFolder): Promise<void> {
+async function superviseOrphan(folder: SupervisedNodeFolder): Promise<void> {
   if ((await askIfThere(folder, 'status', agentTimeoutsMs.answer)) || !(await findNodeProcess(folder.nodeDir))) return;
   const whyNoSupervisor = await startSupervisor(folder);
   const deadline = performance.now() + agentTimeoutsMs.start;
@@ -174,7 +174,7 @@ async function superviseOrphan(folder: SupervisedFolder): Promise<void> {
 }
 
 /** Returns a function that says why the supervisor could not be started, or null while no failure is known. */
-async function startSupervisor(folder: SupervisedFolder): Promise<() => string | null> {
+async function startSupervisor(folder: SupervisedNodeFolder): Promise<() => string | null> {
   const misplaced = whyMisplaced(folder);
   if (misplaced !== null)
     throw new CallFailedError({
@@ -189,7 +189,7 @@ async function startSupervisor(folder: SupervisedFolder): Promise<() => string |
  * Returns false if there is no user unit or the login's service manager cannot start it. The node still runs then,
  * until the host reboots.
  */
-async function startUserUnit({ userUnit, logPath }: SupervisedFolder): Promise<boolean> {
+async function startUserUnit({ userUnit, logPath }: SupervisedNodeFolder): Promise<boolean> {
   if (userUnit === null) return false;
   const ask = (words: readonly string[]) =>
     runSystemctl({ scope: 'user', arguments: words, timeoutMs: agentTimeoutsMs.answer });
@@ -204,7 +204,7 @@ async function startUserUnit({ userUnit, logPath }: SupervisedFolder): Promise<b
   }
 }
 
-function spawnSupervisor(folder: SupervisedFolder): () => string | null {
+function spawnSupervisor(folder: SupervisedNodeFolder): () => string | null {
   let why: string | null = null;
   const output = openLogFile(folder.logPath);
   try {
@@ -235,7 +235,7 @@ function lateAsUnknown(error: unknown): undefined {
 }
 
 async function waitUntilAnswering(
-  folder: SupervisedFolder,
+  folder: SupervisedNodeFolder,
   whyNoSupervisor: () => string | null,
 ): Promise<ServiceState> {
   const deadline = performance.now() + agentTimeoutsMs.start;
@@ -270,7 +270,7 @@ async function waitUntilAnswering(
 }
 
 async function startFailure(
-  folder: SupervisedFolder,
+  folder: SupervisedNodeFolder,
   why: string,
   facts: Pick<CallError, 'kind' | 'exitReason'>,
 ): Promise<CallFailedError> {
@@ -282,14 +282,14 @@ async function startFailure(
   return new CallFailedError({ ...facts, message, nextStep });
 }
 
-async function stopNode(folder: SupervisedFolder): Promise<ServiceState> {
+async function stopNode(folder: SupervisedNodeFolder): Promise<ServiceState> {
   const status = await askIfThere(folder, 'status', agentTimeoutsMs.answer);
   const supervisor = status
     ? identifyProcess(status.supervisorPid)
-    : await findRecordedProcess(folder.nodeDir, 'supervisor');
+    : await findProcessByPidFile(folder.nodeDir, 'supervisor');
   await askIfThere(folder, 'stop', agentTimeoutsMs.stop);
   if (supervisor && !(await endsWithin(supervisor, agentTimeoutsMs.stop))) {
-    throw failCall(
+    throw callFailedError(
       'timeout',
       `the supervisor (pid ${supervisor.pid}) of ${folder.nodeId} did not exit; check its state again`,
     );
@@ -300,27 +300,27 @@ async function stopNode(folder: SupervisedFolder): Promise<ServiceState> {
   return serviceState(folder);
 }
 
-async function endProcess(folder: SupervisedFolder, node: ProcessIdentity): Promise<void> {
+async function endProcess(folder: SupervisedNodeFolder, node: ProcessIdentity): Promise<void> {
   signalProcess(node, 'SIGTERM');
-  if (await pollUntil(() => !isAlive(node), agentTimeoutsMs.answer)) return;
+  if (await pollUntil(() => !isSameProcessAlive(node), agentTimeoutsMs.answer)) return;
   signalProcess(node, 'SIGKILL');
   if (await endsWithin(node, agentTimeoutsMs.answer)) return;
-  throw failCall(
+  throw callFailedError(
     'timeout',
     `node ${folder.nodeId} (pid ${node.pid}) is still running after SIGKILL: its disk may be hung`,
   );
 }
 
 function endsWithin(process: ProcessIdentity, timeoutMs: number): Promise<boolean> {
-  return pollUntil(() => !isAlive(process), timeoutMs, { pids: [process.pid] });
+  return pollUntil(() => !isSameProcessAlive(process), timeoutMs, { pids: [process.pid] });
 }
 
-async function killNode(folder: SupervisedFolder): Promise<{ killedPid: number }> {
+async function killNode(folder: SupervisedNodeFolder): Promise<{ killedPid: number }> {
   const killed = await askIfThere(folder, 'kill', agentTimeoutsMs.answer);
   if (killed) return killed;
   const node = await findNodeProcess(folder.nodeDir);
   if (!node || !signalProcess(node, 'SIGKILL')) {
-    throw failCall('notRunning', `node ${folder.nodeId} is not running`, 'start it first');
+    throw callFailedError('notRunning', `node ${folder.nodeId} is not running`, 'start it first');
   }
   return { killedPid: node.pid };
 }

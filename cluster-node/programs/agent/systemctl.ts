@@ -1,9 +1,9 @@
 /** Runs the host's systemctl with a timeout: a hanging service manager costs one answer, never the whole agent. */
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { execFile } from 'node:child_process';
-import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import { CallFailedError, callFailedError } from '../supervisor/socket-call.ts';
 import { agentTimeoutsMs } from './limits.ts';
-import { timeoutWhileBusy } from './still-working.ts';
+import { timeoutExtendedWhileBusy } from './still-working.ts';
 
 const MAX_OUTPUT_BYTES = 8 << 20;
 const SYSTEMD_PID = 1;
@@ -34,7 +34,7 @@ export function runSystemctl(call: SystemctlCall): Promise<string> {
       reject(error.killed === true ? tooLate(command, call.timeoutMs) : toolFailure(command, error, stderr));
     });
     const pids = call.timeoutMs > agentTimeoutsMs.answerInSample ? [child.pid, SYSTEMD_PID] : [];
-    const patience = timeoutWhileBusy({ pids }, call.timeoutMs, () => child.kill('SIGKILL'));
+    const patience = timeoutExtendedWhileBusy({ pids }, call.timeoutMs, () => child.kill('SIGKILL'));
   });
 }
 
@@ -45,7 +45,7 @@ function runtimeDir(): string {
 
 function tooLate(command: string, timeoutMs: number): CallFailedError {
   const message = `'${command}' did not finish within ${formatDuration(timeoutMs)}`;
-  return failCall('timeout', message, 'check the service manager on the host: systemctl status');
+  return callFailedError('timeout', message, 'check the service manager on the host: systemctl status');
 }
 
 function toolFailure(command: string, cause: Error & { code?: unknown }, stderr: string): CallFailedError {

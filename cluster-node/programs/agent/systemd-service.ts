@@ -9,23 +9,33 @@ import type { CallError } from '../../shared/contract/calls/admin.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
-import { announceKill } from '../../monitoring/recorder/exit-log.ts';
+import { recordRequestedKill } from '../../monitoring/recorder/exit-log.ts';
 import { logLineMessage } from '../supervisor/node-log.ts';
-import { identifyProcess, isAlive, type ProcessIdentity, signalProcess } from '../supervisor/process-identity.ts';
-import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import {
+  identifyProcess,
+  isSameProcessAlive,
+  type ProcessIdentity,
+  signalProcess,
+} from '../supervisor/process-identity.ts';
+import { CallFailedError, callFailedError } from '../supervisor/socket-call.ts';
 import { probeAdminSocket, STILL_LOADING_MESSAGE, unknownServiceState } from './answering.ts';
 import { singleFlight, withTimeout } from '../../server/process/bounded.ts';
 import { pageOfJournal, tailJournal } from './journal-pages.ts';
 import { agentTimeoutsMs } from './limits.ts';
-import type { UnitFolder } from './node-folders.ts';
+import type { SystemdNodeFolder } from './node-folders.ts';
 import type { NodeService } from './node-service.ts';
 import { isUsingCpu } from './still-working.ts';
 import { runSystemctl } from './systemctl.ts';
-import { parseUnitStatus, UNIT_PROPERTIES, serviceStateOf, type UnitStatus } from './unit-status.ts';
-import type { LogEntry } from '../../shared/contract/calls/log-page.ts';
-import { lastExitIn } from './logged-exits.ts';
-import { describeExitReason, readLastRun } from '../../monitoring/recorder/last-run.ts';
-import { RESTART_ATTEMPT_MS } from '../supervisor/restart-policy.ts';
+import {
+  parseSystemdUnitStatus,
+  SYSTEMD_UNIT_PROPERTIES,
+  serviceStateOf,
+  type SystemdUnitStatus,
+} from './unit-status.ts';
+import type { ProcessLogEntry } from '../../shared/contract/calls/log-page.ts';
+import { lastExitInLog } from './logged-exits.ts';
+import { describeExitReason, readLastNodeRunEnd } from '../../monitoring/recorder/last-run.ts';
+import { MAX_RESTART_ATTEMPT_MS } from '../supervisor/restart-policy.ts';
 
 /** A node counts as failing once systemd has restarted it this many times since the start request. */
 const FAILING_RESTARTS = 3;
@@ -41,7 +51,7 @@ const REASON_LINES = 5;
 const EXIT_LINES = 30;
 const FAILURE_LINES = 12;
 
-export function systemdService(folder: UnitFolder): NodeService {
+export function systemdService(folder: SystemdNodeFolder): NodeService {
   return {
     state: (timeoutMs) => serviceState(folder, timeoutMs),
     start: () => startNode(folder),
@@ -66,9 +76,9 @@ const running = new Map<string, SeenRunning>();
 /** Units last seen between two start attempts. systemd forgets how a run ended as soon as it starts the next. */
 const failing = new Map<string, Omit<SeenRunning, 'process'>>();
 
-async function serviceState(folder: UnitFolder, timeoutMs = agentTimeoutsMs.answer): Promise<ServiceState> {
+async function serviceState(folder: SystemdNodeFolder, timeoutMs = agentTimeoutsMs.answer): Promise<ServiceState> {
   const known = running.get(folder.unit);
-  if (known && performance.now() - known.atMs < ASK_OF_RUNNING_INTERVAL_MS && isAlive(known.process))
+  if (known && performance.now() - known.atMs < ASK_OF_RUNNING_INTERVAL_MS && isSameProcessAlive(known.process))
     return known.state;
   running.delete(folder.unit);
   try {
@@ -78,7 +88,7 @@ async function serviceState(folder: UnitFolder, timeoutMs = agentTimeoutsMs.answ
     if (process !== null) running.set(folder.unit, { process, state, atMs: performance.now() });
     const failed = failing.get(folder.unit);
     const isNextTry = status.state === 'starting' && status.restarts > 1;
-    if (isNextTry && failed && performance.now() - failed.atMs < RESTART_ATTEMPT_MS) return failed.state;
+    if (isNextTry && failed && performance.now() - failed.atMs < MAX_RESTART_ATTEMPT_MS) return failed.state;
     failing.delete(folder.unit);
     if (isNextTry) return { ...state, ...(await whyTriedAgain(folder, status)) };
     if (status.state !== 'failed' && status.state !== 'restarting') return state;
@@ -90,9 +100,9 @@ async function serviceState(folder: UnitFolder, timeoutMs = agentTimeoutsMs.answ
   }
 }
 
-async function showUnit({ unit }: UnitFolder, timeoutMs: number): Promise<UnitStatus> {
-  const shown = ['show', '--property', UNIT_PROPERTIES, unit];
-  return parseUnitStatus(await systemctl(shown, timeoutMs));
+async function showUnit({ unit }: SystemdNodeFolder, timeoutMs: number): Promise<SystemdUnitStatus> {
+  const shown = ['show', '--property', SYSTEMD_UNIT_PROPERTIES, unit];
+  return parseSystemdUnitStatus(await systemctl(shown, timeoutMs));
 }
 
 function systemctl(words: readonly string[], timeoutMs: number): Promise<string> {
@@ -100,9 +110,12 @@ function systemctl(words: readonly string[], timeoutMs: number): Promise<string>
 }
 
 /** The end of each unit's journal. It changes little within one state of a run, but is requested every second. */
-const tails = new Map<string, { readonly of: string; readonly entries: readonly LogEntry[] }>();
+const tails = new Map<string, { readonly of: string; readonly entries: readonly ProcessLogEntry[] }>();
 
-async function tailOf({ unit }: UnitFolder, { state, invocation }: UnitStatus): Promise<readonly LogEntry[]> {
+async function tailOf(
+  { unit }: SystemdNodeFolder,
+  { state, invocation }: SystemdUnitStatus,
+): Promise<readonly ProcessLogEntry[]> {
   const of = `${invocation} ${state}`;
   const known = tails.get(unit);
   if (known?.of === of) return known.entries;
@@ -114,9 +127,9 @@ async function tailOf({ unit }: UnitFolder, { state, invocation }: UnitStatus): 
   return entries;
 }
 
-async function whyDown(folder: UnitFolder, status: UnitStatus): Promise<Partial<ServiceState>> {
+async function whyDown(folder: SystemdNodeFolder, status: SystemdUnitStatus): Promise<Partial<ServiceState>> {
   const entries = await tailOf(folder, status);
-  const exit = lastExitIn(entries);
+  const exit = lastExitInLog(entries);
   const forMemory = status.exitReason === 'signal' ? await endForMemory(folder) : null;
   return {
     ...forMemory,
@@ -129,7 +142,9 @@ async function whyDown(folder: UnitFolder, status: UnitStatus): Promise<Partial<
 }
 
 /** Checks the flight record for an out-of-memory kill. systemd detects those only with cgroup v2, which RHEL 8 does not use. */
-async function endForMemory({ dataDir }: UnitFolder): Promise<Pick<ServiceState, 'reason' | 'exitReason'> | null> {
+async function endForMemory({
+  dataDir,
+}: SystemdNodeFolder): Promise<Pick<ServiceState, 'reason' | 'exitReason'> | null> {
   const end = await withTimeout(lastRunIn(dataDir), agentTimeoutsMs.diskInSample, null);
   return end?.dataDir === dataDir && end.way === 'outOfMemory'
     ? { reason: `the node ${end.text}`, exitReason: end.way }
@@ -138,13 +153,14 @@ async function endForMemory({ dataDir }: UnitFolder): Promise<Pick<ServiceState,
 
 const lastRunIn = singleFlight(async (dataDir: string) => ({
   dataDir,
-  ...(await readLastRun(dataDir).catch(() => null)),
+  ...(await readLastNodeRunEnd(dataDir).catch(() => null)),
 }));
 
 /** Reads from the journal why the unit restarted, if the agent missed the gap between two attempts. Empty: no recent failure. */
-async function whyTriedAgain(folder: UnitFolder, status: UnitStatus): Promise<Partial<ServiceState>> {
-  const exit = lastExitIn(await tailOf(folder, status));
-  if (exit === undefined || exit.exitReason === 'stopped' || Date.now() - exit.atUnixMs > RESTART_ATTEMPT_MS) return {};
+async function whyTriedAgain(folder: SystemdNodeFolder, status: SystemdUnitStatus): Promise<Partial<ServiceState>> {
+  const exit = lastExitInLog(await tailOf(folder, status));
+  if (exit === undefined || exit.exitReason === 'stopped' || Date.now() - exit.atUnixMs > MAX_RESTART_ATTEMPT_MS)
+    return {};
   const { exitReason, systemError } = exit;
   return {
     state: 'restarting',
@@ -155,14 +171,14 @@ async function whyTriedAgain(folder: UnitFolder, status: UnitStatus): Promise<Pa
   };
 }
 
-async function startNode(folder: UnitFolder): Promise<ServiceState> {
+async function startNode(folder: SystemdNodeFolder): Promise<ServiceState> {
   const before = await showUnit(folder, agentTimeoutsMs.answer);
   await takeUpAgain(folder, before);
   await ask('start', folder);
   return waitUntilAnswering(folder, { restarts: before.state === 'running' ? before.restarts : 0, endedLife: null });
 }
 
-async function restartNode(folder: UnitFolder): Promise<ServiceState> {
+async function restartNode(folder: SystemdNodeFolder): Promise<ServiceState> {
   const before = await showUnit(folder, agentTimeoutsMs.answer);
   await takeUpAgain(folder, before);
   await ask('restart', folder);
@@ -170,13 +186,14 @@ async function restartNode(folder: UnitFolder): Promise<ServiceState> {
 }
 
 /** Clears the unit's failure count, since an operator requested this start. */
-async function takeUpAgain(folder: UnitFolder, { state }: UnitStatus): Promise<void> {
-  if (state === 'absent') throw failCall('failed', `systemd has no unit ${folder.unit}`, 'provision the node again');
+async function takeUpAgain(folder: SystemdNodeFolder, { state }: SystemdUnitStatus): Promise<void> {
+  if (state === 'absent')
+    throw callFailedError('failed', `systemd has no unit ${folder.unit}`, 'provision the node again');
   if (state === 'failed' || state === 'restarting') await ask('reset-failed', folder);
 }
 
 /** Returns when systemd has queued the request. */
-async function ask(verb: 'start' | 'restart' | 'reset-failed', { unit }: UnitFolder): Promise<void> {
+async function ask(verb: 'start' | 'restart' | 'reset-failed', { unit }: SystemdNodeFolder): Promise<void> {
   running.delete(unit);
   const words = verb === 'reset-failed' ? [verb, unit] : [verb, '--no-block', unit];
   await systemctl(words, agentTimeoutsMs.answer);
@@ -188,7 +205,7 @@ interface Before {
   readonly endedLife: string | null;
 }
 
-async function waitUntilAnswering(folder: UnitFolder, before: Before): Promise<ServiceState> {
+async function waitUntilAnswering(folder: SystemdNodeFolder, before: Before): Promise<ServiceState> {
   const deadline = performance.now() + agentTimeoutsMs.start;
   let firstPid: number | null = null;
   for (;;) {
@@ -223,18 +240,18 @@ async function waitUntilAnswering(folder: UnitFolder, before: Before): Promise<S
 }
 
 /** Waits until the node answers, or until it is time to poll systemd again. */
-async function untilAnswering(folder: UnitFolder): Promise<void> {
+async function untilAnswering(folder: SystemdNodeFolder): Promise<void> {
   const until = performance.now() + ASK_WHILE_STARTING_INTERVAL_MS;
   do await pause(ASK_NODE_INTERVAL_MS);
   while ((await probeAdminSocket(folder))?.starting !== null && performance.now() < until);
 }
 
-function whyFailing({ reason, restarts }: UnitStatus, failedAgain: boolean): string {
+function whyFailing({ reason, restarts }: SystemdUnitStatus, failedAgain: boolean): string {
   const why = reason ?? 'for an unknown reason';
   return failedAgain ? `${why}; systemd has restarted it ${restarts} times in a row and keeps trying` : why;
 }
 
-async function startFailure(folder: UnitFolder, why: string, facts: Pick<CallError, 'kind' | 'exitReason'>) {
+async function startFailure(folder: SystemdNodeFolder, why: string, facts: Pick<CallError, 'kind' | 'exitReason'>) {
   const lines = await tailJournal(folder.unit, FAILURE_LINES).catch(() => []);
   const message = [
     `node ${folder.nodeId} did not start: ${why}`,
@@ -245,7 +262,7 @@ async function startFailure(folder: UnitFolder, why: string, facts: Pick<CallErr
   return new CallFailedError({ ...facts, message, nextStep });
 }
 
-async function stopNode(folder: UnitFolder): Promise<ServiceState> {
+async function stopNode(folder: SystemdNodeFolder): Promise<ServiceState> {
   const { unit } = folder;
   if ((await showUnit(folder, agentTimeoutsMs.answer)).state !== 'absent') {
     await systemctl(['stop', unit], agentTimeoutsMs.stop);
@@ -255,12 +272,12 @@ async function stopNode(folder: UnitFolder): Promise<ServiceState> {
   return serviceState(folder);
 }
 
-async function killNode(folder: UnitFolder): Promise<{ killedPid: number }> {
+async function killNode(folder: SystemdNodeFolder): Promise<{ killedPid: number }> {
   const { mainPid } = await showUnit(folder, agentTimeoutsMs.answer);
   const node = mainPid === null ? null : identifyProcess(mainPid);
-  if (node) announceKill(join(dirname(folder.downtimePath), nodeLayout.exits));
+  if (node) recordRequestedKill(join(dirname(folder.downtimePath), nodeLayout.exits));
   if (!node || !signalProcess(node, 'SIGKILL')) {
-    throw failCall('notRunning', `node ${folder.nodeId} is not running`, 'start it first');
+    throw callFailedError('notRunning', `node ${folder.nodeId} is not running`, 'start it first');
   }
   return { killedPid: node.pid };
 }

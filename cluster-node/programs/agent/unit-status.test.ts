@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseUnitStatus, serviceStateOf } from './unit-status.ts';
+import { parseSystemdUnitStatus, serviceStateOf } from './unit-status.ts';
 
 const unit = 'synod-n-aaaaaaaa.service';
 
@@ -23,7 +23,7 @@ function shown(change: Record<string, string | number>): string {
 }
 
 const state = (change: Record<string, string | number>) =>
-  serviceStateOf('n-aaaaaaaa', unit, parseUnitStatus(shown(change)));
+  serviceStateOf('n-aaaaaaaa', unit, parseSystemdUnitStatus(shown(change)));
 
 it('shows a node that answers', () => {
   const running = { nodeId: 'n-aaaaaaaa', state: 'running', pid: 412, restarts: 2, reason: null };
@@ -77,8 +77,8 @@ it('tells a stopped node from one that systemd does not know', () => {
 });
 
 it('does not take silence for a stopped node', () => {
-  expect(() => parseUnitStatus('')).toThrow(/did not report/);
-  expect(() => parseUnitStatus('MainPID=0\nLoadState=loaded\n')).toThrow(/did not report/);
+  expect(() => parseSystemdUnitStatus('')).toThrow(/did not report/);
+  expect(() => parseSystemdUnitStatus('MainPID=0\nLoadState=loaded\n')).toThrow(/did not report/);
 });
 
 it.each([

@@ -2,8 +2,8 @@
 import { constants } from 'node:os';
 import { type ExitReason, exitReasonOf, noRestartExitCodes } from '../../shared/contract/common/exit-codes.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
-import { describeExit, whyLeftDown } from '../supervisor/restart-policy.ts';
-import { failCall } from '../supervisor/socket-call.ts';
+import { describeExit, describeNoRestartReason } from '../supervisor/restart-policy.ts';
+import { callFailedError } from '../supervisor/socket-call.ts';
 
 /** Unit properties, described in org.freedesktop.systemd1(5). */
 const properties = [
@@ -19,9 +19,9 @@ const properties = [
   'InvocationID',
 ] as const;
 type Property = (typeof properties)[number];
-export const UNIT_PROPERTIES = properties.join(',');
+export const SYSTEMD_UNIT_PROPERTIES = properties.join(',');
 
-export interface UnitStatus {
+export interface SystemdUnitStatus {
   readonly state: 'absent' | 'stopped' | 'starting' | 'running' | 'stopping' | 'restarting' | 'failed';
   readonly mainPid: number | null;
   readonly restarts: number;
@@ -36,11 +36,11 @@ export interface UnitStatus {
  * `text` is what `systemctl show -p …` wrote about one unit. Throws CallFailedError if it does not give the unit's
  * state, which must not be mistaken for a stopped unit.
  */
-export function parseUnitStatus(text: string): UnitStatus {
+export function parseSystemdUnitStatus(text: string): SystemdUnitStatus {
   const shown = new Map(text.split('\n').map((line) => [line.slice(0, line.indexOf('=')), afterEqual(line)]));
   const of = (property: Property): string => shown.get(property) ?? '';
   if (of('ActiveState') === '' || of('LoadState') === '')
-    throw failCall('failed', `systemctl did not report the state of the unit: '${text.slice(0, 200)}'`);
+    throw callFailedError('failed', `systemctl did not report the state of the unit: '${text.slice(0, 200)}'`);
   const state = stateOf(of);
   const mainPid = Number(of('MainPID')) || null;
   const [exitReason, why] = state === 'failed' || state === 'restarting' ? whyDown(of) : [];
@@ -60,7 +60,7 @@ function afterEqual(line: string): string {
   return line.slice(line.indexOf('=') + 1);
 }
 
-function stateOf(of: Shown): UnitStatus['state'] {
+function stateOf(of: Shown): SystemdUnitStatus['state'] {
   const sub = of('SubState');
   // Since systemd 254, this also matches "auto-restart-queued" and the brief "failed-before-auto-restart".
   if (sub.includes('auto-restart')) return 'restarting';
@@ -104,7 +104,7 @@ function whyDown(of: Shown): Down {
 }
 
 /** Reads one of systemd's own lines in the unit's journal. null: the line reports no exit with an error. */
-export function exitInJournal(line: string): ExitReason | null {
+export function exitReasonInJournalLine(line: string): ExitReason | null {
   const code = /: Main process exited, code=exited, status=(\d+)/.exec(line)?.[1];
   if (code !== undefined) return whyExited(Number(code))[0];
   if (/: Watchdog timeout /.test(line)) return 'watchdog';
@@ -128,7 +128,7 @@ function whyExited(code: number | null): Down {
     ];
   const exit = { code, signal: null };
   const isFutile = code !== null && noRestartExitCodes.has(code);
-  return [exitReasonOf(exit), describeExit(exit) + (isFutile ? whyLeftDown(code) : '')];
+  return [exitReasonOf(exit), describeExit(exit) + (isFutile ? describeNoRestartReason(code) : '')];
 }
 
 const bySystemdCode: Readonly<Record<number, string>> = {
@@ -137,7 +137,7 @@ const bySystemdCode: Readonly<Record<number, string>> = {
   226: 'a directory named in the unit does not exist: is the data disk mounted?',
 };
 
-export function serviceStateOf(nodeId: string, unit: string, status: UnitStatus): ServiceState {
+export function serviceStateOf(nodeId: string, unit: string, status: SystemdUnitStatus): ServiceState {
   const { restarts, mainPid: pid, reason, exitReason } = status;
   switch (status.state) {
     case 'absent':

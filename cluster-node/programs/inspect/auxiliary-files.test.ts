@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { checkFileType, checkFileTypes } from '../../storage/folder-check.ts';
-import { encodeKnownDisks, encodeQuarantine, type Quarantine } from '../../storage/notes.ts';
+import { encodePeerDisks, encodeQuarantine, type Quarantine } from '../../storage/notes.ts';
 import { openSnapshotStore } from '../../storage/snapshot-store.ts';
-import { openStorage } from '../../storage/storage.ts';
-import { formatInspectReport, runInspect } from './command.ts';
-import { inspectData } from './inspect.ts';
+import { openNodeStorage } from '../../storage/storage.ts';
+import { formatDataFolderReport, runInspectCommand } from './command.ts';
+import { inspectDataFolder } from './inspect.ts';
 
 let folder: string;
 let dataDir: string;
@@ -18,7 +18,7 @@ beforeEach(async () => {
   dataDir = join(folder, 'data');
   const identity = { clusterId, nodeId: 'n-test0001', memberSlot: 1 };
   const events = { onDurable: () => {}, onStalled: () => {}, onFatal: () => {} };
-  await (await openStorage({ dataDir, firstStartPath: join(folder, 'born.json'), identity, events })).close();
+  await (await openNodeStorage({ dataDir, firstStartPath: join(folder, 'born.json'), identity, events })).close();
   await snapshot(1024);
   await snapshot(2048);
 });
@@ -29,7 +29,7 @@ async function snapshot(slot: number, ofCluster = clusterId): Promise<void> {
   await store.write({ slot, configuration: Uint8Array.of(2), chunks: [Buffer.alloc(100_000, `slot ${slot}`)] });
 }
 
-const inspect = () => inspectData(dataDir, null);
+const inspect = () => inspectDataFolder(dataDir, null);
 const fileOf = (slot: number) => `snapshots/${String(slot).padStart(16, '0')}.snapshot`;
 
 function flip(file: string, offset: number): void {
@@ -85,7 +85,7 @@ test('a snapshot on its way is listed and harms nothing', async () => {
 
 test('the note of the others’ disks is read and checked', async () => {
   const disk = { incarnation: '0123456789abcdef', syncedUpTo: 7 };
-  writeFileSync(join(dataDir, 'peers.json'), encodeKnownDisks({ 2: disk }));
+  writeFileSync(join(dataDir, 'peers.json'), encodePeerDisks({ 2: disk }));
   expect(await inspect()).toMatchObject({
     verdict: 'sound',
     knownDisks: { contents: { 2: disk }, damage: null },
@@ -133,7 +133,7 @@ test('a file that no node has made so large is not read', async () => {
 
 test('a path that is no folder is told as wrong use', async () => {
   for (const path of [join(folder, 'nowhere'), join(dataDir, 'superblock')])
-    await expect(runInspect(['--data', path])).rejects.toThrow(`--data ${path}: no such directory`);
+    await expect(runInspectCommand(['--data', path])).rejects.toThrow(`--data ${path}: no such directory`);
 });
 
 test('what goes while one looks is passed over, and a link that leads nowhere is not', () => {
@@ -152,7 +152,7 @@ test('what goes while one looks is passed over, and a link that leads nowhere is
 
 test('a folder of a node without its log says to replace the node, and one that is none does not', async () => {
   rmSync(join(dataDir, 'log'), { recursive: true });
-  const words = async () => formatInspectReport(await inspect(), null);
+  const words = async () => formatDataFolderReport(await inspect(), null);
   expect(await words()).toMatch(/superblock {4}4 of 4 copies intact[^]*verdict {7}refuses[^]*replace the node/);
   rmSync(join(dataDir, 'superblock'));
   const nobodys = await words();
@@ -161,6 +161,6 @@ test('a folder of a node without its log says to replace the node, and one that 
 });
 
 test('a note of known disks that names none is told as nobody met', async () => {
-  writeFileSync(join(dataDir, 'peers.json'), encodeKnownDisks({}));
-  expect(formatInspectReport(await inspect(), null)).toContain('known disks   no other member has connected yet');
+  writeFileSync(join(dataDir, 'peers.json'), encodePeerDisks({}));
+  expect(formatDataFolderReport(await inspect(), null)).toContain('known disks   no other member has connected yet');
 });

@@ -3,10 +3,10 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import { DataDamagedError } from '../../storage/errors.ts';
-import { KNOWN_DISKS_FILE } from '../../shared/contract/host/host-layout.ts';
+import { PEER_DISKS_FILE } from '../../shared/contract/host/host-layout.ts';
 import {
   type DisksByMember,
-  parseKnownDisks,
+  parsePeerDisks,
   parseQuarantine,
   QUARANTINE_FILE,
   type Quarantine,
@@ -55,7 +55,7 @@ export async function inspectAuxiliaryFiles(dataDir: string, clusterId: string |
   return {
     snapshots,
     incoming,
-    knownDisks: noteReport(join(dataDir, KNOWN_DISKS_FILE), parseKnownDisks),
+    knownDisks: noteReport(join(dataDir, PEER_DISKS_FILE), parsePeerDisks),
     quarantine: noteReport(join(dataDir, QUARANTINE_FILE), parseQuarantine),
   };
 }
@@ -72,7 +72,7 @@ export function auxiliaryFileProblems(
     troubles.push(
       `no intact snapshot reaches the log, which starts at slot ${firstSlot}: a snapshot is fetched from a peer`,
     );
-  if (knownDisks?.damage) troubles.push(`${KNOWN_DISKS_FILE} is damaged: it is rebuilt as the other members connect`);
+  if (knownDisks?.damage) troubles.push(`${PEER_DISKS_FILE} is damaged: it is rebuilt as the other members connect`);
   if (quarantine?.damage) troubles.push(`${QUARANTINE_FILE} is damaged: the state is fetched from a peer`);
   else if (quarantine?.contents?.isOver === false)
     troubles.push('the state was found to differ from the majority and will be rebuilt');

@@ -7,18 +7,18 @@ import { parseArgs } from 'node:util';
 import { formatBallot } from '../../shared/contract/cluster/ballot.ts';
 import { nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
 import {
-  type InspectReport,
-  inspectData,
+  type DataFolderReport,
+  inspectDataFolder,
   dataFolderOwnerPid,
-  type RecordRange,
-  type SegmentReport,
+  type LogRecordRange,
+  type LogSegmentReport,
 } from './inspect.ts';
-import { showRecording } from './recording.ts';
+import { renderFlightRecord } from './recording.ts';
 
 const exitCodes = { sound: 0, faulty: 1, refuses: nodeExitCodes.dataRefused } as const;
 const SHOWN_FAULTY = 20;
 
-export async function runInspect(argv: readonly string[]): Promise<number> {
+export async function runInspectCommand(argv: readonly string[]): Promise<number> {
   const options = {
     data: { type: 'string' },
     json: { type: 'boolean' },
@@ -32,16 +32,16 @@ export async function runInspect(argv: readonly string[]): Promise<number> {
   if (statSync(values.data, { throwIfNoEntry: false })?.isDirectory() !== true)
     throw new Error(`--data ${values.data}: no such directory`);
   if (values.recording) {
-    await print(await showRecording(values.data, values));
+    await print(await renderFlightRecord(values.data, values));
     return 0;
   }
   if (values.from !== undefined || values.to !== undefined) throw new Error('--from and --to need --recording');
   const records = values.records === undefined ? null : rangeOf(values.records);
   const owner = dataFolderOwnerPid(values.data);
-  const report = await inspectData(values.data, records);
+  const report = await inspectDataFolder(values.data, records);
   const output = values.json
     ? JSON.stringify({ ...report, isInUse: owner !== null }, null, 2)
-    : formatInspectReport(report, owner);
+    : formatDataFolderReport(report, owner);
   await print(output);
   return exitCodes[report.verdict];
 }
@@ -53,13 +53,13 @@ function print(output: string): Promise<unknown> {
   return new Promise((resolve) => process.stdout.write(`${output}\n`, resolve));
 }
 
-function rangeOf(text: string): RecordRange {
+function rangeOf(text: string): LogRecordRange {
   const match = /^(\d+)\.\.(\d+)$/.exec(text);
   if (match === null) throw new Error(`--records ${text}: expected two record numbers, FROM..TO`);
   return { from: Number(match[1]), upTo: Number(match[2]) };
 }
 
-export function formatInspectReport(report: InspectReport, owner: number | null): string {
+export function formatDataFolderReport(report: DataFolderReport, owner: number | null): string {
   const { superblock, mark, segments, snapshots, incoming, state, damages, faulty } = report;
   const lines = [`directory     ${report.dataDir}`];
   if (owner !== null)
@@ -112,7 +112,7 @@ export function formatInspectReport(report: InspectReport, owner: number | null)
   return lines.join('\n');
 }
 
-function describeKnownDisks({ knownDisks }: InspectReport): string {
+function describeKnownDisks({ knownDisks }: DataFolderReport): string {
   if (knownDisks === null) return 'no other member has connected yet';
   if (knownDisks.contents === null) return `damaged: ${knownDisks.damage}`;
   const disks = Object.entries(knownDisks.contents);
@@ -122,7 +122,7 @@ function describeKnownDisks({ knownDisks }: InspectReport): string {
   return disks.map(inWord).join(', ');
 }
 
-function describeQuarantine({ quarantine }: InspectReport): string {
+function describeQuarantine({ quarantine }: DataFolderReport): string {
   if (quarantine === null) return 'none';
   if (quarantine.contents === null) return `damaged: ${quarantine.damage}`;
   const { reason, atUnixMs, trustedUpTo, count, isOver } = quarantine.contents;
@@ -140,7 +140,7 @@ function segmentLine({
   records,
   slots,
   ballots,
-}: SegmentReport): string {
+}: LogSegmentReport): string {
   // Even an empty segment has a header.
   if (usedBytes === 0)
     return `  ${file}  ${sizeBytes} bytes, not read: records cannot be verified without the superblock`;

@@ -6,10 +6,15 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, s
 import { join } from 'node:path';
 import { DataMismatchError } from '../../storage/errors.ts';
 import { checkFileTypes } from '../../storage/folder-check.ts';
-import { LOG_FOLDER, SYNC_MARK_FILE, segmentFile, parseSegmentNumber } from '../../storage/log/commands.ts';
+import { LOG_FOLDER, SYNC_MARK_FILE, logSegmentPath, parseLogSegmentNumber } from '../../storage/log/commands.ts';
 import type { LogDamage } from '../../storage/log/damage.ts';
 import { decodeSyncMark, decodeSyncMarkSlots } from '../../storage/log/mark.ts';
-import { type RecordHeader, type RecordKind, recordKinds, saltOf } from '../../storage/log/record.ts';
+import {
+  type LogRecordHeader,
+  type LogRecordKind,
+  logRecordKinds,
+  logChecksumSaltOf,
+} from '../../storage/log/record.ts';
 import { type RecoveredLog, recoverLog } from '../../storage/log/scan.ts';
 import { scanSegment } from '../../storage/log/segment-scan.ts';
 import { productionLogSizes } from '../../storage/sizes.ts';
@@ -17,27 +22,27 @@ import { superblockCopies } from '../../shared/formats/superblock-format.ts';
 import { decodeSuperblock, type Superblock } from '../../storage/superblock.ts';
 import { type AuxiliaryFilesReport, inspectAuxiliaryFiles, auxiliaryFileProblems } from './auxiliary-files.ts';
 
-export interface SegmentReport {
+export interface LogSegmentReport {
   readonly file: string;
   readonly sizeBytes: number;
   readonly usedBytes: number;
   readonly firstRecord: number | null;
   readonly lastRecord: number | null;
-  readonly records: Readonly<Record<RecordKind, number>>;
+  readonly records: Readonly<Record<LogRecordKind, number>>;
   /** Range of the accepted records; null when there is none. */
   readonly slots: { readonly from: number; readonly upTo: number } | null;
   readonly ballots: { readonly from: number; readonly upTo: number } | null;
 }
 
-export interface RecordReport extends RecordHeader {
+export interface LogRecordReport extends LogRecordHeader {
   readonly isWhole: boolean;
 }
 
-export interface InspectReport extends AuxiliaryFilesReport {
+export interface DataFolderReport extends AuxiliaryFilesReport {
   readonly dataDir: string;
   readonly superblock: { readonly intactCopies: number; readonly contents: Superblock | null };
   readonly mark: { readonly slots: readonly (number | null)[]; readonly upTo: number | null };
-  readonly segments: readonly SegmentReport[];
+  readonly segments: readonly LogSegmentReport[];
   readonly state: {
     readonly promised: number;
     readonly decidedUpTo: number;
@@ -50,28 +55,28 @@ export interface InspectReport extends AuxiliaryFilesReport {
   readonly verdict: 'sound' | 'faulty' | 'refuses';
   readonly reason: string;
   /** The records that were requested by number. */
-  readonly records: readonly RecordReport[];
+  readonly records: readonly LogRecordReport[];
 }
 
-export interface RecordRange {
+export interface LogRecordRange {
   readonly from: number;
   readonly upTo: number;
 }
 
 /** `records`: which ones to list. Throws the system's error when the folder cannot be read. */
-export async function inspectData(dataDir: string, records: RecordRange | null): Promise<InspectReport> {
+export async function inspectDataFolder(dataDir: string, records: LogRecordRange | null): Promise<DataFolderReport> {
   const names = new Set(readdirSync(dataDir));
   const flaw = flawOf(dataDir);
   if (flaw !== null) return { dataDir, ...nothing, reason: flaw };
   const superblock = readIdentity(dataDir, names);
-  const salt = superblock.contents === null ? null : saltOf(superblock.contents.incarnation);
+  const salt = superblock.contents === null ? null : logChecksumSaltOf(superblock.contents.incarnation);
   const markFile = salt !== null && names.has(SYNC_MARK_FILE) ? readFileSync(join(dataDir, SYNC_MARK_FILE)) : null;
   const mark = markFile && salt !== null ? decodeSyncMark(markFile, salt) : null;
   const slots = markFile && salt !== null ? decodeSyncMarkSlots(markFile, salt) : [];
-  const numbers = names.has(LOG_FOLDER) ? readdirSync(join(dataDir, LOG_FOLDER)).map(parseSegmentNumber) : [];
+  const numbers = names.has(LOG_FOLDER) ? readdirSync(join(dataDir, LOG_FOLDER)).map(parseLogSegmentNumber) : [];
   const segments = numbers.filter((segment) => segment !== null).sort((left, right) => left - right);
-  const listed: RecordReport[] = [];
-  const onRecord = (record: RecordReport) => {
+  const listed: LogRecordReport[] = [];
+  const onRecord = (record: LogRecordReport) => {
     if (records && record.number >= records.from && record.number <= records.upTo) listed.push(record);
   };
   const reports = segments.map((segment) => segmentReport(dataDir, segment, { salt, onRecord }));
@@ -84,7 +89,7 @@ export async function inspectData(dataDir: string, records: RecordRange | null):
     ...beside,
     records: listed,
   };
-  const refused = (reason: string): InspectReport => ({
+  const refused = (reason: string): DataFolderReport => ({
     ...found,
     state: null,
     damages: [],
@@ -95,12 +100,12 @@ export async function inspectData(dataDir: string, records: RecordRange | null):
   if (salt === null) return refused(superblock.reason);
   if (mark === null)
     return refused(`${SYNC_MARK_FILE} is missing or damaged: the original length of the log is unknown`);
-  const read = (segment: number) => readFileSync(join(dataDir, segmentFile(segment)));
+  const read = (segment: number) => readFileSync(join(dataDir, logSegmentPath(segment)));
   const log = recoverLog({ segments, read }, { salt, mark, segmentBytes: productionLogSizes.segmentBytes });
   return { ...found, ...withTroubles(judge(log), auxiliaryFileProblems(beside, log.index.firstSlot)) };
 }
 
-type Judgement = Pick<InspectReport, 'state' | 'damages' | 'faulty' | 'verdict' | 'reason'>;
+type Judgement = Pick<DataFolderReport, 'state' | 'damages' | 'faulty' | 'verdict' | 'reason'>;
 
 function withTroubles(judgement: Judgement, troubles: readonly string[]): Judgement {
   if (judgement.verdict === 'refuses' || troubles.length === 0) return judgement;
@@ -118,7 +123,7 @@ function flawOf(dataDir: string): string | null {
   }
 }
 
-const nothing: Omit<InspectReport, 'dataDir' | 'reason'> = {
+const nothing: Omit<DataFolderReport, 'dataDir' | 'reason'> = {
   superblock: { intactCopies: 0, contents: null },
   mark: { slots: [], upTo: null },
   segments: [],
@@ -176,12 +181,15 @@ function readIdentity(dataDir: string, names: ReadonlySet<string>) {
 function segmentReport(
   dataDir: string,
   segment: number,
-  { salt, onRecord }: { readonly salt: number | null; readonly onRecord: (record: RecordReport) => void },
-): SegmentReport {
-  const file = segmentFile(segment);
+  { salt, onRecord }: { readonly salt: number | null; readonly onRecord: (record: LogRecordReport) => void },
+): LogSegmentReport {
+  const file = logSegmentPath(segment);
   const path = join(dataDir, file);
   const sizeBytes = statSync(path).size;
-  const records = Object.fromEntries(Object.keys(recordKinds).map((kind) => [kind, 0])) as Record<RecordKind, number>;
+  const records = Object.fromEntries(Object.keys(logRecordKinds).map((kind) => [kind, 0])) as Record<
+    LogRecordKind,
+    number
+  >;
   const numbers = new Range();
   const slots = new Range();
   const ballots = new Range();
@@ -224,7 +232,7 @@ class Range {
     this.#upTo = Math.max(this.#upTo, value);
   }
 
-  get ends(): RecordRange | null {
+  get ends(): LogRecordRange | null {
     return this.#upTo < this.#from ? null : { from: this.#from, upTo: this.#upTo };
   }
 }

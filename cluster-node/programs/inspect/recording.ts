@@ -1,6 +1,6 @@
 /** `inspect --recording`: the flight record of a data folder, a line for each sample and event. */
 import { type RecordedSample, unpackSample } from '../../shared/contract/calls/recording.ts';
-import { readRecording } from '../../monitoring/recorder/read.ts';
+import { readFlightRecord } from '../../monitoring/recorder/read.ts';
 
 interface Asked {
   readonly from?: string | undefined;
@@ -8,11 +8,11 @@ interface Asked {
   readonly json?: boolean | undefined;
 }
 
-export async function showRecording(dataDir: string, { from, to, json }: Asked): Promise<string> {
+export async function renderFlightRecord(dataDir: string, { from, to, json }: Asked): Promise<string> {
   const fromUnixMs = from === undefined ? 0 : timeOf('--from', from);
   const toUnixMs = to === undefined ? Number.POSITIVE_INFINITY : timeOf('--to', to);
   if (fromUnixMs > toUnixMs) throw new Error('--to is before --from');
-  const page = await readRecording(dataDir, { fromUnixMs, toUnixMs });
+  const page = await readFlightRecord(dataDir, { fromUnixMs, toUnixMs });
   const samples = page.samples
     .map((packed) => unpackSample(...packed))
     .filter(({ atUnixMs, spanMs }) => atUnixMs - spanMs <= toUnixMs);

@@ -8,7 +8,7 @@ import { syncFolder } from '../../storage/files.ts';
 import { SnapshotEncoder } from '../../storage/snapshot-file.ts';
 
 /** The file is durable when this resolves. */
-export async function writeSeedFile(
+export async function writeSeedSnapshot(
   view: MachineSnapshot,
   path: string,
 ): Promise<Omit<SalvagedSnapshot, 'revision' | 'keys'>> {

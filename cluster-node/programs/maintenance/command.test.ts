@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { runMaintenance } from './command.ts';
+import { runMaintenanceCommand } from './command.ts';
 
 it.each([
   [[], 'Specify enter or exit.'],
@@ -8,6 +8,6 @@ it.each([
 ])('says what is wrong with %j', async (argv, said) => {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   onTestFinished(() => write.mockRestore());
-  expect(await runMaintenance(argv)).toBe(2);
+  expect(await runMaintenanceCommand(argv)).toBe(2);
   expect(write).toHaveBeenCalledWith(expect.stringContaining(`${said}\nusage:`));
 });

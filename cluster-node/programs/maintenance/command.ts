@@ -13,10 +13,10 @@ import {
   acquireMaintenanceLocks,
 } from '../../shared/contract/services/host-locks.ts';
 import {
-  DEFAULT_MAINTENANCE_MS,
-  LOCK_CALL_TIMEOUT_MS,
-  type LockResult,
-  maintenanceBounds,
+  DEFAULT_MAINTENANCE_TTL_MS,
+  MAINTENANCE_CALL_TIMEOUT_MS,
+  type MaintenanceLockResult,
+  maintenanceTtlBounds,
   lockWaitBounds,
 } from '../../shared/contract/services/maintenance.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
@@ -26,7 +26,7 @@ const USAGE = `usage: synod-node maintenance enter [--for 1h] [--wait 0s] [--all
        synod-node maintenance exit [--wait 10m] [--force] [--place home|system]
 exit codes: 0 done, 1 a node cannot be queried, 2 usage error, 3 another host holds the maintenance lock, 4 not safe, 5 not caught up`;
 
-const exitCodes: Readonly<Record<LockResult['kind'] | 'wrongUse', number>> = {
+const exitCodes: Readonly<Record<MaintenanceLockResult['kind'] | 'wrongUse', number>> = {
   done: 0,
   noAnswer: 1,
   tooOld: 1,
@@ -41,7 +41,7 @@ const exitCodes: Readonly<Record<LockResult['kind'] | 'wrongUse', number>> = {
 const CATCH_UP_MS = 600_000;
 const unitMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-const duration = ({ min, max }: typeof maintenanceBounds) =>
+const duration = ({ min, max }: typeof maintenanceTtlBounds) =>
   z
     .string()
     .regex(/^\d+[smhd]$/, 'specify a whole number and a unit, such as 90s, 30m or 2h')
@@ -53,7 +53,7 @@ const orderSchema = z.discriminatedUnion('command', [
     command: z.literal('enter'),
     place: placeSchema,
     wait: duration(lockWaitBounds).default(0),
-    for: duration(maintenanceBounds).default(DEFAULT_MAINTENANCE_MS),
+    for: duration(maintenanceTtlBounds).default(DEFAULT_MAINTENANCE_TTL_MS),
     'allow-degraded': z.boolean().default(false),
   }),
   z.strictObject({
@@ -65,7 +65,7 @@ const orderSchema = z.discriminatedUnion('command', [
 ]);
 type Order = z.infer<typeof orderSchema>;
 
-export async function runMaintenance(argv: readonly string[]): Promise<number> {
+export async function runMaintenanceCommand(argv: readonly string[]): Promise<number> {
   if (argv.includes('--help')) return end('done', USAGE);
   const order = orderIn(argv);
   if (typeof order === 'string') return end('wrongUse', `${order}\n${USAGE}`);
@@ -104,7 +104,7 @@ function orderIn([command, ...args]: readonly string[]): Order | string {
   }
 }
 
-function carryOut(order: Order, locks: readonly NodeMaintenanceLock[]): Promise<LockResult> {
+function carryOut(order: Order, locks: readonly NodeMaintenanceLock[]): Promise<MaintenanceLockResult> {
   const attempt = () =>
     order.command === 'enter'
       ? acquireMaintenanceLocks(locks, { forMs: order.for, allowsDegraded: order['allow-degraded'] })
@@ -123,13 +123,13 @@ function carryOut(order: Order, locks: readonly NodeMaintenanceLock[]): Promise<
 
 function lockOf(found: FoundNodeFolder): NodeMaintenanceLock {
   const { nodeId } = found;
-  const ask = async (call: 'takeTurn' | 'releaseTurn', params: object): Promise<LockResult> => {
+  const ask = async (call: 'takeTurn' | 'releaseTurn', params: object): Promise<MaintenanceLockResult> => {
     if (found.folder === null) return { kind: 'noAnswer', reason: found.why };
     try {
       return await callNodeAdmin(found.folder, {
         call,
         params: { forNodeId: nodeId, ...params },
-        timeoutMs: LOCK_CALL_TIMEOUT_MS,
+        timeoutMs: MAINTENANCE_CALL_TIMEOUT_MS,
       });
     } catch (error) {
       if (!(error instanceof CallFailedError)) throw error;

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { type MaintenanceLock, maintenanceLockSchema } from '../../shared/contract/services/maintenance.ts';
 
-export interface MaintenanceLockFileParts {
+export interface MaintenanceLockFileDeps {
   /** What `write` was last given. */
   readonly kept: string | null;
   readonly write: (text: string) => Promise<void>;
@@ -19,24 +19,24 @@ const noteSchema = z.object({
 const MAX_ENDED = 256;
 
 export class MaintenanceLockFile {
-  readonly #parts: MaintenanceLockFileParts;
+  readonly #deps: MaintenanceLockFileDeps;
   #granted: (Omit<MaintenanceLock, 'remainingMs'> & { readonly untilMs: number }) | null = null;
   #ended: readonly string[];
   #written = Promise.resolve(true);
 
-  constructor(parts: MaintenanceLockFileParts) {
-    this.#parts = parts;
-    const note = noteIn(parts.kept);
+  constructor(deps: MaintenanceLockFileDeps) {
+    this.#deps = deps;
+    const note = noteIn(deps.kept);
     this.#ended = note?.ended ?? [];
     // The clock may have been set back since the file was written.
-    if (note?.turn) this.#hold(note.turn, note.turn.remainingMs - Math.max(0, parts.unixMs() - note.atUnixMs));
+    if (note?.turn) this.#hold(note.turn, note.turn.remainingMs - Math.max(0, deps.unixMs() - note.atUnixMs));
   }
 
   get turn(): MaintenanceLock | null {
     if (this.#granted === null) return null;
     const { untilMs, ...lock } = this.#granted;
-    const remainingMs = Math.round(untilMs - this.#parts.monotonicMs());
-    return remainingMs > 0 && this.#parts.isMember(lock.nodeId) ? { ...lock, remainingMs } : null;
+    const remainingMs = Math.round(untilMs - this.#deps.monotonicMs());
+    return remainingMs > 0 && this.#deps.isMember(lock.nodeId) ? { ...lock, remainingMs } : null;
   }
 
   hasEnded(lockId: string): boolean {
@@ -59,11 +59,11 @@ export class MaintenanceLockFile {
   }
 
   #hold({ turnId, nodeId, isStop }: MaintenanceLock, forMs: number): void {
-    this.#granted = { turnId, nodeId, ...(isStop && { isStop }), untilMs: this.#parts.monotonicMs() + forMs };
+    this.#granted = { turnId, nodeId, ...(isStop && { isStop }), untilMs: this.#deps.monotonicMs() + forMs };
   }
 
   #write(): Promise<boolean> {
-    const { write, unixMs } = this.#parts;
+    const { write, unixMs } = this.#deps;
     this.#written = this.#written
       .then(() => write(JSON.stringify({ atUnixMs: unixMs(), turn: this.turn, ended: this.#ended })))
       .then(

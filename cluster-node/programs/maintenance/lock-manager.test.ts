@@ -2,7 +2,11 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Random } from '../../shared/basics/random.ts';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { type NodeMaintenanceLock, acquireMaintenanceLocks } from '../../shared/contract/services/host-locks.ts';
-import { STOP_LOCK_TTL_MS, LOCK_CALL_TIMEOUT_MS, type LockResult } from '../../shared/contract/services/maintenance.ts';
+import {
+  NODE_STOP_LOCK_TTL_MS,
+  MAINTENANCE_CALL_TIMEOUT_MS,
+  type MaintenanceLockResult,
+} from '../../shared/contract/services/maintenance.ts';
 import { MaintenanceLockManager } from './lock-manager.ts';
 import { MaintenanceLockFile } from './lock-file.ts';
 
@@ -98,8 +102,8 @@ class Site {
   }
 }
 
-async function kindOf(result: Promise<LockResult>) {
-  await vi.advanceTimersByTimeAsync(LOCK_CALL_TIMEOUT_MS);
+async function kindOf(result: Promise<MaintenanceLockResult>) {
+  await vi.advanceTimersByTimeAsync(MAINTENANCE_CALL_TIMEOUT_MS);
   return (await result).kind;
 }
 
@@ -109,7 +113,7 @@ test('of five nodes that ask at once over lossy links, at most one gets the turn
     const site = new Site(5, seed);
     site.lossRatio = (seed % 3) / 10;
     const asked = Promise.all(site.slots.map((slot) => site.turn(slot).take(REQUEST)));
-    await vi.advanceTimersByTimeAsync(LOCK_CALL_TIMEOUT_MS);
+    await vi.advanceTimersByTimeAsync(MAINTENANCE_CALL_TIMEOUT_MS);
     const winners = (await asked).flatMap(({ kind }, at) => (kind === 'done' ? at + 1 : []));
     expect([...new Set(site.holders)].filter(Boolean), `seed ${seed}`).toEqual(winners);
     expect(winners.length, `seed ${seed}`).toBeLessThan(2);
@@ -179,7 +183,7 @@ test('two hosts that each ask through all nodes never both get the turn', async 
       void result.then(({ kind }) => kind === 'done' && winners.add(slot));
       await vi.advanceTimersByTimeAsync(random.pick([10, 100, 3000]));
     }
-    await vi.advanceTimersByTimeAsync(LOCK_CALL_TIMEOUT_MS);
+    await vi.advanceTimersByTimeAsync(MAINTENANCE_CALL_TIMEOUT_MS);
     expect(winners.size, `seed ${seed}`).toBeLessThan(2);
     wins += winners.size;
     vi.clearAllTimers();
@@ -221,7 +225,7 @@ test('a host of two clusters keeps no turn if one of them refuses', async () => 
 
 test('a command that gives up leaves the turn that another command for the same host relies on', async () => {
   const site = new Site(3);
-  const second = Promise.withResolvers<LockResult>();
+  const second = Promise.withResolvers<MaintenanceLockResult>();
   const givingUp = acquireMaintenanceLocks(
     [site.turn(2), { take: () => second.promise, release: () => second.promise }],
     REQUEST,
@@ -242,10 +246,10 @@ test('without a quorum, a release names the nodes that are missing', async () =>
   expect(await result).toMatchObject({ reason: expect.stringContaining('quorum: node-1 does not respond and node-3') });
 });
 
-const STOP = { forMs: STOP_LOCK_TTL_MS, allowsDegraded: true, isStop: true };
+const STOP = { forMs: NODE_STOP_LOCK_TTL_MS, allowsDegraded: true, isStop: true };
 
 /** The result, if it comes before the wait for a silent member would end. */
-async function soon(result: Promise<LockResult>) {
+async function soon(result: Promise<MaintenanceLockResult>) {
   return Promise.race([result, vi.advanceTimersByTimeAsync(1000).then(() => null)]);
 }
 
@@ -257,7 +261,7 @@ test('a stop excludes other stops and maintenance until it ends by itself, and i
   const held = { kind: 'held', reason: 'node-1 (host1) of orders is being stopped or restarted.' };
   expect(await soon(site.turn(3).take(STOP))).toEqual(held);
   expect(await soon(site.turn(4).take(REQUEST))).toEqual(held);
-  await vi.advanceTimersByTimeAsync(STOP_LOCK_TTL_MS);
+  await vi.advanceTimersByTimeAsync(NODE_STOP_LOCK_TTL_MS);
   expect(await site.take(3, STOP)).toBe('done');
 });
 
@@ -288,7 +292,7 @@ test('a stop leaves the maintenance of its node as it is, and is told of that of
   const site = new Site(3);
   await site.take(2);
   expect(await soon(site.turn(2).take(STOP))).toMatchObject({ kind: 'done', isChanged: false });
-  await vi.advanceTimersByTimeAsync(2 * STOP_LOCK_TTL_MS);
+  await vi.advanceTimersByTimeAsync(2 * NODE_STOP_LOCK_TTL_MS);
   expect(site.holders).toEqual([2, 2, 2]);
   expect(await soon(site.turn(3).take(STOP))).toMatchObject({ kind: 'held', inMaintenance: 'n-2' });
   site.behind.add(2);

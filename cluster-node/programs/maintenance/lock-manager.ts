@@ -10,19 +10,24 @@ import { type Configuration, type Member, majorityOf } from '../../shared/contra
 import type {
   MaintenanceLock,
   MaintenanceLockMessage,
-  LockRefusal,
-  LockResult,
-  LockRequest,
+  MaintenanceLockRefusal,
+  MaintenanceLockResult,
+  MaintenanceLockRequest,
 } from '../../shared/contract/services/maintenance.ts';
 import type { MaintenanceLockFile } from './lock-file.ts';
-import { type LockReplies, lockRefusalOf, describeNotInSync, heldLocksIn } from './lock-rules.ts';
+import {
+  type MaintenanceLockReplies,
+  maintenanceLockRefusalOf,
+  describeNotInSync,
+  heldMaintenanceLocksIn,
+} from './lock-rules.ts';
 
 type Ask = Extract<MaintenanceLockMessage, { kind: 'ask' }>;
 type Answer = Extract<MaintenanceLockMessage, { kind: 'answer' }>;
 /** Ends the wait for further answers. */
-type IsEnough = (answers: LockReplies) => boolean;
+type IsEnough = (answers: MaintenanceLockReplies) => boolean;
 
-export interface MaintenanceLockManagerParts {
+export interface MaintenanceLockManagerDeps {
   readonly cluster: string;
   readonly self: Pick<Member, 'memberSlot' | 'nodeId'>;
   readonly note: MaintenanceLockFile;
@@ -37,7 +42,7 @@ export interface MaintenanceLockManagerParts {
   readonly newId: () => string;
 }
 
-export const LOCK_REPLY_TIMEOUT_MS = 3000;
+export const MAINTENANCE_REPLY_TIMEOUT_MS = 3000;
 const TELL_MS = 1000;
 /** A lock with less time left is not reported to peers. Otherwise nodes would keep it alive by reporting it to each other. */
 const MIN_REPORTED_MS = 5000;
@@ -47,19 +52,19 @@ const LEADER_POLLS = 50;
 const LEADER_POLL_MS = 100;
 
 export class MaintenanceLockManager {
-  readonly #parts: MaintenanceLockManagerParts;
+  readonly #deps: MaintenanceLockManagerDeps;
   readonly #asked = new Map<string, (from: number, answer: Answer) => void>();
   #isBusy = false;
   #reportedAtMs = -Infinity;
   #steppedDownAtMs = -Infinity;
 
-  constructor(parts: MaintenanceLockManagerParts) {
-    this.#parts = parts;
+  constructor(deps: MaintenanceLockManagerDeps) {
+    this.#deps = deps;
   }
 
   /** The lock, if it is held for maintenance. A lock for a planned stop matters only to other lock requests. */
   get turn(): MaintenanceLock | null {
-    const { turn } = this.#parts.note;
+    const { turn } = this.#deps.note;
     return turn?.isStop ? null : turn;
   }
 
@@ -69,22 +74,22 @@ export class MaintenanceLockManager {
   }
 
   /** For a node that has the lock, this checks again that it may go down, and extends the lock. */
-  take(nodeId: string, { forMs, allowsDegraded, isStop }: LockRequest): Promise<LockResult> {
-    const { cluster, configuration, newId, leader } = this.#parts;
+  take(nodeId: string, { forMs, allowsDegraded, isStop }: MaintenanceLockRequest): Promise<MaintenanceLockResult> {
+    const { cluster, configuration, newId, leader } = this.#deps;
     return this.#alone(nodeId, async (member) => {
-      const judge = (answers: LockReplies) =>
-        lockRefusalOf(
+      const judge = (answers: MaintenanceLockReplies) =>
+        maintenanceLockRefusalOf(
           { cluster, configuration: configuration(), member, allowsDegraded, isStop },
           this.#current(answers),
         );
       // For a stop, wait only until enough members have replied, so that a frozen member does not delay every stop.
-      const isEnough = isStop ? (answers: LockReplies) => judge(answers) === null : undefined;
+      const isEnough = isStop ? (answers: MaintenanceLockReplies) => judge(answers) === null : undefined;
       // Query before requesting grants, so that a host that must wait causes no disk writes and silences no alerts.
       const before = await this.#ask({ isStop }, isEnough);
       const obstacle = judge(before);
       if (obstacle) return obstacle;
-      const held = heldLocksIn(this.#current(before)).filter((lock) => !lock.isStop);
-      const replaces = heldLocksIn(before).map(({ turnId }) => turnId);
+      const held = heldMaintenanceLocksIn(this.#current(before)).filter((lock) => !lock.isStop);
+      const replaces = heldMaintenanceLocksIn(before).map(({ turnId }) => turnId);
       const remainingMs = Math.max(forMs, ...held.map((lock) => lock.remainingMs));
       // An extension gets a new ID, because the call that first took the lock may still fail on another node and end the
       // old ID.
@@ -100,12 +105,12 @@ export class MaintenanceLockManager {
   }
 
   /** Removes ended locks from the replies. A node that was down when its own lock ended still reports that lock. */
-  #current(answers: LockReplies): LockReplies {
-    const isOver = (lock: MaintenanceLock | null) => lock !== null && this.#parts.note.hasEnded(lock.turnId);
+  #current(answers: MaintenanceLockReplies): MaintenanceLockReplies {
+    const isOver = (lock: MaintenanceLock | null) => lock !== null && this.#deps.note.hasEnded(lock.turnId);
     return new Map([...answers].map(([slot, one]) => [slot, isOver(one.turn) ? { ...one, turn: null } : one]));
   }
 
-  async release(nodeId: string, isForced: boolean, onlyLockId?: string): Promise<LockResult> {
+  async release(nodeId: string, isForced: boolean, onlyLockId?: string): Promise<MaintenanceLockResult> {
     // Bypass `#alone`: this release requests no grants, and must not fail because another call is waiting for this lock.
     if (isForced && onlyLockId !== undefined) {
       await this.#end([onlyLockId], this.#isMajority);
@@ -116,9 +121,9 @@ export class MaintenanceLockManager {
       if (!isForced && !answers.get(member.memberSlot)?.works)
         return {
           kind: 'notLevel',
-          reason: `In ${this.#parts.cluster}, ${describeNotInSync(member, this.#parts.configuration(), answers)}.`,
+          reason: `In ${this.#deps.cluster}, ${describeNotInSync(member, this.#deps.configuration(), answers)}.`,
         };
-      const lockIds = heldLocksIn(answers)
+      const lockIds = heldMaintenanceLocksIn(answers)
         .flatMap((lock) => (lock.nodeId === nodeId && !lock.isStop ? lock.turnId : []))
         .filter((lockId) => onlyLockId === undefined || lockId === onlyLockId);
       await this.#end(lockIds);
@@ -127,7 +132,7 @@ export class MaintenanceLockManager {
   }
 
   hear(from: number, message: MaintenanceLockMessage): void {
-    const { note } = this.#parts;
+    const { note } = this.#deps;
     switch (message.kind) {
       case 'ask':
         return void this.#answer(from, message);
@@ -143,7 +148,7 @@ export class MaintenanceLockManager {
 
   /** Keeps leadership away from a node in maintenance, and notifies members that missed a lock's start or end. */
   tick(nowMs: number): void {
-    const { self, leader, stepDown, note } = this.#parts;
+    const { self, leader, stepDown, note } = this.#deps;
     const { turn } = note;
     if (turn === null) return;
     if (
@@ -161,15 +166,18 @@ export class MaintenanceLockManager {
   }
 
   /** Allows one call at a time, so that concurrent calls do not each win only part of the grants. */
-  async #alone(nodeId: string, work: (member: Member) => Promise<LockResult>): Promise<LockResult> {
+  async #alone(
+    nodeId: string,
+    work: (member: Member) => Promise<MaintenanceLockResult>,
+  ): Promise<MaintenanceLockResult> {
     const member = this.#member(nodeId);
     if (member === undefined)
       return {
         kind: 'noAnswer',
-        reason: `${nodeId} is not known as a member of ${this.#parts.cluster}: a membership change is unfinished.`,
+        reason: `${nodeId} is not known as a member of ${this.#deps.cluster}: a membership change is unfinished.`,
       };
     if (this.#isBusy)
-      return { kind: 'held', reason: `Another command is asking for the maintenance lock for ${this.#parts.cluster}.` };
+      return { kind: 'held', reason: `Another command is asking for the maintenance lock for ${this.#deps.cluster}.` };
     this.#isBusy = true;
     try {
       return await work(member);
@@ -178,26 +186,26 @@ export class MaintenanceLockManager {
     }
   }
 
-  async #awaitOtherLeader({ memberSlot, name }: Member): Promise<LockRefusal | null> {
+  async #awaitOtherLeader({ memberSlot, name }: Member): Promise<MaintenanceLockRefusal | null> {
     for (let polls = 0; polls < LEADER_POLLS; polls += 1) {
-      if (![0, memberSlot].includes(this.#parts.leader())) return null;
+      if (![0, memberSlot].includes(this.#deps.leader())) return null;
       await new Promise((resolve) => setTimeout(resolve, LEADER_POLL_MS));
     }
-    return { kind: 'stillLeads', reason: `No other node of ${this.#parts.cluster} has taken leadership from ${name}.` };
+    return { kind: 'stillLeads', reason: `No other node of ${this.#deps.cluster} has taken leadership from ${name}.` };
   }
 
   async #end(lockIds: readonly string[], isEnough?: IsEnough): Promise<void> {
     await Promise.all([...new Set(lockIds)].map((end) => this.#ask({ end }, isEnough)));
   }
 
-  readonly #isMajority: IsEnough = ({ size }) => size >= majorityOf(this.#parts.configuration().members.length);
+  readonly #isMajority: IsEnough = ({ size }) => size >= majorityOf(this.#deps.configuration().members.length);
 
-  async #ask(question: Omit<Ask, 'kind' | 'askId'>, isEnough?: IsEnough): Promise<LockReplies> {
-    const askId = this.#parts.newId();
+  async #ask(question: Omit<Ask, 'kind' | 'askId'>, isEnough?: IsEnough): Promise<MaintenanceLockReplies> {
+    const askId = this.#deps.newId();
     const members = this.#reached();
     const answers = new Map<number, Answer>();
     const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, LOCK_REPLY_TIMEOUT_MS);
+    const timer = setTimeout(resolve, MAINTENANCE_REPLY_TIMEOUT_MS);
     this.#asked.set(askId, (from, answer) => {
       if (answers.set(from, answer).size === members.length || isEnough?.(answers)) resolve();
     });
@@ -209,25 +217,25 @@ export class MaintenanceLockManager {
   }
 
   async #answer(to: number, { askId, grant, replaces, end, isStop = false }: Ask): Promise<void> {
-    const { note, works } = this.#parts;
+    const { note, works } = this.#deps;
     if (end !== undefined) await note.end(end);
     const isGranted = grant === undefined || (await note.grant(grant, replaces));
     this.#send(to, { kind: 'answer', askId, works: isGranted && (await works(isStop)), turn: note.turn });
   }
 
   #send(to: number, message: MaintenanceLockMessage): void {
-    if (to === this.#parts.self.memberSlot) this.hear(to, message);
-    else this.#parts.send(to, message);
+    if (to === this.#deps.self.memberSlot) this.hear(to, message);
+    else this.#deps.send(to, message);
   }
 
   #reached(): number[] {
-    return this.#parts
+    return this.#deps
       .configuration()
       .members.map(({ memberSlot }) => memberSlot)
-      .filter(this.#parts.isConnected);
+      .filter(this.#deps.isConnected);
   }
 
   #member(nodeId: string | undefined): Member | undefined {
-    return this.#parts.configuration().members.find((member) => member.nodeId === nodeId);
+    return this.#deps.configuration().members.find((member) => member.nodeId === nodeId);
   }
 }

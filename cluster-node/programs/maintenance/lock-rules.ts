@@ -5,11 +5,14 @@ import {
   majorityOf,
   quorumSizesOf,
 } from '../../shared/contract/cluster/configuration.ts';
-import type { MaintenanceLock, LockRefusal } from '../../shared/contract/services/maintenance.ts';
+import type { MaintenanceLock, MaintenanceLockRefusal } from '../../shared/contract/services/maintenance.ts';
 import { formatDuration, formatList, roundDuration } from '../../shared/contract/common/wording.ts';
 
 /** The keys are member slots. */
-export type LockReplies = ReadonlyMap<number, { readonly works: boolean; readonly turn: MaintenanceLock | null }>;
+export type MaintenanceLockReplies = ReadonlyMap<
+  number,
+  { readonly works: boolean; readonly turn: MaintenanceLock | null }
+>;
 
 interface Request {
   readonly cluster: string;
@@ -19,10 +22,10 @@ interface Request {
   readonly isStop?: boolean | undefined;
 }
 
-export function lockRefusalOf(
+export function maintenanceLockRefusalOf(
   { cluster, configuration, member, allowsDegraded, isStop }: Request,
-  answers: LockReplies,
-): LockRefusal | null {
+  answers: MaintenanceLockReplies,
+): MaintenanceLockRefusal | null {
   const voters = configuration.members.filter(({ role }) => role === 'voter');
   const others = voters.filter(({ nodeId }) => nodeId !== member.nodeId);
   const { phase1, phase2 } = quorumSizesOf(configuration);
@@ -30,7 +33,7 @@ export function lockRefusalOf(
   const loses = `${cluster} would lose its quorum without ${member.name}`;
   if (others.length < needed) return { kind: 'tooFewVoters', reason: `${loses}: it has no voter to spare.` };
 
-  const rival = heldLocksIn(answers).find(({ nodeId }) => nodeId !== member.nodeId);
+  const rival = heldMaintenanceLocksIn(answers).find(({ nodeId }) => nodeId !== member.nodeId);
   const held = rival && heldBy(rival, { cluster, configuration });
   // A stop may be allowed during another node's maintenance, so in that case check the quorum before reporting the lock.
   if (held && (!isStop || rival.isStop)) return held;
@@ -48,7 +51,7 @@ export function lockRefusalOf(
 function heldBy(
   rival: MaintenanceLock,
   { cluster, configuration }: Pick<Request, 'cluster' | 'configuration'>,
-): LockRefusal {
+): MaintenanceLockRefusal {
   const holder = configuration.members.find(({ nodeId }) => nodeId === rival.nodeId);
   const name = holder ? `${holder.name} (${holder.address})` : rival.nodeId;
   const state = rival.isStop
@@ -57,18 +60,18 @@ function heldBy(
   return { kind: 'held', reason: `${name} of ${cluster} ${state}.` };
 }
 
-export function heldLocksIn(answers: LockReplies): MaintenanceLock[] {
+export function heldMaintenanceLocksIn(answers: MaintenanceLockReplies): MaintenanceLock[] {
   return [...answers.values()].flatMap(({ turn }) => turn ?? []);
 }
 
 /** Explains why a member is not in sync. A missing quorum comes first: without it, even a healthy node cannot catch up. */
-export function describeNotInSync(member: Member, { members }: Configuration, answers: LockReplies): string {
+export function describeNotInSync(member: Member, { members }: Configuration, answers: MaintenanceLockReplies): string {
   const voters = members.filter(({ role }) => role === 'voter');
   const silent = voters.filter(({ memberSlot }) => !answers.has(memberSlot));
   if (voters.length - silent.length >= majorityOf(voters.length)) return describeMissing(member, answers);
   return `${member.name} cannot catch up without a quorum: ${formatList(silent.map((one) => describeMissing(one, answers)))}`;
 }
 
-function describeMissing({ name, memberSlot }: Member, answers: LockReplies): string {
+function describeMissing({ name, memberSlot }: Member, answers: MaintenanceLockReplies): string {
   return `${name} ${answers.has(memberSlot) ? 'is behind or unhealthy' : 'does not respond'}`;
 }

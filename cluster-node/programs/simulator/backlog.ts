@@ -2,23 +2,23 @@
  * A node's pending work: inputs that arrived while its process was paused, and work that takes a while. Both continue
  * once the node's faults end.
  */
-import type { Scheduler } from './scheduler.ts';
+import type { VirtualTimeScheduler } from './scheduler.ts';
 import type { Random } from '../../shared/basics/random.ts';
-import type { CoreInput } from '../../paxos/interface.ts';
+import type { PaxosCoreInput } from '../../paxos/interface.ts';
 
 const CALM_WORK_MS = 1;
-const TICK: CoreInput = { kind: 'tick' };
+const TICK: PaxosCoreInput = { kind: 'tick' };
 
 export class SimulatedBacklog {
-  readonly #time: Scheduler;
+  readonly #time: VirtualTimeScheduler;
   readonly #random: Random;
-  readonly #take: (input: CoreInput) => void;
+  readonly #take: (input: PaxosCoreInput) => void;
   #pausedUntilMs = 0;
-  #inputs: CoreInput[] = [];
+  #inputs: PaxosCoreInput[] = [];
   #isTickDue = false;
   #work = new Set<() => void>();
 
-  constructor(time: Scheduler, random: Random, take: (input: CoreInput) => void) {
+  constructor(time: VirtualTimeScheduler, random: Random, take: (input: PaxosCoreInput) => void) {
     this.#time = time;
     this.#random = random;
     this.#take = take;
@@ -31,7 +31,7 @@ export class SimulatedBacklog {
   }
 
   /** Whether this input arrived during a pause and is queued for later. */
-  keeps(input: CoreInput): boolean {
+  keeps(input: PaxosCoreInput): boolean {
     if (this.#time.nowMs >= this.#pausedUntilMs) return false;
     if (input.kind === 'tick') this.#isTickDue = true;
     else this.#inputs.push(input);

@@ -1,9 +1,14 @@
 import { expect, it } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
-import { DecidedLog, encodeWrite } from './decided-log.ts';
+import { DecidedLog, encodeSimulatedWrite } from './decided-log.ts';
 import { exampleMember } from './example-member.ts';
 
-const write = (slot: number, number: number) => ({ slot, ballot: 1025, value: encodeWrite(1, number), digest: 0 });
+const write = (slot: number, number: number) => ({
+  slot,
+  ballot: 1025,
+  value: encodeSimulatedWrite(1, number),
+  digest: 0,
+});
 const emptyLog = () => new DecidedLog(firstConfiguration([exampleMember(1)]));
 
 it('applies a write once, however often it is decided, and keeps the state after each slot', () => {

@@ -26,7 +26,7 @@ interface SlotState {
 }
 
 /** `number` is unique in the cluster. */
-export function encodeWrite(key: number, number: number): Uint8Array {
+export function encodeSimulatedWrite(key: number, number: number): Uint8Array {
   const value = Buffer.of(WRITE, key, 0, 0, 0, 0);
   value.writeUInt32BE(number, 2);
   return value;

@@ -5,43 +5,43 @@
 import type { Random } from '../../shared/basics/random.ts';
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { PaxosEntry } from '../../shared/contract/cluster/peer.ts';
-import type { DurableRecord, RecoveredState } from '../../paxos/interface.ts';
+import type { DurablePaxosRecord, RecoveredPaxosState } from '../../paxos/interface.ts';
 
-export interface WrittenRecord {
+export interface MemoryDiskRecord {
   readonly sequence: number;
   /** null: the runtime did not write it. */
-  readonly record: DurableRecord | null;
+  readonly record: DurablePaxosRecord | null;
 }
 
 export class MemoryDisk {
   #promised: Ballot = 0;
   protected decidedUpTo: Slot = 0;
   protected readonly entries: (PaxosEntry | undefined)[] = [];
-  protected unsynced: WrittenRecord[] = [];
+  protected unsynced: MemoryDiskRecord[] = [];
 
   get unsyncedCount(): number {
     return this.unsynced.length;
   }
 
-  write(sequence: number, record: DurableRecord | null): void {
+  write(sequence: number, record: DurablePaxosRecord | null): void {
     this.unsynced.push({ sequence, record });
   }
 
   /** Makes the first `count` unsynced records durable, and returns them. */
-  sync(count: number): readonly WrittenRecord[] {
+  sync(count: number): readonly MemoryDiskRecord[] {
     const synced = this.unsynced.splice(0, count);
     for (const { record } of synced) if (record !== null) this.keep(record);
     return synced;
   }
 
   /** Returns the records that survived by luck. */
-  crash(random: Random): readonly WrittenRecord[] {
+  crash(random: Random): readonly MemoryDiskRecord[] {
     const lucky = random.chance(0.5) ? this.sync(random.integer(0, this.unsynced.length)) : [];
     this.unsynced = [];
     return lucky;
   }
 
-  recover(decidedUpTo = this.decidedUpTo): RecoveredState {
+  recover(decidedUpTo = this.decidedUpTo): RecoveredPaxosState {
     const accepted = this.entries.slice(decidedUpTo + 1).filter((entry) => entry !== undefined);
     return { promised: this.#promised, decidedUpTo, accepted, faulty: [] };
   }
@@ -52,10 +52,10 @@ export class MemoryDisk {
 
   /** Consecutive decided entries from `fromSlot`. */
   read(fromSlot: Slot, maxBytes: number): PaxosEntry[] {
-    return entriesFrom(this, { fromSlot, upTo: this.decidedUpTo, maxBytes });
+    return readMemoryDiskEntries(this, { fromSlot, upTo: this.decidedUpTo, maxBytes });
   }
 
-  protected keep(record: DurableRecord): void {
+  protected keep(record: DurablePaxosRecord): void {
     if (record.kind === 'promised') this.#promised = Math.max(this.#promised, record.ballot);
     else if (record.kind === 'decided') this.decidedUpTo = Math.max(this.decidedUpTo, record.upTo);
     else if ((this.entry(record.entry.slot)?.ballot ?? 0) <= record.entry.ballot)
@@ -64,7 +64,7 @@ export class MemoryDisk {
 }
 
 /** Ends before the first entry that is missing or does not fit; one entry always fits. */
-export function entriesFrom(
+export function readMemoryDiskEntries(
   disk: Pick<MemoryDisk, 'entry'>,
   range: { readonly fromSlot: Slot; readonly upTo: Slot; readonly maxBytes: number },
 ): PaxosEntry[] {

@@ -2,13 +2,13 @@
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
 import { PaxosCore } from '../../paxos/core.ts';
-import type { CoreEffect } from '../../paxos/interface.ts';
-import { CORE_LIMITS } from '../../server/startup/create-core.ts';
-import { encodeWrite } from './decided-log.ts';
+import type { PaxosCoreEffect } from '../../paxos/interface.ts';
+import { PAXOS_CORE_LIMITS } from '../../server/startup/create-core.ts';
+import { encodeSimulatedWrite } from './decided-log.ts';
 import { MemoryDisk } from './memory-disk.ts';
-import { APPLY_MS, SimulatedRuntime } from './runtime.ts';
+import { SIMULATED_APPLY_MS, SimulatedRuntime } from './runtime.ts';
 import { SimulatedSlowdown } from './strain.ts';
-import type { ClientOperation, SimulatedWorld } from './world.ts';
+import type { SimulatedClientOperation, SimulatedWorld } from './world.ts';
 
 export class SimulatedNode extends SimulatedRuntime {
   readonly strain: SimulatedSlowdown;
@@ -17,7 +17,7 @@ export class SimulatedNode extends SimulatedRuntime {
   readonly #world: SimulatedWorld;
   readonly #disk = new MemoryDisk();
   /** Unanswered calls by their client's number. `readSlot` is set once a read may be answered at that applied slot. */
-  readonly #waiting = new Map<number, { readonly call: ClientOperation; readSlot?: Slot }>();
+  readonly #waiting = new Map<number, { readonly call: SimulatedClientOperation; readSlot?: Slot }>();
 
   constructor(world: SimulatedWorld, member: MemberSlot) {
     super(world, member);
@@ -32,7 +32,7 @@ export class SimulatedNode extends SimulatedRuntime {
     this.decidedUpTo = this.#appliedUpTo = recovered?.decidedUpTo ?? 0;
     const { configuration, barrier } = this.#world.log.after(this.decidedUpTo);
     const own = { self: this.member, configuration, barrier, seed: this.random.integer(0, 0x7fffffff) };
-    this.run(new PaxosCore({ ...CORE_LIMITS, ...own, heartbeatMs, electionTimeoutMs }, recovered));
+    this.run(new PaxosCore({ ...PAXOS_CORE_LIMITS, ...own, heartbeatMs, electionTimeoutMs }, recovered));
   }
 
   override crash(): void {
@@ -42,19 +42,21 @@ export class SimulatedNode extends SimulatedRuntime {
   }
 
   /** A client calls this node. The answer is entered into the result when it comes. */
-  call(key: number, isWrite: boolean): ClientOperation {
+  call(key: number, isWrite: boolean): SimulatedClientOperation {
     const { history, nowMs: calledAtMs } = this.#world;
     const client = history.length + 1;
     const call = { client, key, writes: isWrite ? client : null, calledAtMs, returned: null, isRefused: false };
     history.push(call);
     this.#waiting.set(client, { call });
     const request = this.#requestOf(call);
-    this.give(isWrite ? { kind: 'propose', request, value: encodeWrite(key, client) } : { kind: 'read', request });
+    this.give(
+      isWrite ? { kind: 'propose', request, value: encodeSimulatedWrite(key, client) } : { kind: 'read', request },
+    );
     return call;
   }
 
   /** The client has stopped waiting. */
-  abandon(call: ClientOperation): void {
+  abandon(call: SimulatedClientOperation): void {
     if (this.#waiting.delete(call.client)) this.give({ kind: 'abandon', request: this.#requestOf(call) });
   }
 
@@ -71,14 +73,14 @@ export class SimulatedNode extends SimulatedRuntime {
   }
 
   /** Simulated logs are never trimmed, so the core emits no snapshot effects. */
-  protected carryOut(effect: CoreEffect): void {
+  protected carryOut(effect: PaxosCoreEffect): void {
     const waiting = 'request' in effect ? this.#waiting.get(effect.request.sequence) : undefined;
     switch (effect.kind) {
       case 'persist':
         return this.#disk.write(effect.sequence, effect.record);
       case 'deliver':
         this.#world.log.learn(effect.entry);
-        if (this.decidedUpTo === this.#appliedUpTo) this.backlog.later(APPLY_MS, () => this.#apply());
+        if (this.decidedUpTo === this.#appliedUpTo) this.backlog.later(SIMULATED_APPLY_MS, () => this.#apply());
         this.decidedUpTo = effect.entry.slot;
         return;
       case 'readReady':
@@ -120,7 +122,7 @@ export class SimulatedNode extends SimulatedRuntime {
     this.#waiting.delete(client);
   }
 
-  #requestOf({ client }: ClientOperation): RequestId {
+  #requestOf({ client }: SimulatedClientOperation): RequestId {
     return { origin: this.member, boot: this.life, sequence: client };
   }
 }

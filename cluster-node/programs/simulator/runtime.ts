@@ -8,17 +8,17 @@ import type { Ballot, MemberSlot } from '../../shared/contract/cluster/ballot.ts
 import type { ConfigurationChange } from '../../shared/contract/cluster/configuration.ts';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import type { PaxosCore } from '../../paxos/core.ts';
-import type { CoreStatus, CoreEffect, CoreInput } from '../../paxos/interface.ts';
+import type { PaxosCoreStatus, PaxosCoreEffect, PaxosCoreInput } from '../../paxos/interface.ts';
 import { DeferredMessages } from '../../server/loop/held-messages.ts';
 import { SimulatedBacklog } from './backlog.ts';
-import type { Scheduler } from './scheduler.ts';
+import type { VirtualTimeScheduler } from './scheduler.ts';
 import type { SimulatedSlowdown } from './strain.ts';
 
 const TICK_MS = 10;
 const TICKS_PER_HEALTH = 20;
 const FIRST_NODE_STREAM = 100;
 /** Applying a batch takes about this long. */
-export const APPLY_MS = 0.5;
+export const SIMULATED_APPLY_MS = 0.5;
 
 export abstract class SimulatedRuntime {
   readonly member: MemberSlot;
@@ -30,7 +30,7 @@ export abstract class SimulatedRuntime {
   protected life = 0;
   protected ticks = 0;
   protected syncFails = false;
-  readonly #time: Scheduler;
+  readonly #time: VirtualTimeScheduler;
   #core: PaxosCore | null = null;
   #durable = 0;
   /** Records that the fsync in progress covers; 0 when there is none. */
@@ -38,7 +38,7 @@ export abstract class SimulatedRuntime {
   #syncBeganMs = 0;
   #syncNumber = 0;
 
-  constructor(time: Scheduler, member: MemberSlot) {
+  constructor(time: VirtualTimeScheduler, member: MemberSlot) {
     this.#time = time;
     this.member = member;
     this.random = time.stream(FIRST_NODE_STREAM + member);
@@ -46,7 +46,7 @@ export abstract class SimulatedRuntime {
   }
 
   protected abstract send(to: MemberSlot, message: PeerMessage): void;
-  protected abstract carryOut(effect: Exclude<CoreEffect, { kind: 'send' }>): void;
+  protected abstract carryOut(effect: Exclude<PaxosCoreEffect, { kind: 'send' }>): void;
   /** How many records the next fsync covers, and how much longer than usual it takes. */
   protected abstract nextBatch(): { readonly count: number; readonly extraMs: number };
   /** Makes that many records durable. Returns the sequence of the last. */
@@ -64,7 +64,7 @@ export abstract class SimulatedRuntime {
     return this.#core?.extraPatienceMs ?? 0;
   }
 
-  status(): CoreStatus | null {
+  status(): PaxosCoreStatus | null {
     return this.#core?.status(this.localMs) ?? null;
   }
 
@@ -121,17 +121,17 @@ export abstract class SimulatedRuntime {
     this.#tickWhileAlive(++this.life);
   }
 
-  protected give(input: CoreInput): void {
+  protected give(input: PaxosCoreInput): void {
     if (this.#core === null || this.backlog.keeps(input)) return;
     this.step(this.#core, input);
     this.#startSync();
   }
 
-  protected step(core: PaxosCore, input: CoreInput): void {
+  protected step(core: PaxosCore, input: PaxosCoreInput): void {
     for (const effect of core.step(input, this.localMs)) this.obey(effect);
   }
 
-  protected obey(effect: CoreEffect): void {
+  protected obey(effect: PaxosCoreEffect): void {
     if (effect.kind !== 'send') this.carryOut(effect);
     else if (effect.afterDurable > this.#durable) this.held.hold(effect);
     else this.send(effect.to, effect.message);

@@ -4,7 +4,7 @@
  */
 import { Random } from '../../shared/basics/random.ts';
 
-export class Scheduler {
+export class VirtualTimeScheduler {
   nowMs = 0;
   /** Events that have run. */
   events = 0;

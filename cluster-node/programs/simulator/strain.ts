@@ -1,6 +1,6 @@
 /** How slow one node's disk and event loop currently are, and the node's measurements of that. */
 import type { NodeHealth } from '../../shared/contract/cluster/peer.ts';
-import type { Scheduler } from './scheduler.ts';
+import type { VirtualTimeScheduler } from './scheduler.ts';
 
 const DEFAULT_LAG_MS = 1;
 
@@ -12,10 +12,10 @@ export class SimulatedSlowdown {
   #fullUntilMs = 0;
   #lagUntilMs = 0;
   #lagMs = 0;
-  readonly #time: Scheduler;
+  readonly #time: VirtualTimeScheduler;
   readonly #usualDiskMs: number;
 
-  constructor(time: Scheduler, usualDiskMs: number) {
+  constructor(time: VirtualTimeScheduler, usualDiskMs: number) {
     this.#time = time;
     this.#usualDiskMs = usualDiskMs;
   }

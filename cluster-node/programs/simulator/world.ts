@@ -5,7 +5,7 @@ import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import { DecidedLog } from './decided-log.ts';
 import { exampleMember } from './example-member.ts';
 import type { SimulatedRuntime } from './runtime.ts';
-import { Scheduler } from './scheduler.ts';
+import { VirtualTimeScheduler } from './scheduler.ts';
 
 const NETWORK_STREAM = 1;
 
@@ -19,7 +19,7 @@ export interface SimulatedWorldOptions {
 }
 
 /** One request as its client sees it. */
-export interface ClientOperation {
+export interface SimulatedClientOperation {
   readonly client: number;
   readonly key: number;
   /** The number to write; null: a read. */
@@ -31,10 +31,10 @@ export interface ClientOperation {
   isRefused: boolean;
 }
 
-export class SimulatedWorld extends Scheduler {
+export class SimulatedWorld extends VirtualTimeScheduler {
   readonly options: SimulatedWorldOptions;
   readonly log: DecidedLog;
-  readonly history: ClientOperation[] = [];
+  readonly history: SimulatedClientOperation[] = [];
   readonly receivers = new Map<MemberSlot, SimulatedRuntime>();
   /** The delay that faults add to a message on a link; null: the message is lost. */
   linkDelayMs: (from: MemberSlot, to: MemberSlot) => number | null = () => 0;

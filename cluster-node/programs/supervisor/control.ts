@@ -12,7 +12,7 @@ import { systemErrorSchema } from '../../shared/contract/common/system-error.ts'
  * Longest path of a unix socket in bytes: sun_path holds 108 on Linux and 104 on macOS with the terminating zero
  * (unix(7)), and the contract asks for at most 100, so that a folder that works on one host works on all.
  */
-export const SOCKET_PATH_MAX_BYTES = 100;
+export const MAX_UNIX_SOCKET_PATH_BYTES = 100;
 
 export const supervisorStatusSchema = z.object({
   supervisorPid: z.number().int(),
@@ -63,17 +63,20 @@ export function callSupervisor<C extends SupervisorCall>(
 /** Throws, naming the path, if it is not a valid unix socket path on every system. */
 export function assertSocketPath(path: string): void {
   const bytes = Buffer.byteLength(path);
-  if (bytes > SOCKET_PATH_MAX_BYTES) {
+  if (bytes > MAX_UNIX_SOCKET_PATH_BYTES) {
     throw new CallFailedError({
       kind: 'refused',
-      message: `the unix socket path ${path} has ${bytes} bytes; at most ${SOCKET_PATH_MAX_BYTES} are possible`,
+      message: `the unix socket path ${path} has ${bytes} bytes; at most ${MAX_UNIX_SOCKET_PATH_BYTES} are possible`,
       nextStep: 'use a login user with a shorter home directory',
     });
   }
 }
 
 /** Serves the calls on `socketPath`, whose old file the caller has removed. Resolves when it listens. */
-export async function serveControlSocket(socketPath: string, actions: SupervisorActions): Promise<ControlServer> {
+export async function serveSupervisorSocket(
+  socketPath: string,
+  actions: SupervisorActions,
+): Promise<SupervisorControlServer> {
   assertSocketPath(socketPath);
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {
@@ -85,10 +88,10 @@ export async function serveControlSocket(socketPath: string, actions: Supervisor
     server.once('error', reject);
     server.listen(socketPath, resolve);
   });
-  return new ControlServer(server, sockets);
+  return new SupervisorControlServer(server, sockets);
 }
 
-export class ControlServer {
+export class SupervisorControlServer {
   readonly #server: Server;
   readonly #sockets: Set<Socket>;
 

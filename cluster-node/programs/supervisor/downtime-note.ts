@@ -18,29 +18,29 @@ const noteSchema = z.object({
   fault: nodeFaultSchema,
   /** The process that received the fault. */
   node: processIdentitySchema,
-  /** Both times are measured with `hostClockMs`. */
+  /** Both times are measured with `hostMonotonicMs`. */
   fromMs: z.number(),
   untilMs: z.number(),
 });
-export type DowntimeRecord = z.infer<typeof noteSchema>;
+export type DowntimeFaultLease = z.infer<typeof noteSchema>;
 
 /** The monotonic clock that all processes of a host share. */
-export function hostClockMs(): number {
+export function hostMonotonicMs(): number {
   return Number(process.hrtime.bigint() / 1_000_000n);
 }
 
-export function downtimePathOf(firstStartPath: string): string {
+export function downtimeFaultPathOf(firstStartPath: string): string {
   return join(dirname(firstStartPath), nodeLayout.downtime);
 }
 
 /** null: there is no valid downtime file. An unreadable file never keeps a node down. */
-export function readDowntime(path: string): Promise<DowntimeRecord | null> {
+export function readDowntimeFault(path: string): Promise<DowntimeFaultLease | null> {
   return readFile(path, 'utf8')
     .then(inForce)
     .catch(() => null);
 }
 
-export function readDowntimeSync(path: string): DowntimeRecord | null {
+export function readDowntimeFaultSync(path: string): DowntimeFaultLease | null {
   try {
     return inForce(readFileSync(path, 'utf8'));
   } catch {
@@ -48,11 +48,11 @@ export function readDowntimeSync(path: string): DowntimeRecord | null {
   }
 }
 
-export function remainingMsOf({ untilMs }: DowntimeRecord): number {
-  return Math.max(0, untilMs - hostClockMs());
+export function remainingDowntimeMs({ untilMs }: DowntimeFaultLease): number {
+  return Math.max(0, untilMs - hostMonotonicMs());
 }
 
-function inForce(text: string): DowntimeRecord | null {
+function inForce(text: string): DowntimeFaultLease | null {
   const note = noteSchema.parse(JSON.parse(text));
-  return note.fromMs <= hostClockMs() && remainingMsOf(note) > 0 ? note : null;
+  return note.fromMs <= hostMonotonicMs() && remainingDowntimeMs(note) > 0 ? note : null;
 }

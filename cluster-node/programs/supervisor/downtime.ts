@@ -8,11 +8,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { AdminCallError } from '../../server/api/admin.ts';
 import { faultName, type NodeFaultLease } from '../../shared/contract/faults/fault.ts';
-import type { DowntimePort } from '../../server/admin/effects.ts';
+import type { DowntimeFaultHolder } from '../../server/admin/effects.ts';
 import { callSupervisor } from './control.ts';
-import { type DowntimeRecord, hostClockMs, readDowntimeSync, remainingMsOf } from './downtime-note.ts';
+import {
+  type DowntimeFaultLease,
+  hostMonotonicMs,
+  readDowntimeFaultSync,
+  remainingDowntimeMs,
+} from './downtime-note.ts';
 import { currentBootId, identifyProcess } from './process-identity.ts';
-import { replaceJson } from './run-records.ts';
+import { replaceJsonFile } from './run-records.ts';
 
 const POLL_INTERVAL_MS = 50;
 const SUPERVISOR_TIMEOUT_MS = 15_000;
@@ -26,7 +31,7 @@ interface DowntimeFaultOptions {
   readonly logger: Logger;
 }
 
-export class DowntimeFault implements DowntimePort {
+export class DowntimeFault implements DowntimeFaultHolder {
   /** An injected fault ended the previous run. */
   readonly wasInjected: boolean;
   readonly #options: DowntimeFaultOptions;
@@ -42,12 +47,12 @@ export class DowntimeFault implements DowntimePort {
       const message = `the node already has fault ${held.faultId} (${faultName(held.fault.kind)})`;
       throw new AdminCallError({ kind: 'refused', message, nextStep: 'heal that fault first' });
     }
-    replaceJson(this.#options.notePath, {
+    replaceJsonFile(this.#options.notePath, {
       faultId,
       fault,
       node: identifyProcess(process.pid),
-      fromMs: hostClockMs(),
-      untilMs: hostClockMs() + ttlMs,
+      fromMs: hostMonotonicMs(),
+      untilMs: hostMonotonicMs() + ttlMs,
     });
   }
 
@@ -73,9 +78,9 @@ export class DowntimeFault implements DowntimePort {
     const { logger } = this.#options;
     const doing = `fault ${note.faultId} (${faultName(note.fault.kind)}) keeps it down`;
     onProgress(doing);
-    logger.warn({ remainingMs: Math.round(remainingMsOf(note)) }, doing);
+    logger.warn({ remainingMs: Math.round(remainingDowntimeMs(note)) }, doing);
     while (this.#note()) await sleep(POLL_INTERVAL_MS);
-    logger.info(`fault ${note.faultId} ended: ${remainingMsOf(note) > 0 ? 'healed' : 'expired'}`);
+    logger.info(`fault ${note.faultId} ended: ${remainingDowntimeMs(note) > 0 ? 'healed' : 'expired'}`);
   }
 
   /** Continues a crash loop, if there is one. Call this once the node has started. */
@@ -84,14 +89,14 @@ export class DowntimeFault implements DowntimePort {
     if (note?.fault.kind !== 'crashLoop') return;
     const dueMs = performance.now() + note.fault.upMs;
     while (this.#note()?.faultId === note.faultId) {
-      if (performance.now() >= dueMs && remainingMsOf(note) > LAST_CRASH_MS) return this.endProcess('SIGKILL');
+      if (performance.now() >= dueMs && remainingDowntimeMs(note) > LAST_CRASH_MS) return this.endProcess('SIGKILL');
       await sleep(POLL_INTERVAL_MS);
     }
   }
 
   /** Returns the downtime record, and removes it if it is no longer valid. */
-  #note(): DowntimeRecord | null {
-    const note = readDowntimeSync(this.#options.notePath);
+  #note(): DowntimeFaultLease | null {
+    const note = readDowntimeFaultSync(this.#options.notePath);
     if (note?.node.bootId === currentBootId()) return note;
     this.#removeNote();
     return null;

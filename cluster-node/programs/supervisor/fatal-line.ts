@@ -7,6 +7,6 @@ const fatalLogLineSchema = z.object({ exitCode: z.number(), systemError: systemE
 export type FatalLogLine = z.infer<typeof fatalLogLineSchema>;
 
 /** null: the line is not a fatal error line. */
-export function readFatalLine(line: string): FatalLogLine | null {
+export function parseFatalLogLine(line: string): FatalLogLine | null {
   return tryParseJson(fatalLogLineSchema, line);
 }

@@ -4,7 +4,7 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
-import { failCall } from './socket-call.ts';
+import { callFailedError } from './socket-call.ts';
 
 const launchConfigSchema = z.object({ runtime: z.string().startsWith('/'), release: z.string().startsWith('/') });
 export type LaunchConfig = z.infer<typeof launchConfigSchema>;
@@ -16,12 +16,12 @@ export function readLaunchConfig(nodeDir: string): LaunchConfig {
     return launchConfigSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
   } catch (cause) {
     const why = cause instanceof z.ZodError ? z.prettifyError(cause) : String(cause);
-    throw failCall('failed', `${path} does not say what to start: ${why}`, 'provision the node again');
+    throw callFailedError('failed', `${path} does not say what to start: ${why}`, 'provision the node again');
   }
 }
 
 /** Identifies a runtime and a release, also if they are reached through links. Undefined if either is missing. */
-export function programId({ runtime, release }: LaunchConfig): string | undefined {
+export function launchProgramIdOf({ runtime, release }: LaunchConfig): string | undefined {
   try {
     return `${realpathSync(runtime)} ${realpathSync(release)}`;
   } catch {
@@ -30,7 +30,7 @@ export function programId({ runtime, release }: LaunchConfig): string | undefine
 }
 
 /** The node's command-line arguments, which follow the paths of the runtime and the release. */
-export function nodeArguments(nodeDir: string): string[] {
+export function nodeProcessArguments(nodeDir: string): string[] {
   return ['run', '--config', join(nodeDir, nodeLayout.config)];
 }
 
@@ -46,7 +46,7 @@ export function inheritedEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv 
   return Object.fromEntries(Object.entries(env).filter(([name]) => !notInherited.test(name)));
 }
 
-export interface LaunchConfigOptions {
+export interface LaunchReleaseOptions {
   readonly nodeDir: string;
   readonly arguments: readonly string[];
   /** File descriptor for standard output and error; 'ignore' when there is no log to write to. */
@@ -56,7 +56,7 @@ export interface LaunchConfigOptions {
 }
 
 /** Starts the release of this folder with these arguments. A program that cannot be started emits 'error' on the child. */
-export function launchRelease(launch: LaunchConfig, options: LaunchConfigOptions): ChildProcess {
+export function launchRelease(launch: LaunchConfig, options: LaunchReleaseOptions): ChildProcess {
   return spawn(launch.runtime, [launch.release, ...options.arguments], {
     cwd: options.nodeDir,
     env: inheritedEnvironment(process.env),

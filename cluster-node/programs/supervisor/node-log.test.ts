@@ -2,7 +2,14 @@ import { appendFileSync, closeSync, mkdtempSync, readdirSync, readFileSync, rmSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { appendSupervisorLine, lastLinesSince, logLineMessage, logSize, openLogFile, rotateLog } from './node-log.ts';
+import {
+  appendSupervisorLine,
+  lastLogLinesSince,
+  logLineMessage,
+  logFileSize,
+  openLogFile,
+  rotateLog,
+} from './node-log.ts';
 
 let folder: string;
 let path: string;
@@ -32,14 +39,14 @@ it('keeps at most three files while the writer goes on with its descriptor', asy
 
 it('gives the lines written since a moment, also when the log was turned over since', async () => {
   appendSupervisorLine(path, 'info', 'before');
-  const offset = logSize(path);
+  const offset = logFileSize(path);
   appendFileSync(path, 'one\ntwo\nthree\n');
-  expect(lastLinesSince(path, offset, 2)).toEqual(['two', 'three']);
+  expect(lastLogLinesSince(path, offset, 2)).toEqual(['two', 'three']);
   appendFileSync(path, 'x'.repeat(200));
   await rotateLog(path, bounds);
   appendFileSync(path, 'later\n');
-  expect(lastLinesSince(path, offset, 2)).toEqual(['later']);
-  expect(lastLinesSince(join(folder, 'absent'), 0, 2)).toEqual([]);
+  expect(lastLogLinesSince(path, offset, 2)).toEqual(['later']);
+  expect(lastLogLinesSince(join(folder, 'absent'), 0, 2)).toEqual([]);
 });
 
 it('takes the words out of a line of either process, and leaves any other line as it is', () => {

@@ -7,17 +7,17 @@ import { closeSync, constants, mkdirSync, openSync, readSync, statSync, writeSyn
 import { copyFile, rename, rm, stat, truncate } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-export interface LogBounds {
+export interface LogRotationLimits {
   /** The file is rotated when it is found to be larger than this. */
   readonly fileBytes: number;
   /** How many files there are at most, the current one included. */
   readonly files: number;
 }
 
-export const defaultLogBounds: LogBounds = { fileBytes: 10 << 20, files: 3 };
+export const defaultLogRotationLimits: LogRotationLimits = { fileBytes: 10 << 20, files: 3 };
 
 /** "node.log", "node.log.1", …: newest first. */
-export function logFiles(path: string, files: number): string[] {
+export function rotatedLogPaths(path: string, files: number): string[] {
   return [path, ...Array.from({ length: files - 1 }, (_, age) => `${path}.${age + 1}`)];
 }
 
@@ -50,7 +50,7 @@ export function appendSupervisorLine(path: string, level: 'info' | 'warn' | 'err
   }
 }
 
-export function logSize(path: string): number {
+export function logFileSize(path: string): number {
   try {
     return statSync(path).size;
   } catch {
@@ -59,8 +59,8 @@ export function logSize(path: string): number {
 }
 
 /** The last lines written after `offset`, at most `lines` of them and out of at most the last 8 KiB. */
-export function lastLinesSince(path: string, offset: number, lines: number): string[] {
-  const size = logSize(path);
+export function lastLogLinesSince(path: string, offset: number, lines: number): string[] {
+  const size = logFileSize(path);
   // A log that was rotated meanwhile is shorter than the offset; then all of it is newer.
   const from = Math.max(size < offset ? 0 : offset, size - 8192);
   const buffer = Buffer.alloc(Math.max(0, size - from));
@@ -88,13 +88,13 @@ export function logLineMessage(line: string): string {
 }
 
 /** Rotates the log if it has grown beyond its limit. */
-export async function rotateLog(path: string, bounds: LogBounds): Promise<boolean> {
+export async function rotateLog(path: string, bounds: LogRotationLimits): Promise<boolean> {
   const size = await stat(path).then(
     (found) => found.size,
     () => 0,
   );
   if (size <= bounds.fileBytes) return false;
-  const [, newestCopy, ...older] = logFiles(path, bounds.files);
+  const [, newestCopy, ...older] = rotatedLogPaths(path, bounds.files);
   try {
     const copies = newestCopy === undefined ? [] : [newestCopy, ...older];
     for (let age = copies.length - 1; age > 0; age--) {

@@ -8,16 +8,16 @@ import { closeSync } from 'node:fs';
 import { join } from 'node:path';
 import { exitReasonOf } from '../../shared/contract/common/exit-codes.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
-import { logExit } from '../../monitoring/recorder/exit-log.ts';
-import { oomKillsNow } from '../../monitoring/recorder/host-figures.ts';
+import { appendToExitFile } from '../../monitoring/recorder/exit-log.ts';
+import { readOomKillCount } from '../../monitoring/recorder/host-figures.ts';
 import type { SupervisorStatus } from './control.ts';
-import { readDowntimeSync } from './downtime-note.ts';
-import { launchRelease, nodeArguments, readLaunchConfig } from './launch.ts';
-import { appendSupervisorLine, lastLinesSince, logLineMessage, logSize, openLogFile } from './node-log.ts';
-import { identifyProcess, isAlive, type ProcessIdentity, signalProcess } from './process-identity.ts';
+import { readDowntimeFaultSync } from './downtime-note.ts';
+import { launchRelease, nodeProcessArguments, readLaunchConfig } from './launch.ts';
+import { appendSupervisorLine, lastLogLinesSince, logLineMessage, logFileSize, openLogFile } from './node-log.ts';
+import { identifyProcess, isSameProcessAlive, type ProcessIdentity, signalProcess } from './process-identity.ts';
 import {
   decideRestart,
-  RESTART_ATTEMPT_MS,
+  MAX_RESTART_ATTEMPT_MS,
   describeExit,
   type NodeExit,
   type RestartDecision,
@@ -25,8 +25,8 @@ import {
   type RestartPolicy,
 } from './restart-policy.ts';
 import { removePidFile, writePidFile } from './run-records.ts';
-import { failCall } from './socket-call.ts';
-import { readFatalLine } from './fatal-line.ts';
+import { callFailedError } from './socket-call.ts';
+import { parseFatalLogLine } from './fatal-line.ts';
 
 /** Polling interval for an adopted node, which is not a child of this process. */
 const ADOPTED_POLL_MS = 100;
@@ -72,7 +72,7 @@ export class NodeProcessManager {
   }
 
   status(): SupervisorStatus {
-    const isYoung = this.#life !== null && performance.now() - this.#life.startedAtMs < RESTART_ATTEMPT_MS;
+    const isYoung = this.#life !== null && performance.now() - this.#life.startedAtMs < MAX_RESTART_ATTEMPT_MS;
     return {
       supervisorPid: process.pid,
       state: this.#state,
@@ -90,7 +90,7 @@ export class NodeProcessManager {
     this.#say('warn', `found the node already running as pid ${identity.pid}: monitoring it`);
     const ended = new Promise<void>((resolve) => {
       const poll = setInterval(() => {
-        if (isAlive(identity)) return;
+        if (isSameProcessAlive(identity)) return;
         clearInterval(poll);
         resolve();
       }, ADOPTED_POLL_MS);
@@ -112,7 +112,7 @@ export class NodeProcessManager {
       this.#say('info', `starting ${launch.runtime} ${launch.release}`);
       child = launchRelease(launch, {
         nodeDir,
-        arguments: nodeArguments(nodeDir),
+        arguments: nodeProcessArguments(nodeDir),
         output: output ?? 'ignore',
         detached: false,
       });
@@ -128,15 +128,16 @@ export class NodeProcessManager {
   /** SIGKILL to the node; it is started again at once. Throws CallFailedError when there is none. */
   kill(): number {
     const life = this.#life;
-    if (!life) throw failCall('notRunning', 'the node is not running', 'start it first');
+    if (!life) throw callFailedError('notRunning', 'the node is not running', 'start it first');
     life.endRequested = true;
-    if (!signalProcess(life.identity, 'SIGKILL')) throw failCall('notRunning', 'the node had just exited');
+    if (!signalProcess(life.identity, 'SIGKILL')) throw callFailedError('notRunning', 'the node had just exited');
     return life.identity.pid;
   }
 
   /** Stops the node if it runs and starts it again, with all counters at zero. */
   async restart(): Promise<SupervisorStatus> {
-    if (this.#state === 'stopping') throw failCall('refused', 'the node is being stopped', 'start it afterwards');
+    if (this.#state === 'stopping')
+      throw callFailedError('refused', 'the node is being stopped', 'start it afterwards');
     this.#cancelPause();
     this.#fastExits = 0;
     this.#isFailing = false;
@@ -174,16 +175,22 @@ export class NodeProcessManager {
 
   #begin(identity: ProcessIdentity, ended: Promise<void>, exit: () => Pick<NodeExit, 'code' | 'signal'>): void {
     // The kernel counts an OOM kill before the process ends, so compare with the second to last reading.
-    let oomKills = [oomKillsNow(), oomKillsNow()];
-    const checking = setInterval(() => (oomKills = [...oomKills.slice(1), oomKillsNow()]), OOM_POLL_MS / 2).unref();
+    let oomKills = [readOomKillCount(), readOomKillCount()];
+    const checking = setInterval(
+      () => (oomKills = [...oomKills.slice(1), readOomKillCount()]),
+      OOM_POLL_MS / 2,
+    ).unref();
     const life: Life = {
       identity,
       startedAtMs: performance.now(),
-      logOffset: logSize(this.#logPath),
+      logOffset: logFileSize(this.#logPath),
       ended: ended.then(() => {
         clearInterval(checking);
         const isKilled = exit().signal === 'SIGKILL' && !life.endRequested;
-        this.#end(life, { ...exit(), isOutOfMemory: isKilled && (oomKillsNow() ?? 0) > (oomKills[0] ?? Infinity) });
+        this.#end(life, {
+          ...exit(),
+          isOutOfMemory: isKilled && (readOomKillCount() ?? 0) > (oomKills[0] ?? Infinity),
+        });
       }),
       endRequested: false,
     };
@@ -203,14 +210,14 @@ export class NodeProcessManager {
     this.#life = null;
     removePidFile(this.#options.nodeDir, 'node');
     const status = life.endRequested ? 'requested' : String(exit.signal?.slice('SIG'.length) ?? exit.code ?? '');
-    logExit(join(this.#options.nodeDir, nodeLayout.exits), { atUnixMs: Date.now(), status });
+    appendToExitFile(join(this.#options.nodeDir, nodeLayout.exits), { atUnixMs: Date.now(), status });
     if (this.#state === 'stopping') {
       this.#say('info', `stopped: ${describeExit(exit)}`);
       return;
     }
     const livedMs = performance.now() - life.startedAtMs;
-    const lastLines = lastLinesSince(this.#logPath, life.logOffset, REASON_LINES);
-    const fault = readDowntimeSync(join(this.#options.nodeDir, nodeLayout.downtime));
+    const lastLines = lastLogLinesSince(this.#logPath, life.logOffset, REASON_LINES);
+    const fault = readDowntimeFaultSync(join(this.#options.nodeDir, nodeLayout.downtime));
     const decision = decideRestart(this.#options.policy, this.#fastExits, {
       ...exit,
       livedMs,
@@ -218,7 +225,7 @@ export class NodeProcessManager {
     });
     this.#exit = {
       exitReason: exit.isOutOfMemory ? 'outOfMemory' : exitReasonOf(exit),
-      systemError: lastLines.map(readFatalLine).findLast(Boolean)?.systemError,
+      systemError: lastLines.map(parseFatalLogLine).findLast(Boolean)?.systemError,
     };
     this.#carryOut(decision, lastLines.map(logLineMessage));
   }

@@ -7,8 +7,14 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
-import { type HeldPause, removePauseFile, uptimeMs, writePauseFile } from './pause-note.ts';
-import { currentBootId, identifyProcess, isAlive, type ProcessIdentity, signalProcess } from './process-identity.ts';
+import { type NodePause, removeNodePauseFile, hostUptimeMs, writeNodePauseFile } from './pause-note.ts';
+import {
+  currentBootId,
+  identifyProcess,
+  isSameProcessAlive,
+  type ProcessIdentity,
+  signalProcess,
+} from './process-identity.ts';
 
 /** How often the holder checks that the node still exists. */
 const POLL_INTERVAL_MS = 500;
@@ -16,13 +22,13 @@ const POLL_INTERVAL_MS = 500;
 /** The exit code if the pause file cannot be written: the node was not stopped. */
 export const PAUSE_NOT_SAVED_EXIT_CODE = 3;
 
-export interface PauseRequest extends Omit<HeldPause, 'holder'> {
+export interface NodePauseRequest extends Omit<NodePause, 'holder'> {
   /** Where the node's supervisor finds the pause file; null: systemd runs the node. */
   readonly nodeDir: string | null;
 }
 
 /** What follows the release on the command line of the holder. */
-export function pauseArguments({ faultId, node, untilUptimeMs, nodeDir }: PauseRequest): string[] {
+export function pauseHolderArguments({ faultId, node, untilUptimeMs, nodeDir }: NodePauseRequest): string[] {
   const { pid, startTime } = node;
   const words = ['pause', '--fault', faultId, '--pid', `${pid}`, '--start', startTime, '--until', `${untilUptimeMs}`];
   return nodeDir === null ? words : [...words, '--node-dir', nodeDir];
@@ -37,7 +43,7 @@ const argumentsSchema = z.object({
 });
 
 /** null: these are not the arguments of a pause. */
-function parsePause(argv: readonly string[]): PauseRequest | null {
+function parsePause(argv: readonly string[]): NodePauseRequest | null {
   try {
     const text = { type: 'string' } as const;
     const options = { fault: text, pid: text, start: text, until: text, 'node-dir': text };
@@ -53,7 +59,7 @@ function parsePause(argv: readonly string[]): PauseRequest | null {
  * `argv` is what follows `pause`. Exit codes: 0 the node was resumed, 1 there was no such process, 2 usage error, 3
  * `PAUSE_NOT_SAVED_EXIT_CODE`.
  */
-export async function holdPause(argv: readonly string[]): Promise<number> {
+export async function runPauseHolder(argv: readonly string[]): Promise<number> {
   const pause = parsePause(argv);
   if (pause === null) {
     process.stderr.write(
@@ -65,27 +71,27 @@ export async function holdPause(argv: readonly string[]): Promise<number> {
   // The host shuts down, the login's processes are ended, or somebody heals: in each case the node must be resumed
   // first.
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.on(signal, () => healed.abort());
-  const leftMs = () => pause.untilUptimeMs - uptimeMs();
+  const leftMs = () => pause.untilUptimeMs - hostUptimeMs();
   const { nodeDir, ...noted } = pause;
   const holder = identifyProcess(process.pid) as ProcessIdentity;
   try {
-    if (nodeDir !== null) writePauseFile(nodeDir, { ...noted, holder });
+    if (nodeDir !== null) writeNodePauseFile(nodeDir, { ...noted, holder });
   } catch {
     return PAUSE_NOT_SAVED_EXIT_CODE;
   }
   try {
     if (!signalProcess(pause.node, 'SIGSTOP')) return 1;
-    while (leftMs() > 0 && !healed.signal.aborted && isAlive(pause.node))
+    while (leftMs() > 0 && !healed.signal.aborted && isSameProcessAlive(pause.node))
       await delay(Math.min(POLL_INTERVAL_MS, leftMs()), undefined, { signal: healed.signal }).catch(() => undefined);
   } finally {
     signalProcess(pause.node, 'SIGCONT');
-    if (nodeDir !== null) removePauseFile(nodeDir, { holder });
+    if (nodeDir !== null) removeNodePauseFile(nodeDir, { holder });
   }
   return 0;
 }
 
 /** The holder that has paused this process or is about to; null: there is none. */
-export function findPause(node: ProcessIdentity): HeldPause | null {
+export function findNodePause(node: ProcessIdentity): NodePause | null {
   for (const entry of readdirSync('/proc')) {
     if (!/^\d+$/.test(entry)) continue;
     const pause = pauseOfCommandLine(entry);
@@ -96,7 +102,7 @@ export function findPause(node: ProcessIdentity): HeldPause | null {
   return null;
 }
 
-function pauseOfCommandLine(pid: string): PauseRequest | null {
+function pauseOfCommandLine(pid: string): NodePauseRequest | null {
   try {
     const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').slice(0, -1);
     const at = words.indexOf('pause');

@@ -6,8 +6,14 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { until } from '../../../test/fixtures/until.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
-import { endAbandonedPause, type HeldPause, removePauseFile, uptimeMs, writePauseFile } from './pause-note.ts';
-import { identifyProcess, isStopped, type ProcessIdentity } from './process-identity.ts';
+import {
+  endAbandonedNodePause,
+  type NodePause,
+  removeNodePauseFile,
+  hostUptimeMs,
+  writeNodePauseFile,
+} from './pause-note.ts';
+import { identifyProcess, isProcessSuspended, type ProcessIdentity } from './process-identity.ts';
 
 let nodeDir: string;
 let child: ChildProcess;
@@ -21,32 +27,38 @@ beforeEach(async () => {
   await once(child, 'spawn');
   node = identifyProcess(child.pid as number) as ProcessIdentity;
   child.kill('SIGSTOP');
-  await until('the stop', () => isStopped(node));
+  await until('the stop', () => isProcessSuspended(node));
 });
 afterEach(() => {
   child.kill('SIGKILL');
   rmSync(nodeDir, { recursive: true });
 });
 
-const note = (pause: Partial<HeldPause>) =>
-  writePauseFile(nodeDir, { faultId: 'f-aaaaaaaa', node, untilUptimeMs: uptimeMs() + 60_000, holder: self, ...pause });
+const note = (pause: Partial<NodePause>) =>
+  writeNodePauseFile(nodeDir, {
+    faultId: 'f-aaaaaaaa',
+    node,
+    untilUptimeMs: hostUptimeMs() + 60_000,
+    holder: self,
+    ...pause,
+  });
 const isNoted = () => existsSync(join(nodeDir, nodeLayout.pause));
 
 it('leaves a node stopped that is held, or that somebody else has stopped', async () => {
-  expect(await endAbandonedPause(nodeDir)).toBeNull();
+  expect(await endAbandonedNodePause(nodeDir)).toBeNull();
   note({});
-  expect(await endAbandonedPause(nodeDir)).toBeNull();
-  expect(isStopped(node)).toBe(true);
+  expect(await endAbandonedNodePause(nodeDir)).toBeNull();
+  expect(isProcessSuspended(node)).toBe(true);
   expect(isNoted()).toBe(true);
 });
 
-it.each<[string, Partial<HeldPause>]>([
+it.each<[string, Partial<NodePause>]>([
   ['its holder is gone', { holder: gone }],
-  ['its holder has missed the deadline', { untilUptimeMs: uptimeMs() - 1000 }],
+  ['its holder has missed the deadline', { untilUptimeMs: hostUptimeMs() - 1000 }],
 ])('lets a node go on when %s', async (_, pause) => {
   note(pause);
-  expect(await endAbandonedPause(nodeDir)).toMatchObject({ faultId: 'f-aaaaaaaa' });
-  await until('the end of the stop', () => !isStopped(node));
+  expect(await endAbandonedNodePause(nodeDir)).toMatchObject({ faultId: 'f-aaaaaaaa' });
+  await until('the end of the stop', () => !isProcessSuspended(node));
   expect(isNoted()).toBe(false);
 });
 
@@ -57,20 +69,20 @@ it('lets a node go on when its holder was killed and is still giving back its me
   note({ holder: identifyProcess(large.pid as number) as ProcessIdentity });
   large.kill('SIGKILL');
   while (readFileSync(`/proc/${large.pid}/cmdline`).length > 0);
-  expect(await endAbandonedPause(nodeDir)).toMatchObject({ faultId: 'f-aaaaaaaa' });
+  expect(await endAbandonedNodePause(nodeDir)).toMatchObject({ faultId: 'f-aaaaaaaa' });
 });
 
 it('leaves another process alone that has got the pid meanwhile', async () => {
   note({ holder: gone, node: { ...node, startTime: '1' } });
-  expect(await endAbandonedPause(nodeDir)).toBeNull();
-  expect(isStopped(node)).toBe(true);
+  expect(await endAbandonedNodePause(nodeDir)).toBeNull();
+  expect(isProcessSuspended(node)).toBe(true);
   expect(isNoted()).toBe(false);
 });
 
 it('removes only the note of the pause that is named', () => {
   note({});
-  removePauseFile(nodeDir, { holder: gone });
+  removeNodePauseFile(nodeDir, { holder: gone });
   expect(isNoted()).toBe(true);
-  removePauseFile(nodeDir, { holder: self });
+  removeNodePauseFile(nodeDir, { holder: self });
   expect(isNoted()).toBe(false);
 });

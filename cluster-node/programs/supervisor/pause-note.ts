@@ -10,8 +10,8 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
-import { hasExited, isStopped, processIdentitySchema, signalProcess } from './process-identity.ts';
-import { replaceJson } from './run-records.ts';
+import { hasProcessExited, isProcessSuspended, processIdentitySchema, signalProcess } from './process-identity.ts';
+import { replaceJsonFile } from './run-records.ts';
 
 /** A healthy holder resumes the node well within this time after the deadline. */
 const LATE_MS = 500;
@@ -24,9 +24,9 @@ const heldPauseSchema = z.object({
   /** The process that ends the pause. */
   holder: processIdentitySchema,
 });
-export type HeldPause = Readonly<z.infer<typeof heldPauseSchema>>;
+export type NodePause = Readonly<z.infer<typeof heldPauseSchema>>;
 
-export function uptimeMs(): number {
+export function hostUptimeMs(): number {
   return uptime() * 1000;
 }
 
@@ -35,12 +35,12 @@ function notePath(nodeDir: string): string {
 }
 
 /** Must be written before the node is stopped. */
-export function writePauseFile(nodeDir: string, pause: HeldPause): void {
-  replaceJson(notePath(nodeDir), pause);
+export function writeNodePauseFile(nodeDir: string, pause: NodePause): void {
+  replaceJsonFile(notePath(nodeDir), pause);
 }
 
 /** Keeps the file if it belongs to another pause, which may have begun meanwhile. */
-export function removePauseFile(nodeDir: string, { holder }: Pick<HeldPause, 'holder'>): void {
+export function removeNodePauseFile(nodeDir: string, { holder }: Pick<NodePause, 'holder'>): void {
   const path = notePath(nodeDir);
   try {
     const noted = tryParseJson(heldPauseSchema, readFileSync(path, 'utf8'))?.holder;
@@ -54,11 +54,11 @@ export function removePauseFile(nodeDir: string, { holder }: Pick<HeldPause, 'ho
  * Resumes the node if Synod paused it and the holder is gone or has missed the deadline. Returns the pause that it
  * ended; null: there was none.
  */
-export async function endAbandonedPause(nodeDir: string): Promise<HeldPause | null> {
+export async function endAbandonedNodePause(nodeDir: string): Promise<NodePause | null> {
   const pause = tryParseJson(heldPauseSchema, await readFile(notePath(nodeDir), 'utf8').catch(() => ''));
   if (pause === null) return null;
-  if (!hasExited(pause.holder) && uptimeMs() < pause.untilUptimeMs + LATE_MS) return null;
-  const wasStopped = isStopped(pause.node) && signalProcess(pause.node, 'SIGCONT');
-  removePauseFile(nodeDir, pause);
+  if (!hasProcessExited(pause.holder) && hostUptimeMs() < pause.untilUptimeMs + LATE_MS) return null;
+  const wasStopped = isProcessSuspended(pause.node) && signalProcess(pause.node, 'SIGCONT');
+  removeNodePauseFile(nodeDir, pause);
   return wasStopped ? pause : null;
 }

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
-import { identifyProcess, isAlive, parseProcessStat, signalProcess } from './process-identity.ts';
+import { identifyProcess, isSameProcessAlive, parseProcessStat, signalProcess } from './process-identity.ts';
 
 // `cat /proc/self/stat`, Linux 6.18.44.
 const captured =
@@ -30,13 +30,13 @@ it('never signals a process that merely has the pid', async () => {
   try {
     const identity = identifyProcess(child.pid ?? 0);
     if (!identity) throw new Error('the child is not alive');
-    expect(isAlive(identity)).toBe(true);
+    expect(isSameProcessAlive(identity)).toBe(true);
     expect(signalProcess({ ...identity, startTime: '1' }, 'SIGKILL')).toBe(false);
     expect(signalProcess({ ...identity, bootId: 'an earlier boot' }, 'SIGKILL')).toBe(false);
-    expect(isAlive(identity)).toBe(true);
+    expect(isSameProcessAlive(identity)).toBe(true);
     expect(signalProcess(identity, 'SIGKILL')).toBe(true);
     await once(child, 'exit');
-    expect(isAlive(identity)).toBe(false);
+    expect(isSameProcessAlive(identity)).toBe(false);
   } finally {
     child.kill('SIGKILL');
   }

@@ -65,28 +65,28 @@ export function identifyProcess(pid: number): ProcessIdentity | null {
   return startTime === null ? null : { pid, startTime, bootId: currentBootId() };
 }
 
-export function isAlive(identity: ProcessIdentity): boolean {
+export function isSameProcessAlive(identity: ProcessIdentity): boolean {
   return identity.bootId === currentBootId() && startTimeOf(identity.pid) === identity.startTime;
 }
 
 /** Whether the process is alive and stopped by a signal (SIGSTOP). */
-export function isStopped(identity: ProcessIdentity): boolean {
+export function isProcessSuspended(identity: ProcessIdentity): boolean {
   const stat = parseProcessStat(readTextOrNull(`/proc/${identity.pid}/stat`) ?? '');
-  return stat?.state === 'T' && isAlive(identity);
+  return stat?.state === 'T' && isSameProcessAlive(identity);
 }
 
 /**
  * Whether the process is gone or will run none of its code again. While the kernel frees the memory of a killed process,
  * it is still alive, but has no command line by which to find it.
  */
-export function hasExited(identity: ProcessIdentity): boolean {
+export function hasProcessExited(identity: ProcessIdentity): boolean {
   const flags = parseProcessStat(readTextOrNull(`/proc/${identity.pid}/stat`) ?? '')?.flags ?? 0;
-  return (flags & EXITING_FLAG) !== 0 || !isAlive(identity);
+  return (flags & EXITING_FLAG) !== 0 || !isSameProcessAlive(identity);
 }
 
 /** Sends the signal if, and only if, the named process still lives; false when it does not. */
 export function signalProcess(identity: ProcessIdentity, signal: NodeJS.Signals): boolean {
-  if (!isAlive(identity)) return false;
+  if (!isSameProcessAlive(identity)) return false;
   try {
     process.kill(identity.pid, signal);
     return true;

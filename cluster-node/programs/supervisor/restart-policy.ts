@@ -47,7 +47,7 @@ export type RestartDecision =
   | { readonly kind: 'giveUp'; readonly why: string };
 
 /** The text that follows the description of an exit after which the node is left down. */
-export function whyLeftDown(code: number): string {
+export function describeNoRestartReason(code: number): string {
   return code === nodeExitCodes.invariantViolated
     ? ' and stays down until an operator starts it'
     : ', which means that a restart cannot help';
@@ -58,7 +58,7 @@ export function decideRestart(policy: RestartPolicy, fastExits: number, exit: No
   const why = describeExit(exit);
   if (exit.onRequest) return { kind: 'restart', afterMs: 0, fastExits: 0, isFailing: false, why };
   if (exit.code !== null && policy.fatalExitCodes.has(exit.code))
-    return { kind: 'giveUp', why: why + whyLeftDown(exit.code) };
+    return { kind: 'giveUp', why: why + describeNoRestartReason(exit.code) };
   if (exit.livedMs >= policy.fastExitMs) return { kind: 'restart', afterMs: 0, fastExits: 0, isFailing: false, why };
   return restartAfterFastExit(policy, fastExits + 1, why);
 }
@@ -82,4 +82,4 @@ export function describeExit(exit: Pick<NodeExit, 'code' | 'signal' | 'isOutOfMe
 }
 
 /** A process that has run for longer than this no longer counts as just another failing attempt. */
-export const RESTART_ATTEMPT_MS = 6_000;
+export const MAX_RESTART_ATTEMPT_MS = 6_000;

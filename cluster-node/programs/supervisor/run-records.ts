@@ -6,8 +6,13 @@ import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { replaceFileSync } from '../../storage/files.ts';
-import { nodeArguments } from './launch.ts';
-import { identifyProcess, isAlive, type ProcessIdentity, processIdentitySchema } from './process-identity.ts';
+import { nodeProcessArguments } from './launch.ts';
+import {
+  identifyProcess,
+  isSameProcessAlive,
+  type ProcessIdentity,
+  processIdentitySchema,
+} from './process-identity.ts';
 
 export type PidFileName = 'supervisor' | 'node';
 
@@ -16,11 +21,11 @@ function recordPath(nodeDir: string, name: PidFileName): string {
 }
 
 export function writePidFile(nodeDir: string, name: PidFileName, identity: ProcessIdentity): void {
-  replaceJson(recordPath(nodeDir, name), identity);
+  replaceJsonFile(recordPath(nodeDir, name), identity);
 }
 
 /** Replaces the file atomically, so that no reader finds half of it. */
-export function replaceJson(path: string, value: unknown): void {
+export function replaceJsonFile(path: string, value: unknown): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   replaceFileSync(path, JSON.stringify(value));
 }
@@ -39,9 +44,9 @@ export async function readPidFile(nodeDir: string, name: PidFileName): Promise<P
 }
 
 /** The recorded process if it lives: cheap enough for every sample. */
-export async function findRecordedProcess(nodeDir: string, name: PidFileName): Promise<ProcessIdentity | null> {
+export async function findProcessByPidFile(nodeDir: string, name: PidFileName): Promise<ProcessIdentity | null> {
   const recorded = await readPidFile(nodeDir, name);
-  return recorded && isAlive(recorded) ? recorded : null;
+  return recorded && isSameProcessAlive(recorded) ? recorded : null;
 }
 
 /**
@@ -49,12 +54,12 @@ export async function findRecordedProcess(nodeDir: string, name: PidFileName): P
  * starting the node and writing it down: then the process table is searched for the node's command line.
  */
 export async function findNodeProcess(nodeDir: string): Promise<ProcessIdentity | null> {
-  return (await findRecordedProcess(nodeDir, 'node')) ?? (await searchProcessTable(nodeDir));
+  return (await findProcessByPidFile(nodeDir, 'node')) ?? (await searchProcessTable(nodeDir));
 }
 
 async function searchProcessTable(nodeDir: string): Promise<ProcessIdentity | null> {
   if (process.platform !== 'linux') return null;
-  const wanted = `\0${nodeArguments(nodeDir).join('\0')}\0`;
+  const wanted = `\0${nodeProcessArguments(nodeDir).join('\0')}\0`;
   for (const entry of await readdir('/proc')) {
     if (!/^\d+$/.test(entry)) continue;
     try {

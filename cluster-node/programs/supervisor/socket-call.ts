@@ -18,7 +18,7 @@ export class CallFailedError extends Error {
   }
 }
 
-export function failCall(kind: CallError['kind'], message: string, nextStep?: string): CallFailedError {
+export function callFailedError(kind: CallError['kind'], message: string, nextStep?: string): CallFailedError {
   return new CallFailedError(nextStep === undefined ? { kind, message } : { kind, message, nextStep });
 }
 
@@ -34,7 +34,7 @@ export interface SocketCall<R extends z.ZodType> {
 /** Throws CallFailedError: `notRunning` when nobody listens, `timeout` when no answer came: then the outcome is unknown. */
 export async function callSocket<R extends z.ZodType>(request: SocketCall<R>): Promise<z.infer<R>> {
   const reply = adminReplySchema.safeParse(parseJson(await exchangeLine(request), request));
-  if (!reply.success) throw failCall('failed', `${describe(request)} returned an invalid response`);
+  if (!reply.success) throw callFailedError('failed', `${describe(request)} returned an invalid response`);
   if (!reply.data.ok) throw new CallFailedError(reply.data.error);
   const result = request.result.safeParse(reply.data.result);
   if (!result.success) {
@@ -73,7 +73,7 @@ function exchangeLine(request: AnySocketCall): Promise<string> {
       reject(error);
     };
     const patience = new ProgressTimeout(request.timeoutMs, () =>
-      fail(failCall('timeout', `${describe(request)} did not respond within ${request.timeoutMs} ms`)),
+      fail(callFailedError('timeout', `${describe(request)} did not respond within ${request.timeoutMs} ms`)),
     );
     socket.on('connect', () => {
       patience.progress();
@@ -106,7 +106,7 @@ function exchangeLine(request: AnySocketCall): Promise<string> {
       }
     });
     socket.on('close', () =>
-      fail(failCall('notRunning', `${describe(request)}: connection closed without a response`)),
+      fail(callFailedError('notRunning', `${describe(request)}: connection closed without a response`)),
     );
   });
 }

@@ -13,11 +13,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { takeFileLock } from '../../storage/file-lock.ts';
-import { assertSocketPath, serveControlSocket } from './control.ts';
-import { programId } from './launch.ts';
+import { assertSocketPath, serveSupervisorSocket } from './control.ts';
+import { launchProgramIdOf } from './launch.ts';
 import { NodeProcessManager } from './node-process.ts';
-import { appendSupervisorLine, defaultLogBounds, rotateLog } from './node-log.ts';
-import { endAbandonedPause } from './pause-note.ts';
+import { appendSupervisorLine, defaultLogRotationLimits, rotateLog } from './node-log.ts';
+import { endAbandonedNodePause } from './pause-note.ts';
 import { identifyProcess } from './process-identity.ts';
 import { defaultRestartPolicy } from './restart-policy.ts';
 import { findNodeProcess, removePidFile, writePidFile } from './run-records.ts';
@@ -70,7 +70,7 @@ function recordSelf(nodeDir: string): void {
 
 async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: NodeProcessManager): Promise<void> {
   // An upgrade changes the links, so they are resolved now.
-  const ownProgram = programId({ runtime: process.execPath, release: process.argv[1] ?? '' });
+  const ownProgram = launchProgramIdOf({ runtime: process.execPath, release: process.argv[1] ?? '' });
   const stopped = Promise.withResolvers<void>();
   const stop = async () => {
     await keeper.stop();
@@ -82,7 +82,7 @@ async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: No
   const leftRunning = await findNodeProcess(nodeDir);
   // We hold the lock, so an existing socket file belongs to a dead supervisor.
   rmSync(socketPath, { force: true });
-  const control = await serveControlSocket(socketPath, {
+  const control = await serveSupervisorSocket(socketPath, {
     status: () => ({ ...keeper.status(), programId: ownProgram }),
     restart: () => keeper.restart(),
     kill: () => ({ killedPid: keeper.kill() }),
@@ -95,7 +95,7 @@ async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: No
   process.on('SIGHUP', () => {});
   const logPath = join(nodeDir, nodeLayout.logFile);
   const logCheck = setInterval(() => {
-    rotateLog(logPath, defaultLogBounds).catch((error) =>
+    rotateLog(logPath, defaultLogRotationLimits).catch((error) =>
       appendSupervisorLine(logPath, 'warn', `the log could not be rotated: ${String(error)}`),
     );
   }, LOG_CHECK_MS);
@@ -110,7 +110,7 @@ async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: No
 async function watchPauses(nodeDir: string, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     try {
-      const pause = await endAbandonedPause(nodeDir);
+      const pause = await endAbandonedNodePause(nodeDir);
       const why = 'the process that held its pause was killed or missed the deadline';
       if (pause) appendSupervisorLine(join(nodeDir, nodeLayout.logFile), 'warn', `resumed the node: ${why}`);
     } catch (error) {

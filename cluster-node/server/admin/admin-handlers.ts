@@ -1,24 +1,24 @@
 /** Handlers for the calls on the admin socket. Their parameters have been parsed already. */
 import type { HostMonitor } from '../../monitoring/hardware/host-monitor.ts';
 import { prefixSizes } from '../../monitoring/metrics/clients/prefix-sizes.ts';
-import type { CoreStatus } from '../../paxos/interface.ts';
+import type { PaxosCoreStatus } from '../../paxos/interface.ts';
 import type { BriefNodeSample } from '../../shared/contract/calls/sample.ts';
 import {
-  type AcceptorFrontiers,
+  type AcceptorProgress,
   type StoredSlotValue,
-  kindOfValue,
+  slotValueKindOf,
 } from '../../shared/contract/cluster/stored-slots.ts';
 import { faultName, type NodeFault } from '../../shared/contract/faults/fault.ts';
-import type { AlertTest } from '../../shared/contract/services/alerts.ts';
-import type { LockResult, LockRequest } from '../../shared/contract/services/maintenance.ts';
+import type { AlertTestOutcome } from '../../shared/contract/services/alerts.ts';
+import type { MaintenanceLockResult, MaintenanceLockRequest } from '../../shared/contract/services/maintenance.ts';
 import type { StoredSlotReader } from '../../storage/stored-slot-reader.ts';
-import type { Storage } from '../../storage/storage.ts';
+import type { NodeStorage } from '../../storage/storage.ts';
 import { AdminCallError, type AdminHandlers } from '../api/admin.ts';
-import type { NodePort } from '../api/port.ts';
-import type { LoadedConfig } from '../startup/load-config.ts';
+import type { ClientApiBackend } from '../api/port.ts';
+import type { LoadedNodeConfig } from '../startup/load-config.ts';
 import type { ServingMonitor } from '../clients/serving-monitor.ts';
-import type { EventLog } from '../events/event-log.ts';
-import type { Handover } from '../members/handover.ts';
+import type { NodeEventLog } from '../events/event-log.ts';
+import type { LeaderHandover } from '../members/handover.ts';
 import type { LeaderPlacement } from '../members/leader-placement.ts';
 import type { NodeMembership } from '../members/membership.ts';
 import type { Reconfigurer } from '../members/reconfiguring.ts';
@@ -26,59 +26,59 @@ import type { NodeMeters } from '../telemetry/sample.ts';
 import type { NodeFaults } from './node-faults.ts';
 import { toDisplayValue } from './shown-value.ts';
 
-export interface AdminParts extends AcceptorSources {
-  readonly loaded: Pick<LoadedConfig, 'config'>;
+export interface AdminHandlerDeps extends AcceptorSources {
+  readonly loaded: Pick<LoadedNodeConfig, 'config'>;
   readonly boot: number;
-  readonly alerts: { test(receiver: string | null, testId?: string): Promise<AlertTest[]> };
+  readonly alerts: { test(receiver: string | null, testId?: string): Promise<AlertTestOutcome[]> };
   readonly locks: {
-    take(nodeId: string, request: LockRequest): Promise<LockResult>;
-    release(nodeId: string, isForced: boolean, lockId?: string): Promise<LockResult>;
+    take(nodeId: string, request: MaintenanceLockRequest): Promise<MaintenanceLockResult>;
+    release(nodeId: string, isForced: boolean, lockId?: string): Promise<MaintenanceLockResult>;
   };
   readonly host: Pick<HostMonitor, 'acceptDrives'>;
   readonly sharing: { readonly limit: AdminHandlers['limitClient'] };
-  readonly eventLog: EventLog;
+  readonly eventLog: NodeEventLog;
   readonly faults: NodeFaults;
-  readonly handover: Handover;
+  readonly handover: LeaderHandover;
   readonly placement: Pick<LeaderPlacement, 'choose' | 'hold'>;
   readonly reconfiguring: Reconfigurer;
   readonly meters: NodeMeters;
   readonly glance: () => BriefNodeSample;
-  readonly port: Pick<NodePort, 'meter' | 'machine'>;
+  readonly port: Pick<ClientApiBackend, 'meter' | 'machine'>;
   readonly serving: Pick<ServingMonitor, 'unwatchBroken'>;
   /** null: the cluster takes no scheduled backups. */
   readonly backups: { readonly test: AdminHandlers['testBackup'] } | null;
 }
 
-export function adminHandlers(parts: AdminParts): AdminHandlers {
-  const { boot, eventLog, faults, handover, membership, reconfiguring } = parts;
+export function adminHandlers(deps: AdminHandlerDeps): AdminHandlers {
+  const { boot, eventLog, faults, handover, membership, reconfiguring } = deps;
   return {
-    sample: () => ({ ...parts.glance(), ...parts.meters.takePercentiles() }),
-    glance: () => parts.glance(),
-    traffic: () => parts.port.meter.traffic(Date.now()),
-    limitClient: (order) => parts.sharing.limit(order),
-    prefixSizes: () => prefixSizes(parts.port.machine),
+    sample: () => ({ ...deps.glance(), ...deps.meters.takePercentiles() }),
+    glance: () => deps.glance(),
+    traffic: () => deps.port.meter.traffic(Date.now()),
+    limitClient: (order) => deps.sharing.limit(order),
+    prefixSizes: () => prefixSizes(deps.port.machine),
     events: (asked) => ({ boot, events: eventLog.after(asked.boot === boot ? asked.afterSequence : 0) }),
     transferLeadership: ({ target, timeoutMs, isPassing }) => {
       const member = membership.members.find(({ memberSlot }) => memberSlot === target);
       if (member === undefined) {
-        const message = `there is no member ${target} in ${parts.loaded.config.clusterName}`;
+        const message = `there is no member ${target} in ${deps.loaded.config.clusterName}`;
         throw new AdminCallError({ kind: 'notFound', message });
       }
-      if (!isPassing) parts.placement.choose(target);
+      if (!isPassing) deps.placement.choose(target);
       return handover.to(target, timeoutMs);
     },
     holdLeader: ({ ms }) => {
-      parts.placement.hold(ms);
+      deps.placement.hold(ms);
       return {};
     },
     configuration: () => ({ configuration: membership.configuration }),
     reconfigure: ({ change, timeoutMs }) => reconfiguring.change(change, timeoutMs),
-    unwatchPorts: () => ({ memberSlots: parts.serving.unwatchBroken() }),
-    testAlerts: async ({ receiver, testId }) => ({ results: await parts.alerts.test(receiver, testId) }),
-    testBackup: (params) => parts.backups?.test(params) ?? { state: 'failed', reason: 'This node takes no backups.' },
-    takeTurn: ({ forNodeId, ...request }) => parts.locks.take(forNodeId, request),
-    releaseTurn: ({ forNodeId, isForced, turnId }) => parts.locks.release(forNodeId, isForced, turnId),
-    acceptDrives: ({ seen }) => parts.host.acceptDrives(seen),
+    unwatchPorts: () => ({ memberSlots: deps.serving.unwatchBroken() }),
+    testAlerts: async ({ receiver, testId }) => ({ results: await deps.alerts.test(receiver, testId) }),
+    testBackup: (params) => deps.backups?.test(params) ?? { state: 'failed', reason: 'This node takes no backups.' },
+    takeTurn: ({ forNodeId, ...request }) => deps.locks.take(forNodeId, request),
+    releaseTurn: ({ forNodeId, isForced, turnId }) => deps.locks.release(forNodeId, isForced, turnId),
+    acceptDrives: ({ seen }) => deps.host.acceptDrives(seen),
     injectFault: (lease) => {
       const active = faults.inject(lease);
       const what = describeFault(lease.fault, (member) => membership.nameOf(member));
@@ -90,13 +90,13 @@ export function adminHandlers(parts: AdminParts): AdminHandlers {
     listFaults: () => ({ faults: faults.list() }),
     heldSlots: async ({ fromSlot, count }) => {
       // Read the frontiers first, so that the slots include all that they report as decided, unless this disk lags behind.
-      const frontiers = frontiersOf(parts);
+      const frontiers = frontiersOf(deps);
       const first = fromSlot ?? Math.max(1, frontiers.acceptedUpTo - count + 1);
-      const slots = await parts.storage.held.window({ fromSlot: first, upToSlot: first + count - 1 });
+      const slots = await deps.storage.held.window({ fromSlot: first, upToSlot: first + count - 1 });
       // Read after the slots: slots that were trimmed meanwhile must not look like holes.
-      return { frontiers: { ...frontiers, firstSlot: parts.storage.firstSlot }, slots };
+      return { frontiers: { ...frontiers, firstSlot: deps.storage.firstSlot }, slots };
     },
-    heldValue: async ({ slot }) => storedSlotValueOf(await parts.storage.held.entry(slot)),
+    heldValue: async ({ slot }) => storedSlotValueOf(await deps.storage.held.entry(slot)),
   };
 }
 
@@ -108,12 +108,12 @@ function describeFault(fault: NodeFault, nameOf: (member: number) => string): st
 
 interface AcceptorSources {
   readonly membership: NodeMembership;
-  readonly status: () => CoreStatus;
-  readonly storage: Pick<Storage, 'held' | 'firstSlot'>;
+  readonly status: () => PaxosCoreStatus;
+  readonly storage: Pick<NodeStorage, 'held' | 'firstSlot'>;
 }
 
 /** How far this acceptor's log is, as the console shows it. */
-function frontiersOf({ membership, status, storage }: AcceptorSources): AcceptorFrontiers {
+function frontiersOf({ membership, status, storage }: AcceptorSources): AcceptorProgress {
   const { promised, acceptedUpTo, decidedUpTo, appliedUpTo } = status();
   const { configId, quorumSizes } = membership.configuration;
   return {
@@ -130,6 +130,13 @@ function frontiersOf({ membership, status, storage }: AcceptorSources): Acceptor
 function storedSlotValueOf(found: Awaited<ReturnType<StoredSlotReader['entry']>>): StoredSlotValue {
   if (found === null || 'state' in found) return { held: found, value: null };
   const { slot, ballot, digest, value } = found;
-  const held = { slot, state: 'value', ballot, digest, kind: kindOfValue(value), valueBytes: value.length } as const;
+  const held = {
+    slot,
+    state: 'value',
+    ballot,
+    digest,
+    kind: slotValueKindOf(value),
+    valueBytes: value.length,
+  } as const;
   return { held, value: toDisplayValue(value) };
 }

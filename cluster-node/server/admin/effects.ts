@@ -5,14 +5,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FaultOf, NodeFault, NodeFaultLease } from '../../shared/contract/faults/fault.ts';
 import { type DiskFaultGate, InjectedDiskError } from '../../storage/disk-gate.ts';
-import type { ClientFilter } from '../net/client-filter.ts';
-import type { LinkFilter } from '../peer/link-filter.ts';
+import type { ClientFaultFilter } from '../net/client-filter.ts';
+import type { LinkFaultFilter } from '../peer/link-filter.ts';
 
 /** The default period of Linux's `cpu.max`. */
 const PERIOD_MS = 100;
 
 /** Holds the faults that outlast this process. */
-export interface DowntimePort {
+export interface DowntimeFaultHolder {
   /** Saves the fault's lease for this node's next processes. Throws on failure. */
   arm(lease: NodeFaultLease): void;
   /** Ends this process soon, so that another one is started at once. */
@@ -20,10 +20,10 @@ export interface DowntimePort {
 }
 
 export interface FaultTargets {
-  readonly filter: LinkFilter;
-  readonly clients: Pick<ClientFilter, 'add'>;
+  readonly filter: LinkFaultFilter;
+  readonly clients: Pick<ClientFaultFilter, 'add'>;
   readonly gate: DiskFaultGate;
-  readonly downtime: DowntimePort;
+  readonly downtime: DowntimeFaultHolder;
   /** Returns a number in [0, 1). */
   readonly random: () => number;
 }
@@ -39,7 +39,7 @@ interface Grip extends FaultTargets {
   readonly drops: () => boolean;
 }
 
-/** Returns the function that undoes the effect, or null if `DowntimePort` has taken over the lease. */
+/** Returns the function that undoes the effect, or null if `DowntimeFaultHolder` has taken over the lease. */
 type Effect<F> = (fault: F, grip: Grip) => (() => void) | null;
 
 const effects: { readonly [K in NodeFault['kind']]: Effect<FaultOf<K>> } = {

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { NodeFaultLease, Link } from '../../shared/contract/faults/fault.ts';
-import { LinkFilter } from '../peer/link-filter.ts';
+import { LinkFaultFilter } from '../peer/link-filter.ts';
 import { DiskFaultGate } from '../../storage/disk-gate.ts';
 import { NodeFaults } from './node-faults.ts';
 
 let nowMs = 0;
 let ended: string[] = [];
-let filter: LinkFilter;
+let filter: LinkFaultFilter;
 let gate: DiskFaultGate;
 let faults: NodeFaults;
 let draws: number[] = [];
@@ -16,7 +16,7 @@ beforeEach(() => {
   vi.useFakeTimers();
   nowMs = 1000;
   ended = [];
-  filter = new LinkFilter(1);
+  filter = new LinkFaultFilter(1);
   gate = new DiskFaultGate();
   faults = new NodeFaults({
     filter,

@@ -13,10 +13,10 @@ import {
   type TxnRequest,
 } from '../../shared/contract/etcd/rpc.ts';
 import {
-  kindOfValue,
+  slotValueKindOf,
   type DisplayBytes,
-  type DisplayOperation,
-  type DisplayValue,
+  type DisplayKvOperation,
+  type DisplaySlotValue,
 } from '../../shared/contract/cluster/stored-slots.ts';
 import type { AdminChange } from '../../kv/admin/admin-change.ts';
 import { decodeCommand, type KvOperation } from '../../kv/command.ts';
@@ -29,12 +29,12 @@ const LEASES = 8;
 /** Control characters except line feed and tab, and characters that change the writing direction. */
 const UNSAFE = /(?![\n\t])[\p{Cc}\u202a-\u202e\u2066-\u2069]/u;
 
-type CommandView = Extract<DisplayValue, { kind: 'command' }>;
+type CommandView = Extract<DisplaySlotValue, { kind: 'command' }>;
 type Branched = CommandView['operations'][number];
 
-export function toDisplayValue(value: Uint8Array): DisplayValue {
+export function toDisplayValue(value: Uint8Array): DisplaySlotValue {
   try {
-    switch (kindOfValue(value)) {
+    switch (slotValueKindOf(value)) {
       case 'noOp':
         return { kind: 'noOp' };
       case 'stopEntry':
@@ -66,7 +66,7 @@ function textOf(bytes: Uint8Array): string | null {
   }
 }
 
-function shownConfiguration({ configId, members }: Configuration): DisplayValue {
+function shownConfiguration({ configId, members }: Configuration): DisplaySlotValue {
   return {
     kind: 'stopEntry',
     configId,
@@ -94,7 +94,7 @@ function shownTransaction({ compare, success, failure }: TxnRequest) {
   };
 }
 
-function shownOperation(operation: Exclude<KvOperation, { kind: 'txn' }>): DisplayOperation {
+function shownOperation(operation: Exclude<KvOperation, { kind: 'txn' }>): DisplayKvOperation {
   switch (operation.kind) {
     case 'put':
       return put(operation.request);
@@ -142,7 +142,7 @@ function leaseNames(ids: readonly bigint[]): string {
   return `lease${ids.length === 1 ? '' : 's'} ${ids.slice(0, LEASES).map(leaseName).join(', ')}${more}`;
 }
 
-function shownRequest({ request }: RequestOp): DisplayOperation {
+function shownRequest({ request }: RequestOp): DisplayKvOperation {
   switch (request?.$case) {
     case 'requestPut':
       return put(request.value);
@@ -155,12 +155,12 @@ function shownRequest({ request }: RequestOp): DisplayOperation {
   }
 }
 
-function put({ key, value, lease }: PutRequest): DisplayOperation {
+function put({ key, value, lease }: PutRequest): DisplayKvOperation {
   const shown = { kind: 'put', key: toDisplayBytes(key), value: toDisplayBytes(value) } as const;
   return lease === 0n ? shown : { ...shown, lease: leaseName(lease) };
 }
 
-function keys(kind: 'delete' | 'range', { key, rangeEnd }: DeleteRangeRequest | RangeRequest): DisplayOperation {
+function keys(kind: 'delete' | 'range', { key, rangeEnd }: DeleteRangeRequest | RangeRequest): DisplayKvOperation {
   return { kind, key: toDisplayBytes(key), rangeEnd: rangeEnd.length === 0 ? null : toDisplayBytes(rangeEnd) };
 }
 

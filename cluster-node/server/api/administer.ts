@@ -1,23 +1,23 @@
 /** Proposes an administrative change. A cluster's first change is refused during an upgrade: old nodes cannot execute it. */
-import { DEFAULT_REQUEST_BYTES } from '../../shared/contract/cluster/cluster-settings.ts';
+import { DEFAULT_MAX_REQUEST_BYTES } from '../../shared/contract/cluster/cluster-settings.ts';
 import { type AdminChange, adminChangeSchema } from '../../kv/admin/admin-change.ts';
 import { AdminState } from '../../kv/admin/admin-state.ts';
 import { rootOnly } from '../../kv/admin/rights.ts';
 import { authErrors, etcdErrors } from '../../kv/errors.ts';
 import { rethrowAsGrpcError, throwEtcdError } from './calls.ts';
 import type { GrpcCall } from './grpc-server.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 import { refuseWhileUpgrading } from './upgrading.ts';
 
 /** Resolves with false if nothing had to change. Rejects with GrpcError. */
 export async function proposeAdminChange(
-  port: NodePort,
+  port: ClientApiBackend,
   change: AdminChange,
   { caller, timeoutMs, counted }: GrpcCall,
 ): Promise<boolean> {
   // An entry that cannot be decoded would stop every node, and protobuf lets any number pass for an enum.
   if (!adminChangeSchema.safeParse(change).success) throwEtcdError(authErrors.invalidManagement);
-  if (Buffer.byteLength(JSON.stringify(change)) > DEFAULT_REQUEST_BYTES) throwEtcdError(etcdErrors.requestTooLarge);
+  if (Buffer.byteLength(JSON.stringify(change)) > DEFAULT_MAX_REQUEST_BYTES) throwEtcdError(etcdErrors.requestTooLarge);
   await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
   caller.require(rootOnly);
   if (!port.machine.admin.isUsed) {

@@ -2,7 +2,7 @@
 import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
-import { isRevoked, NO_TRUST } from '../../shared/contract/cluster/trust.ts';
+import { isCertificateRevoked, EMPTY_TRUST_STORE } from '../../shared/contract/cluster/trust.ts';
 import { remoteAddressOf } from '../net/address.ts';
 import { parseCertificates, isSignedByAny, presentedChainOf, type TlsPems } from '../net/current-tls.ts';
 import { commonNameOf } from './caller.ts';
@@ -11,7 +11,7 @@ import type { OnRefusedHandshake } from './refused-handshakes.ts';
 /** The returned function says whether to admit a connection. Connections refused then or later are closed. */
 export function createTlsAdmission(texts: TlsPems, onRefused: OnRefusedHandshake): (socket: TLSSocket) => boolean {
   const open = new Set<TLSSocket>();
-  let trust = parsedTrust(texts);
+  let trust = parseTlsTrust(texts);
   const stays = (socket: TLSSocket) => {
     const refusal = refusalOf(socket, trust);
     if (refusal === null) return true;
@@ -20,7 +20,7 @@ export function createTlsAdmission(texts: TlsPems, onRefused: OnRefusedHandshake
     return false;
   };
   texts.onChange?.(() => {
-    trust = parsedTrust(texts);
+    trust = parseTlsTrust(texts);
     for (const socket of open) if (!socket.destroyed) stays(socket);
   });
   return (socket) => {
@@ -30,19 +30,19 @@ export function createTlsAdmission(texts: TlsPems, onRefused: OnRefusedHandshake
   };
 }
 
-export function parsedTrust({ ca, trust: { revoked, clientCas } = NO_TRUST }: TlsPems) {
+export function parseTlsTrust({ ca, trust: { revoked, clientCas } = EMPTY_TRUST_STORE }: TlsPems) {
   return { revoked, own: parseCertificates(ca), clientCas: parseCertificates(clientCas.join('')) };
 }
 
-function refusalOf(socket: TLSSocket, trust: ReturnType<typeof parsedTrust>): 'revoked' | 'untrusted' | null {
+function refusalOf(socket: TLSSocket, trust: ReturnType<typeof parseTlsTrust>): 'revoked' | 'untrusted' | null {
   const { revoked, own, clientCas } = trust;
   if (revoked.length === 0 && clientCas.length === 0) return null;
   const [shown, ...sent] = presentedChainOf(socket);
   if (shown === undefined) return 'untrusted';
-  if (isRevoked(revoked, shown)) return 'revoked';
+  if (isCertificateRevoked(revoked, shown)) return 'revoked';
   // Skip the chain check for the cluster's own CA, which is replaced but never revoked.
   if (isSignedByAny(shown, own)) return null;
-  if (chainOf(shown, [...sent, ...clientCas]).some((one) => isRevoked(revoked, one))) return 'revoked';
+  if (chainOf(shown, [...sent, ...clientCas]).some((one) => isCertificateRevoked(revoked, one))) return 'revoked';
   // The console's name gives root's rights, so only the cluster's own authority may grant it.
   return commonNameOf(socket) === CONSOLE_USER ? 'untrusted' : null;
 }

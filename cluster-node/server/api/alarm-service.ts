@@ -5,18 +5,18 @@
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { grpcCode } from '../../kv/errors.ts';
 import { proposeAdminChange } from './administer.ts';
-import { throwEtcdError, ResponseHeaders, unaryMethod } from './calls.ts';
+import { throwEtcdError, EtcdResponseHeaders, unaryMethod } from './calls.ts';
 import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
-import { memberIdOf } from './identity.ts';
-import type { NodePort } from './port.ts';
+import { etcdMemberIdOf } from './identity.ts';
+import type { ClientApiBackend } from './port.ts';
 
 const { GET, ACTIVATE, DEACTIVATE } = pb.AlarmRequest_AlarmAction;
 const { NONE, NOSPACE, CORRUPT } = pb.AlarmType;
 /** Alarms matter most when there is no quorum, so a list waits only briefly for the newest state. */
 const CATCH_UP_MS = 1000;
 
-export function alarmMethods(port: NodePort): [string, UnaryMethod][] {
-  const headers = new ResponseHeaders(port);
+export function alarmMethods(port: ClientApiBackend): [string, UnaryMethod][] {
+  const headers = new EtcdResponseHeaders(port);
   const method = unaryMethod({ request: pb.AlarmRequest, response: pb.AlarmResponse }, async (request, call) => {
     const alarms = await (request.action === GET ? list(port, request, call) : change(port, request, call));
     return { header: headers.now(), alarms };
@@ -24,7 +24,11 @@ export function alarmMethods(port: NodePort): [string, UnaryMethod][] {
   return [['/etcdserverpb.Maintenance/Alarm', method]];
 }
 
-async function list(port: NodePort, { memberID, alarm }: pb.AlarmRequest, call: GrpcCall): Promise<pb.AlarmMember[]> {
+async function list(
+  port: ClientApiBackend,
+  { memberID, alarm }: pb.AlarmRequest,
+  call: GrpcCall,
+): Promise<pb.AlarmMember[]> {
   await port.readBarrier(Math.min(CATCH_UP_MS, call.timeoutMs / 2)).catch(() => undefined);
   return etcdAlarmsOf(port).filter(
     (one) => (memberID === 0n || memberID === one.memberID) && (alarm === NONE || alarm === one.alarm),
@@ -32,7 +36,7 @@ async function list(port: NodePort, { memberID, alarm }: pb.AlarmRequest, call: 
 }
 
 async function change(
-  port: NodePort,
+  port: ClientApiBackend,
   { action, memberID, alarm }: pb.AlarmRequest,
   call: GrpcCall,
 ): Promise<pb.AlarmMember[]> {
@@ -45,10 +49,10 @@ async function change(
 }
 
 /** The nodes' own alarms and the activated ones, each once. */
-export function etcdAlarmsOf(port: NodePort): pb.AlarmMember[] {
+export function etcdAlarmsOf(port: ClientApiBackend): pb.AlarmMember[] {
   const own = port.troubles().flatMap(({ nodeId, noSpace, corrupt }) =>
     [...(noSpace ? [NOSPACE] : []), ...(corrupt ? [CORRUPT] : [])].map((alarm) => ({
-      memberID: memberIdOf(nodeId),
+      memberID: etcdMemberIdOf(nodeId),
       alarm,
     })),
   );

@@ -6,14 +6,14 @@ import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import type { AuthChange } from '../../kv/admin/admin-change.ts';
 import type { AuthStore } from '../../kv/admin/auth-store.ts';
-import { etcdPermission, permissionOf } from '../../kv/admin/etcd-auth.ts';
+import { etcdPermission, storedPermissionOf } from '../../kv/admin/etcd-auth.ts';
 import { rootOnly, keyRangeAsText } from '../../kv/admin/rights.ts';
 import { authErrors, etcdErrors } from '../../kv/errors.ts';
 import { proposeAdminChange } from './administer.ts';
 import type { ApiCaller } from './caller.ts';
-import { type Decoder, rethrowAsGrpcError, throwEtcdError, ResponseHeaders, unaryMethod } from './calls.ts';
+import { type Decoder, rethrowAsGrpcError, throwEtcdError, EtcdResponseHeaders, unaryMethod } from './calls.ts';
 import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 import type { AuthTokens } from './tokens.ts';
 
 /** bcrypt ignores any further bytes. */
@@ -21,13 +21,13 @@ const MAX_PASSWORD_BYTES = 72;
 /** Up to cost 15. Each step doubles the time for which one login holds up the others. */
 const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|1[0-5])\$[./A-Za-z0-9]{53}$/;
 
-export function authMethods(port: NodePort, tokens: AuthTokens): [string, UnaryMethod][] {
+export function authMethods(port: ClientApiBackend, tokens: AuthTokens): [string, UnaryMethod][] {
   const methods = { Authenticate: login(port, tokens), ...changes(port), ...queries(port) };
   return Object.entries(methods).map(([name, method]) => [`/etcdserverpb.Auth/${name}`, method]);
 }
 
-function login(port: NodePort, tokens: AuthTokens): UnaryMethod {
-  const headers = new ResponseHeaders(port);
+function login(port: ClientApiBackend, tokens: AuthTokens): UnaryMethod {
+  const headers = new EtcdResponseHeaders(port);
   const codecs = { request: pb.AuthenticateRequest, response: pb.AuthenticateResponse };
   return unaryMethod(codecs, async ({ name, password }, { timeoutMs, caller, counted }) => {
     await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
@@ -43,8 +43,8 @@ function login(port: NodePort, tokens: AuthTokens): UnaryMethod {
   });
 }
 
-function changes(port: NodePort): Record<string, UnaryMethod> {
-  const headers = new ResponseHeaders(port);
+function changes(port: ClientApiBackend): Record<string, UnaryMethod> {
+  const headers = new EtcdResponseHeaders(port);
   // Every change's response contains only a header, so one codec serves them all.
   const change = <Request>(
     request: Decoder<Request>,
@@ -75,7 +75,7 @@ function changes(port: NodePort): Record<string, UnaryMethod> {
     RoleAdd: change(pb.AuthRoleAddRequest, ({ name }) => ({ verb: 'role add', role: name })),
     RoleDelete: change(pb.AuthRoleDeleteRequest, ({ role }) => ({ verb: 'role delete', role })),
     RoleGrantPermission: change(pb.AuthRoleGrantPermissionRequest, ({ name, perm }) => {
-      const permission = permissionOf(perm ?? throwEtcdError(authErrors.permissionNotGiven));
+      const permission = storedPermissionOf(perm ?? throwEtcdError(authErrors.permissionNotGiven));
       return { verb: 'role grant-permission', role: name, permission };
     }),
     RoleRevokePermission: change(pb.AuthRoleRevokePermissionRequest, (request) => ({
@@ -87,7 +87,7 @@ function changes(port: NodePort): Record<string, UnaryMethod> {
 }
 
 async function hashOf(
-  port: NodePort,
+  port: ClientApiBackend,
   { password, hashedPassword }: pb.AuthUserChangePasswordRequest,
   call: GrpcCall,
 ): Promise<string> {
@@ -100,8 +100,8 @@ async function hashOf(
   return BCRYPT_HASH.test(hash) ? hash : throwEtcdError(authErrors.notAHash);
 }
 
-function queries(port: NodePort): Record<string, UnaryMethod> {
-  const headers = new ResponseHeaders(port);
+function queries(port: ClientApiBackend): Record<string, UnaryMethod> {
+  const headers = new EtcdResponseHeaders(port);
   const query =
     <Request, Fields>(answer: (auth: AuthStore, caller: ApiCaller, request: Request) => Fields) =>
     async (request: Request, { caller, timeoutMs }: GrpcCall) => {

@@ -1,6 +1,6 @@
 /** A call with one answer that may take as long as the client waits for it. */
 import type { BinaryWriter } from '@bufbuild/protobuf/wire';
-import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { encodeProtobufMessage } from '../../shared/basics/encode-message.ts';
 import type { ApiCaller } from './caller.ts';
 import type { FairSharing } from './fair-sharing.ts';
 import { type BidiHandler, type BidiMethod, budgetExhaustedError, type BidiStream } from './grpc-bidi.ts';
@@ -17,7 +17,7 @@ interface PatientCall extends Pick<BidiStream, 'counted'> {
 }
 
 /** `answer` runs when fair sharing admits the call. */
-export function blockingMethod<Request, Response>(
+export function blockingGrpcMethod<Request, Response>(
   sharing: Pick<FairSharing, 'takeSeats'>,
   codecs: {
     readonly request: { decode(bytes: Uint8Array): Request };
@@ -44,7 +44,7 @@ export function blockingMethod<Request, Response>(
       ...singleRequestHandler(speaker, (bytes) => {
         answerWhenAdmitted(codecs.request.decode(bytes), bytes.length).then(
           (response) => {
-            speaker.say(encodeMessage(codecs.response, response));
+            speaker.say(encodeProtobufMessage(codecs.response, response));
             speaker.end();
           },
           (error: unknown) => speaker.fail(error),

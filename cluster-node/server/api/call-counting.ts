@@ -2,45 +2,50 @@
 import type { Socket } from 'node:net';
 import { PROBE_HEADER } from '../../shared/contract/clients/client-calls.ts';
 import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
-import { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
-import { MethodMeter, type MethodType, UNKNOWN_METHOD } from '../../monitoring/metrics/clients/method-meter.ts';
+import { MeteredCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import {
+  GrpcMethodMeter,
+  type GrpcMethodType,
+  UNKNOWN_GRPC_METHOD,
+} from '../../monitoring/metrics/clients/method-meter.ts';
 import type { ApiCaller } from './caller.ts';
 import type { ClientConnection } from './client-connection.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 
-export const RENEWAL_METHOD = 'Lease/LeaseKeepAlive';
+export const LEASE_RENEWAL_METHOD = 'Lease/LeaseKeepAlive';
 /** The streaming calls that give up a lock or a leadership. */
 const RELEASE_METHODS = new Set(['Lock/Unlock', 'Election/Resign']);
 /** Neither a block nor a shortage of memory stops these calls, because locks and leases depend on them. */
-export const isEssentialMethod = ({ name }: MethodMeter) => name === RENEWAL_METHOD || RELEASE_METHODS.has(name);
+export const isEssentialMethod = ({ name }: GrpcMethodMeter) =>
+  name === LEASE_RENEWAL_METHOD || RELEASE_METHODS.has(name);
 /** A client's library opens this stream by itself, so it counts as a probe. */
 export const HEALTH_WATCH_PATH = '/grpc.health.v1.Health/Watch';
 /** The only method that the probe header can exclude from the counts. */
 const PROBED_METHOD = 'Cluster/MemberList';
 /** The streaming calls with many messages. All other streaming calls have one request and one, possibly slow, response. */
-const conversationTypes: Readonly<Record<string, MethodType>> = {
+const conversationTypes: Readonly<Record<string, GrpcMethodType>> = {
   '/etcdserverpb.Watch/Watch': 'bidi_stream',
   '/etcdserverpb.Lease/LeaseKeepAlive': 'bidi_stream',
   '/v3electionpb.Election/Observe': 'server_stream',
   [HEALTH_WATCH_PATH]: 'server_stream',
 };
 
-export type BeginCall = (path: string, headers: RequestHeaders, caller: ApiCaller) => CountedCall;
+export type BeginMeteredCall = (path: string, headers: RequestHeaders, caller: ApiCaller) => MeteredCall;
 
 /** Returns a function to call for each new connection. Its result starts the counting of each call. */
-export function countCalls(
+export function createCallMetering(
   meter: ClientMeter,
   { methods, streams, conversations }: Record<'methods' | 'streams' | 'conversations', ReadonlyMap<string, unknown>>,
-): (connection: ClientConnection, socket: Socket) => BeginCall {
-  const add = (path: string, type: MethodType, isTimed: boolean) => {
-    const method = meter.methods.get(path) ?? new MethodMeter(path, { type, isTimed });
+): (connection: ClientConnection, socket: Socket) => BeginMeteredCall {
+  const add = (path: string, type: GrpcMethodType, isTimed: boolean) => {
+    const method = meter.methods.get(path) ?? new GrpcMethodMeter(path, { type, isTimed });
     meter.methods.set(path, method);
     return method;
   };
   for (const path of methods.keys()) add(path, 'unary', true);
   for (const path of streams.keys()) add(path, 'server_stream', false);
   for (const path of conversations.keys()) add(path, conversationTypes[path] ?? 'unary', false);
-  const unknown = add(UNKNOWN_METHOD, 'unary', false);
+  const unknown = add(UNKNOWN_GRPC_METHOD, 'unary', false);
   return (connection, socket) => {
     let isUsed = false;
     return (path, headers, caller) => {
@@ -54,8 +59,8 @@ export function countCalls(
         meter.onEvent('openedConnections', { who, prefix: null });
         socket.once('error', () => meter.onEvent('brokenConnections', { who, prefix: null }));
       }
-      if (method.name === RENEWAL_METHOD) connection.renewsLeases = true;
-      return new CountedCall(isProbe ? null : meter, method, who);
+      if (method.name === LEASE_RENEWAL_METHOD) connection.renewsLeases = true;
+      return new MeteredCall(isProbe ? null : meter, method, who);
     };
   };
 }

@@ -8,12 +8,12 @@ import { TLSSocket } from 'node:tls';
 import { FAIL_FAST_HEADER, PROBE_HEADER } from '../../shared/contract/clients/client-calls.ts';
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import {
-  type AuthorText,
-  authorText,
-  MAX_OPERATOR_LENGTH,
-  MAX_REASON_LENGTH,
+  type EncodedAuthor,
+  encodeAuthor,
+  MAX_OPERATOR_NAME_LENGTH,
+  MAX_CHANGE_REASON_LENGTH,
   OPERATOR_HEADER,
-  REASON_HEADER,
+  CHANGE_REASON_HEADER,
 } from '../../shared/contract/clients/stamp.ts';
 import { lastCommonName } from '../../shared/contract/cluster/trust.ts';
 import type { PermissionCheck } from '../../kv/admin/rights.ts';
@@ -22,19 +22,19 @@ import { remoteAddressOf } from '../net/address.ts';
 import { presentedChainOf } from '../net/current-tls.ts';
 import { GrpcError } from './grpc-frame.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
-import { isLocalSocket } from './local-socket.ts';
-import type { NodePort } from './port.ts';
-import { type TokenClaims, tokenSlotOf, type AuthTokens } from './tokens.ts';
+import { isUnixSocket } from './local-socket.ts';
+import type { ClientApiBackend } from './port.ts';
+import { type AuthTokenClaims, authTokenSlotOf, type AuthTokens } from './tokens.ts';
 
 interface Connection {
-  readonly port: Pick<NodePort, 'machine'>;
+  readonly port: Pick<ClientApiBackend, 'machine'>;
   readonly tokens: AuthTokens;
   readonly commonName: () => string;
-  readonly authorOf: (user: string | null) => AuthorText;
+  readonly authorOf: (user: string | null) => EncodedAuthor;
 }
 
 /** Longer names of certificates and users are cut, so that samples and stamps stay small. */
-export const MAX_NAME_LENGTH = 64;
+export const MAX_CALLER_NAME_LENGTH = 64;
 
 export type CallerResolver = (headers: RequestHeaders) => ApiCaller;
 
@@ -42,21 +42,24 @@ export type CallerResolver = (headers: RequestHeaders) => ApiCaller;
 export function createCallerResolver(socket: Socket, node: Pick<Connection, 'port' | 'tokens'>): CallerResolver {
   const name = commonNameOf(socket);
   // A socket that has closed no longer reports its address.
-  const address = isLocalSocket(socket) ? '' : remoteAddressOf(socket);
-  const certificate = name.slice(0, MAX_NAME_LENGTH) || null;
-  let last: { user: string | null; author: AuthorText } | undefined;
+  const address = isUnixSocket(socket) ? '' : remoteAddressOf(socket);
+  const certificate = name.slice(0, MAX_CALLER_NAME_LENGTH) || null;
+  let last: { user: string | null; author: EncodedAuthor } | undefined;
   const authorOf = (user: string | null) => {
     if (last === undefined || last.user !== user)
-      last = { user, author: authorText({ address, certificate, user: user?.slice(0, MAX_NAME_LENGTH) ?? null }) };
+      last = {
+        user,
+        author: encodeAuthor({ address, certificate, user: user?.slice(0, MAX_CALLER_NAME_LENGTH) ?? null }),
+      };
     return last.author;
   };
   const connection = { ...node, commonName: () => name, authorOf };
   const usual = new ApiCaller(connection, null, true);
   return (headers) => {
     const token = headers.get('token') ?? headers.get('authorization');
-    const isPatient = !needsLeader(headers) && !headers.has(FAIL_FAST_HEADER) && !headers.has(PROBE_HEADER);
+    const isPatient = !hasRequireLeaderHeader(headers) && !headers.has(FAIL_FAST_HEADER) && !headers.has(PROBE_HEADER);
     if (certificate === CONSOLE_USER && !token) {
-      const authorOf = () => authorText({ address, certificate, user: null, ...namedIn(headers) });
+      const authorOf = () => encodeAuthor({ address, certificate, user: null, ...namedIn(headers) });
       return new ApiCaller({ ...connection, authorOf }, null, isPatient);
     }
     if (!token && isPatient) return usual;
@@ -68,17 +71,20 @@ export function createCallerResolver(socket: Socket, node: Pick<Connection, 'por
 /** The details that a console attaches to a change in the request headers. */
 function namedIn(headers: RequestHeaders) {
   const read = (header: string, length: number) => unescape(headers.get(header) ?? '').slice(0, length) || undefined;
-  return { operator: read(OPERATOR_HEADER, MAX_OPERATOR_LENGTH), why: read(REASON_HEADER, MAX_REASON_LENGTH) };
+  return {
+    operator: read(OPERATOR_HEADER, MAX_OPERATOR_NAME_LENGTH),
+    why: read(CHANGE_REASON_HEADER, MAX_CHANGE_REASON_LENGTH),
+  };
 }
 
 /** A client may ask for an error when there is no leader (clientv3.WithRequireLeader). */
-export function needsLeader(headers: RequestHeaders): boolean {
+export function hasRequireLeaderHeader(headers: RequestHeaders): boolean {
   return headers.get('hasleader') === 'true';
 }
 
 /** Empty: the client has no certificate, or it has no common name. */
 export function commonNameOf(socket: Socket): string {
-  if (isLocalSocket(socket)) return CONSOLE_USER;
+  if (isUnixSocket(socket)) return CONSOLE_USER;
   return socket instanceof TLSSocket ? (lastCommonName(presentedChainOf(socket)[0]?.subject) ?? '') : '';
 }
 
@@ -88,7 +94,7 @@ export class ApiCaller {
   readonly #connection: Connection;
   readonly #token: string | null;
   /** The verified token's claims. They are cached so that the token does not expire while a stream is open. */
-  #login: TokenClaims | null = null;
+  #login: AuthTokenClaims | null = null;
 
   constructor(connection: Connection, token: string | null, isPatient: boolean) {
     this.isPatient = isPatient;
@@ -98,7 +104,7 @@ export class ApiCaller {
 
   /** The token comes from a node that had applied more of the log than this one has. */
   get isAhead(): boolean {
-    return this.#token !== null && tokenSlotOf(this.#token) > this.#connection.port.machine.appliedUpTo;
+    return this.#token !== null && authTokenSlotOf(this.#token) > this.#connection.port.machine.appliedUpTo;
   }
 
   /**
@@ -111,7 +117,7 @@ export class ApiCaller {
   }
 
   /** For the stamp of a change. */
-  author(): AuthorText {
+  author(): EncodedAuthor {
     return this.#connection.authorOf(this.loggedInUser());
   }
 

@@ -2,13 +2,13 @@
  * How a call of the etcd API is declared: a codec on each side and a function between them. Shared by the services.
  */
 import type { BinaryWriter } from '@bufbuild/protobuf/wire';
-import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { encodeProtobufMessage } from '../../shared/basics/encode-message.ts';
 import type { ResponseHeader } from '../../shared/contract/etcd/rpc.ts';
 import { type EtcdError, etcdErrors, grpcCode } from '../../kv/errors.ts';
 import { GrpcError, MalformedRequestError } from './grpc-frame.ts';
 import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
-import { etcdClusterIdOf, memberIdOf, termOf } from './identity.ts';
-import { type NodePort, NodeUnavailableError } from './port.ts';
+import { etcdClusterIdOf, etcdMemberIdOf, etcdRaftTermOf } from './identity.ts';
+import { type ClientApiBackend, NodeUnavailableError } from './port.ts';
 
 interface Encoder<T> {
   encode(message: T, writer: BinaryWriter): BinaryWriter;
@@ -21,7 +21,7 @@ export function unaryMethod<Request, Response>(
   codecs: { readonly request: Decoder<Request>; readonly response: Encoder<Response> },
   answer: (request: Request, call: GrpcCall & { readonly requestBytes: number }) => Response | Promise<Response>,
 ): UnaryMethod {
-  const encode = (response: Response) => encodeMessage(codecs.response, response);
+  const encode = (response: Response) => encodeProtobufMessage(codecs.response, response);
   return (bytes, call) => {
     const request = decodeRequest(codecs.request, bytes);
     const response = answer(request, withRequestBytes(call, bytes.length));
@@ -54,7 +54,7 @@ export function rethrowAsGrpcError(cause: unknown): never {
 }
 
 /** Rethrows an error of a call that has already written something. "Node unavailable" becomes an unknown outcome. */
-export function failAfterWrite(error: unknown): never {
+export function rethrowAfterWrite(error: unknown): never {
   const cause = error instanceof GrpcError ? error.cause : null;
   return rethrowAsGrpcError(
     cause instanceof NodeUnavailableError ? new NodeUnavailableError(cause.reason, true) : error,
@@ -91,17 +91,17 @@ const outcomeUnknown: Record<NodeUnavailableError['reason'], EtcdError> = {
 };
 
 /** Fills in the fields of a response's header that the state machine does not know. */
-export class ResponseHeaders {
-  readonly #port: NodePort;
+export class EtcdResponseHeaders {
+  readonly #port: ClientApiBackend;
   readonly #clusterId: bigint;
   readonly #memberId: bigint;
   /** Computing with bigints allocates, so the term is kept until the ballot changes. */
   #term = { leaderBallot: 0, raftTerm: 0n };
 
-  constructor(port: NodePort) {
+  constructor(port: ClientApiBackend) {
     this.#port = port;
     this.#clusterId = etcdClusterIdOf(port.clusterId);
-    this.#memberId = memberIdOf(port.self.nodeId);
+    this.#memberId = etcdMemberIdOf(port.self.nodeId);
   }
 
   get memberId(): bigint {
@@ -111,7 +111,7 @@ export class ResponseHeaders {
   at(revision: bigint): ResponseHeader {
     const { leaderBallot, generation } = this.#port;
     if (leaderBallot !== this.#term.leaderBallot)
-      this.#term = { leaderBallot, raftTerm: termOf({ leaderBallot, generation }) };
+      this.#term = { leaderBallot, raftTerm: etcdRaftTermOf({ leaderBallot, generation }) };
     const { raftTerm } = this.#term;
     return { clusterId: this.#clusterId, memberId: this.#memberId, revision, raftTerm };
   }

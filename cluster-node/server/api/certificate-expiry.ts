@@ -7,26 +7,26 @@ import type {
 } from '../../monitoring/metrics/clients/presented-certificates.ts';
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import { PROBE_SERVER_NAME } from '../../shared/contract/clients/probes.ts';
-import { isRevoked, normalizeSerial } from '../../shared/contract/cluster/trust.ts';
+import { isCertificateRevoked, normalizeCertificateSerial } from '../../shared/contract/cluster/trust.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../shared/contract/common/conditions.ts';
 import { remoteAddressOf } from '../net/address.ts';
 import { isSignedByAny, presentedChainOf, type TlsPems } from '../net/current-tls.ts';
-import { parsedTrust } from './admission.ts';
-import { commonNameOf, MAX_NAME_LENGTH } from './caller.ts';
+import { parseTlsTrust } from './admission.ts';
+import { commonNameOf, MAX_CALLER_NAME_LENGTH } from './caller.ts';
 
 /** Automatic renewal is expected to happen before only this share of a certificate's lifetime is left. */
 const DUE_RATIO = 0.1;
 
-type Trust = ReturnType<typeof parsedTrust>;
+type Trust = ReturnType<typeof parseTlsTrust>;
 
 /** Returns a listener for `secureConnection`. Add it after the listener that closes refused connections. */
 export function trackCertificateExpiry(
   texts: TlsPems,
   certificates: PresentedCertificates,
 ): (socket: TLSSocket) => void {
-  let trust = parsedTrust(texts);
+  let trust = parseTlsTrust(texts);
   texts.onChange?.(() => {
-    trust = parsedTrust(texts);
+    trust = parseTlsTrust(texts);
     certificates.onTrustChanged();
   });
   return (socket) => {
@@ -37,9 +37,9 @@ export function trackCertificateExpiry(
     if (leaf === undefined || name === CONSOLE_USER || socket.servername === PROBE_SERVER_NAME) return;
     const address = remoteAddressOf(socket);
     const onClose = certificates.connected({
-      name: name.slice(0, MAX_NAME_LENGTH) || address,
+      name: name.slice(0, MAX_CALLER_NAME_LENGTH) || address,
       address,
-      serial: normalizeSerial(leaf.serialNumber).slice(0, MAX_NAME_LENGTH),
+      serial: normalizeCertificateSerial(leaf.serialNumber).slice(0, MAX_CALLER_NAME_LENGTH),
       fingerprint: [leaf, ...sent].map(({ fingerprint256 }) => fingerprint256).join(),
       validity: () => validityOf(leaf, sent, trust),
     });
@@ -50,7 +50,7 @@ export function trackCertificateExpiry(
 /** The validity of the certificate in the chain that must be renewed first. Null if the chain is not accepted. */
 function validityOf(leaf: X509Certificate, sent: readonly X509Certificate[], trust: Trust): CertificateValidity | null {
   const chain = isSignedByAny(leaf, trust.own) ? [leaf] : pathToClientCa(leaf, sent, trust.clientCas);
-  if (chain === null || chain.some((one) => isRevoked(trust.revoked, one))) return null;
+  if (chain === null || chain.some((one) => isCertificateRevoked(trust.revoked, one))) return null;
   const all = chain.map((one): CertificateValidity => {
     const expiresAtUnixMs = one.validToDate.getTime();
     // Only an operator can replace a client CA, so its expiry always gets the full warning period, whatever its lifetime.

@@ -1,8 +1,8 @@
 /** A response that is too large to build at once. Each chunk is built when the client has read the previous chunk. */
-import { scheduleStep } from './later-steps.ts';
+import { scheduleWorkStep } from './later-steps.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 
-export interface ResponseContent {
+export interface ChunkedResponseContent {
   readonly owner: KeyedClient;
   /** Size of the whole answer in protobuf. */
   readonly bytes: number;
@@ -12,7 +12,7 @@ export interface ResponseContent {
   readonly close: () => void;
 }
 
-export interface ResponseSink {
+export interface ChunkedResponseSink {
   /** The sink calls `ChunkedResponse.onDrained` when the chunk has been sent. */
   readonly write: (chunk: Buffer) => void;
   readonly end: () => void;
@@ -20,12 +20,12 @@ export interface ResponseSink {
 }
 
 export class ChunkedResponse {
-  readonly #content: ResponseContent;
-  #sending: { readonly chunks: Iterator<Buffer, void>; readonly sink: ResponseSink } | null = null;
+  readonly #content: ChunkedResponseContent;
+  #sending: { readonly chunks: Iterator<Buffer, void>; readonly sink: ChunkedResponseSink } | null = null;
   /** Prevents scheduling a second step, which would overwrite the first step's chunk: all chunks share one buffer. */
   #isStepDue = false;
 
-  constructor(content: ResponseContent) {
+  constructor(content: ChunkedResponseContent) {
     this.#content = content;
   }
 
@@ -33,7 +33,7 @@ export class ChunkedResponse {
     return this.#content.bytes;
   }
 
-  send(format: 'protobuf' | 'json', sink: ResponseSink): void {
+  send(format: 'protobuf' | 'json', sink: ChunkedResponseSink): void {
     this.#sending = { chunks: this.#content[format](), sink };
     this.#sendNext();
   }
@@ -41,7 +41,7 @@ export class ChunkedResponse {
   onDrained(): void {
     if (this.#sending === null || this.#isStepDue) return;
     this.#isStepDue = true;
-    scheduleStep(this.#sendNext, this.#content.owner);
+    scheduleWorkStep(this.#sendNext, this.#content.owner);
   }
 
   /** Must be called however the call ends, and may be called again. */

@@ -1,9 +1,14 @@
 /** Accounts for what each connected client holds, and gives it its share of connections, memory and processing time. */
-import { applicationOf, type Client, clientKey, isConsoleClient } from '../../shared/contract/clients/client-calls.ts';
+import {
+  applicationNameOf,
+  type Client,
+  clientKey,
+  isConsoleClient,
+} from '../../shared/contract/clients/client-calls.ts';
 import type { ClientResourceUse, ClientResource } from '../../shared/contract/clients/resource-use.ts';
-import { hasApiServerName } from '../../shared/contract/clients/kubernetes.ts';
+import { hasKubeApiServerName } from '../../shared/contract/clients/kubernetes.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
-import { FairBudget } from './fair-budget.ts';
+import { FairByteBudget } from './fair-budget.ts';
 import { TaskThrottle, TimeSliceQueue } from './time-slices.ts';
 
 /** An application that holds this share of a capacity is reported. One connection can hold half of the memory. */
@@ -18,7 +23,7 @@ interface Capacities {
   readonly lastingBytes: number;
 }
 
-type Share = Record<keyof Capacities, FairBudget> & { readonly timeSlices: TimeSliceQueue };
+type Share = Record<keyof Capacities, FairByteBudget> & { readonly timeSlices: TimeSliceQueue };
 
 function partOf({ connections, bytes, lastingBytes, timeSlices }: Share): Share {
   return {
@@ -34,7 +39,7 @@ interface Application {
   accounts: number;
 }
 
-export interface ClientAccount extends KeyedClient {
+export interface ClientResourceAccount extends KeyedClient {
   readonly share: Share;
   readonly application: Application;
   /** The number of open connections that have used this account. The account is dropped with the last of them. */
@@ -48,34 +53,34 @@ export interface ClientAccount extends KeyedClient {
   hasCalled: boolean;
 }
 
-export class ClientAccounts {
+export class ClientResourceAccounts {
   readonly #capacities: Capacities;
   readonly #whole: Share;
   readonly #applications = new Map<string, Application>();
-  readonly #accounts = new Map<string, ClientAccount>();
+  readonly #accounts = new Map<string, ClientResourceAccount>();
 
   constructor(capacities: Capacities) {
     this.#capacities = capacities;
     this.#whole = {
-      connections: new FairBudget(capacities.connections, 15),
-      bytes: new FairBudget(capacities.bytes, 15),
-      lastingBytes: new FairBudget(capacities.lastingBytes, 7),
+      connections: new FairByteBudget(capacities.connections, 15),
+      bytes: new FairByteBudget(capacities.bytes, 15),
+      lastingBytes: new FairByteBudget(capacities.lastingBytes, 7),
       timeSlices: new TimeSliceQueue(new TaskThrottle()),
     };
   }
 
   /** Each call needs one call of `release`. */
-  acquire(client: Client): ClientAccount {
+  acquire(client: Client): ClientResourceAccount {
     const key = clientKey(client);
     const account = this.#accounts.get(key) ?? this.#open({ key, client });
     account.references += 1;
     return account;
   }
 
-  release(account: ClientAccount): void {
+  release(account: ClientResourceAccount): void {
     if (--account.references > 0) return;
     this.#accounts.delete(account.key);
-    if (--account.application.accounts === 0) this.#applications.delete(applicationOf(account.client));
+    if (--account.application.accounts === 0) this.#applications.delete(applicationNameOf(account.client));
   }
 
   /** Without leases, and without the single connection of a peer's probe. */
@@ -103,7 +108,7 @@ export class ClientAccounts {
     });
   }
 
-  #excessiveMemory({ share, application, watches }: ClientAccount): ClientResource[] {
+  #excessiveMemory({ share, application, watches }: ClientResourceAccount): ClientResource[] {
     const { bytes, lastingBytes } = this.#capacities;
     const hasWatches = watches > 0 && share.lastingBytes.isHeavy;
     if (hasWatches && application.share.lastingBytes.held > EXCESSIVE_RATIO * lastingBytes) return ['watches'];
@@ -112,14 +117,14 @@ export class ClientAccounts {
       : [];
   }
 
-  #open(who: KeyedClient): ClientAccount {
-    const name = applicationOf(who.client);
+  #open(who: KeyedClient): ClientResourceAccount {
+    const name = applicationNameOf(who.client);
     const application = this.#applications.get(name) ?? { share: partOf(this.#whole), accounts: 0 };
     this.#applications.set(name, application);
     application.accounts += 1;
     const share = partOf(application.share);
     const counts = { references: 0, connections: 0, connectionsInUse: 0, watches: 0 };
-    const isKubernetes = hasApiServerName(who.client);
+    const isKubernetes = hasKubeApiServerName(who.client);
     const account = { ...who, application, share, ...counts, isKubernetes, hasCalled: false };
     this.#accounts.set(who.key, account);
     return account;

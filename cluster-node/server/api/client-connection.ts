@@ -3,8 +3,8 @@ import type { Socket } from 'node:net';
 import { type Client, isConsoleClient } from '../../shared/contract/clients/client-calls.ts';
 import { remoteAddressOf } from '../net/address.ts';
 import { type BudgetAccount, ByteBudget } from './byte-budget.ts';
-import { commonNameOf, MAX_NAME_LENGTH } from './caller.ts';
-import type { ClientAccount, ClientAccounts } from './client-accounts.ts';
+import { commonNameOf, MAX_CALLER_NAME_LENGTH } from './caller.ts';
+import type { ClientResourceAccount, ClientResourceAccounts } from './client-accounts.ts';
 import { TimeSliceQueue } from './time-slices.ts';
 
 /** Share of a byte budget that long-lived streams may use; the rest is left to calls. */
@@ -14,7 +14,7 @@ export const STREAM_BUDGET_SHARE = 0.5;
 const MAX_CALLS_OF_UNUSED = 2;
 
 /** The budgets for the requests of one client on one connection. */
-export interface ClientAllowance {
+export interface ClientRequestBudgets {
   /** For memory that a stream holds until it is closed. */
   readonly budget: BudgetAccount;
   /** The part of `budget` for memory that the client may hold indefinitely. */
@@ -23,7 +23,7 @@ export interface ClientAllowance {
   readonly timeSlices: TimeSliceQueue;
 }
 
-type Binding = ClientAllowance & { readonly account: ClientAccount };
+type Binding = ClientRequestBudgets & { readonly account: ClientResourceAccount };
 
 export class ClientConnection {
   /** Belongs to the client that sent the latest request. */
@@ -33,7 +33,7 @@ export class ClientConnection {
   isInUse = false;
   /** False if its client has used up its share of the connections. */
   readonly isWithinShare: boolean;
-  readonly #accounts: ClientAccounts;
+  readonly #accounts: ClientResourceAccounts;
   readonly #maxBytes: number;
   readonly #origin: Omit<Client, 'user'>;
   readonly #bindings = new Map<string | null, Binding>();
@@ -41,12 +41,12 @@ export class ClientConnection {
   #user: string | null = null;
   #calls = 0;
 
-  constructor(socket: Socket, accounts: ClientAccounts, maxBytes: number) {
+  constructor(socket: Socket, accounts: ClientResourceAccounts, maxBytes: number) {
     this.#accounts = accounts;
     this.#maxBytes = maxBytes;
     this.#origin = {
       address: remoteAddressOf(socket),
-      certificate: commonNameOf(socket).slice(0, MAX_NAME_LENGTH) || null,
+      certificate: commonNameOf(socket).slice(0, MAX_CALLER_NAME_LENGTH) || null,
     };
     this.current = this.#bind(null);
     const { share, client } = this.current.account;
@@ -74,7 +74,7 @@ export class ClientConnection {
   }
 
   /** Call it at the start of each request. */
-  identify(user: string | null): ClientAccount {
+  identify(user: string | null): ClientResourceAccount {
     if (user !== this.#user) {
       this.#user = user;
       this.#count(-1);
@@ -91,7 +91,7 @@ export class ClientConnection {
   }
 
   #bind(user: string | null): Binding {
-    const account = this.#accounts.acquire({ ...this.#origin, user: user?.slice(0, MAX_NAME_LENGTH) ?? null });
+    const account = this.#accounts.acquire({ ...this.#origin, user: user?.slice(0, MAX_CALLER_NAME_LENGTH) ?? null });
     const budget = new ByteBudget(this.#maxBytes, account.share.bytes);
     const lasting = new ByteBudget(this.#maxBytes * STREAM_BUDGET_SHARE, budget, account.share.lastingBytes);
     const binding = { account, budget, lasting, timeSlices: new TimeSliceQueue(account.share.timeSlices) };

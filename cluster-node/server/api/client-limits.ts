@@ -4,19 +4,19 @@
  */
 import { type Client, isConsoleClient, clientSelectorsOf } from '../../shared/contract/clients/client-calls.ts';
 import {
-  type ActiveLimit,
-  type AgedLimitRequests,
-  LIMIT_EFFECT_SECONDS,
-  type LimitRequest,
+  type ActiveClientLimit,
+  type AgedClientLimits,
+  CLIENT_LIMIT_WINDOW_SECONDS,
+  type ClientLimitRequest,
   MAX_CLIENT_LIMITS,
-  MAX_LIMIT_TTL_MS,
+  MAX_CLIENT_LIMIT_TTL_MS,
 } from '../../shared/contract/clients/client-limits.ts';
 
 /** A peer keeps its part of a rate for this long after it has last used it. */
 const PEER_USE_MS = 3000;
 
 interface Limit {
-  readonly order: LimitRequest;
+  readonly order: ClientLimitRequest;
   readonly setAtMs: number;
   /** A token bucket that holds the requests of one second. */
   tokens: number;
@@ -44,17 +44,17 @@ export class ClientLimits {
   }
 
   /** Replaces the known limit request, even if that request came from a console whose clock is ahead. */
-  set(order: LimitRequest): void {
+  set(order: ClientLimitRequest): void {
     const known = this.#limits.get(order.client)?.order;
     const isRepeated = known?.version === order.version && known.rate === order.rate && known.ttlMs === order.ttlMs;
     if (!isRepeated) this.merge([{ ...order, version: Math.max(order.version, (known?.version ?? 0) + 1), ageMs: 0 }]);
   }
 
   /** Returns true if a limit request was new. */
-  merge(orders: AgedLimitRequests): boolean {
+  merge(orders: AgedClientLimits): boolean {
     const nowMs = this.#nowMs();
     const news = orders.filter(
-      (order) => order.ageMs < MAX_LIMIT_TTL_MS && supersedes(order, this.#limits.get(order.client)?.order),
+      (order) => order.ageMs < MAX_CLIENT_LIMIT_TTL_MS && supersedes(order, this.#limits.get(order.client)?.order),
     );
     if (news.length === 0) return false;
     for (const { ageMs, ...order } of news) {
@@ -71,20 +71,20 @@ export class ClientLimits {
     return true;
   }
 
-  orders(): AgedLimitRequests {
+  orders(): AgedClientLimits {
     return [...this.#limits.values()]
       .map(({ order, setAtMs }) => ({ ...order, ageMs: Math.round(this.#nowMs() - setAtMs) }))
-      .filter(({ ageMs }) => ageMs < MAX_LIMIT_TTL_MS);
+      .filter(({ ageMs }) => ageMs < MAX_CLIENT_LIMIT_TTL_MS);
   }
 
-  active(): ActiveLimit[] {
+  active(): ActiveClientLimit[] {
     return this.orders()
       .map(({ client, rate, ttlMs, ageMs, version }) => ({ client, rate, remainingMs: ttlMs - ageMs, version }))
       .filter(({ remainingMs }) => remainingMs > 0);
   }
 
   /** The active limits, with what they have recently done at this node. */
-  report(): ActiveLimit[] {
+  report(): ActiveClientLimit[] {
     const nowMs = this.#nowMs();
     return this.active().map((active) => {
       const limit = this.#limits.get(active.client);
@@ -173,7 +173,7 @@ class RecentCount {
 
   #forgetOld(nowMs: number): void {
     for (const second of this.#bySecond.keys())
-      if (second < nowMs / 1000 - LIMIT_EFFECT_SECONDS) this.#bySecond.delete(second);
+      if (second < nowMs / 1000 - CLIENT_LIMIT_WINDOW_SECONDS) this.#bySecond.delete(second);
   }
 }
 
@@ -181,7 +181,7 @@ const isExhausted = ({ tokens, isReserved }: Limit) => tokens < 1 || isReserved;
 const endOf = ({ setAtMs, order }: Limit) => setAtMs + order.ttlMs;
 
 /** Limit requests with the same version are ranked too, so that all nodes keep the same request. */
-function supersedes(order: LimitRequest, known: LimitRequest | undefined): boolean {
+function supersedes(order: ClientLimitRequest, known: ClientLimitRequest | undefined): boolean {
   return !known || (order.version - known.version || known.ttlMs - order.ttlMs || order.rate - known.rate) > 0;
 }
 

@@ -8,48 +8,48 @@ import type { TLSSocket } from 'node:tls';
 import { etcdErrors } from '../../kv/errors.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
 import { sumResourceUse } from '../../shared/contract/clients/resource-use.ts';
-import { REPORT_PROTOCOL } from '../../shared/contract/clients/probes.ts';
+import { VITALS_ALPN_PROTOCOL } from '../../shared/contract/clients/probes.ts';
 import {
   type ClusterSettings,
   DEFAULT_MAX_CONNECTIONS,
-  DEFAULT_REQUEST_BYTES,
-  DEFAULT_TXN_OPS,
+  DEFAULT_MAX_REQUEST_BYTES,
+  DEFAULT_MAX_TXN_OPS,
   DEFAULT_WATCH_PROGRESS_MS,
 } from '../../shared/contract/cluster/cluster-settings.ts';
 import { remoteAddressOf } from '../net/address.ts';
-import { ClientFilter } from '../net/client-filter.ts';
+import { ClientFaultFilter } from '../net/client-filter.ts';
 import { createTlsServer, type TlsPems } from '../net/current-tls.ts';
 import { HandshakeQueue } from '../net/handshake-queue.ts';
 import { listenOn } from '../net/listen.ts';
-import { PendingConnections } from '../net/pending-connections.ts';
+import { PendingConnectionLimiter } from '../net/pending-connections.ts';
 import { createTlsAdmission } from './admission.ts';
 import { alarmMethods } from './alarm-service.ts';
 import { authMethods } from './auth-service.ts';
-import { countCalls } from './call-counting.ts';
-import { createCallerResolver, needsLeader } from './caller.ts';
+import { createCallMetering } from './call-counting.ts';
+import { createCallerResolver, hasRequireLeaderHeader } from './caller.ts';
 import { trackCertificateExpiry } from './certificate-expiry.ts';
-import { ClientAccounts } from './client-accounts.ts';
+import { ClientResourceAccounts } from './client-accounts.ts';
 import { ClientConnection, STREAM_BUDGET_SHARE } from './client-connection.ts';
 import { clusterMethods } from './cluster-service.ts';
 import { downgradeMethods } from './downgrade-service.ts';
 import { FairSharing } from './fair-sharing.ts';
 import { BidiCall } from './grpc-bidi.ts';
 import { serveGrpc } from './grpc-server.ts';
-import { guardMethods } from './guard.ts';
+import { withPermissionChecks } from './guard.ts';
 import { healthCheckMethod, healthWatchMethod, isInService } from './health-service.ts';
 import { Http2Connection } from './http2/connection.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
-import { readPreface } from './http2/preface.ts';
+import { readHttp2Preface } from './http2/preface.ts';
 import { inspectionMethods } from './inspection/inspection-service.ts';
 import { kvMethods, type RequestLimits } from './kv-service.ts';
 import { keepAliveMethods, leaseMethods } from './lease-service.ts';
-import { listenLocally } from './local-socket.ts';
+import { listenOnUnixSocket } from './local-socket.ts';
 import { lockMethods } from './lock-service.ts';
 import { maintenanceMethods } from './maintenance-service.ts';
 import { memberMethods } from './member-service.ts';
 import { OpenBidiCalls } from './open-bidi-calls.ts';
 import { HttpEndpoint } from './plain/endpoint.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 import { type OnRefusedHandshake, watchHandshakes } from './refused-handshakes.ts';
 import { revokeClientLeasesMethod } from './revoke-granted.ts';
 import { revokeIfUnchangedMethod } from './revoke-unchanged.ts';
@@ -67,13 +67,13 @@ export interface ClientServer {
   /** For counting and limiting its connections. */
   readonly listener: Server;
   /** Applies injected faults. The unix socket bypasses this filter. */
-  readonly filter: ClientFilter;
+  readonly filter: ClientFaultFilter;
   readonly sharing: FairSharing;
   /** Resolves with the port once it accepts connections; 0 asks for any. Rejects if the address is unavailable. */
   listen(address: { readonly host: string; readonly port: number }): Promise<number>;
   /** Also serves on this unix socket (local-socket.ts). Rejects with the system's error. */
   listenLocally(path: string): Promise<void>;
-  /** Takes over the connections that negotiate `REPORT_PROTOCOL`. Until then they are closed. */
+  /** Takes over the connections that negotiate `VITALS_ALPN_PROTOCOL`. Until then they are closed. */
   onReportAsked(answer: (socket: TLSSocket) => void): void;
   /** Stops accepting and ends open connections; calls in progress get `graceMs` to finish. */
   close(graceMs?: number): Promise<void>;
@@ -96,7 +96,7 @@ const MAX_SOCKET_LISTENERS = 20;
 /** Number of checks for stalled streams within `stalledMs`. */
 const STALL_ROUNDS = 4;
 
-export interface ClientBounds extends RequestLimits {
+export interface ClientServerLimits extends RequestLimits {
   /**
    * Byte limit on unanswered requests and unsent answers. Beyond it calls are refused with "too many requests" before
    * their answer is built. One answer is built at a time, and needs up to twice its size while it is being built.
@@ -120,7 +120,7 @@ export interface ClientBounds extends RequestLimits {
  */
 const DELAYED_SHARE = 3 / 16;
 
-export const defaultClientBounds: ClientBounds = {
+export const defaultClientServerLimits: ClientServerLimits = {
   keptBytes: 256 << 20,
   keptBytesOfOne: 128 << 20,
   stalledMs: 10_000,
@@ -129,29 +129,29 @@ export const defaultClientBounds: ClientBounds = {
   // Matches the wait of gRPC's clients. Closing slow handshakes under load would only make clients repeat them.
   newcomerMs: 20_000,
   progressMs: DEFAULT_WATCH_PROGRESS_MS,
-  maxTxnOps: DEFAULT_TXN_OPS,
-  maxRequestBytes: DEFAULT_REQUEST_BYTES,
+  maxTxnOps: DEFAULT_MAX_TXN_OPS,
+  maxRequestBytes: DEFAULT_MAX_REQUEST_BYTES,
 };
 
-export function clientBoundsOf(settings: ClusterSettings): ClientBounds {
+export function clientServerLimitsOf(settings: ClusterSettings): ClientServerLimits {
   const {
     watchProgressMs: progressMs = DEFAULT_WATCH_PROGRESS_MS,
     maxConnections: connections = DEFAULT_MAX_CONNECTIONS,
-    maxTxnOps = DEFAULT_TXN_OPS,
-    maxRequestBytes = DEFAULT_REQUEST_BYTES,
+    maxTxnOps = DEFAULT_MAX_TXN_OPS,
+    maxRequestBytes = DEFAULT_MAX_REQUEST_BYTES,
   } = settings;
-  return { ...defaultClientBounds, progressMs, connections, maxTxnOps, maxRequestBytes };
+  return { ...defaultClientServerLimits, progressMs, connections, maxTxnOps, maxRequestBytes };
 }
 
 export function createClientServer(
-  port: NodePort,
+  port: ClientApiBackend,
   tlsTexts: ClientTls | null,
-  bounds: ClientBounds = defaultClientBounds,
+  bounds: ClientServerLimits = defaultClientServerLimits,
 ): ClientServer {
   const openConversations = new OpenBidiCalls();
   const hasLeader = () => port.status().believedLeader !== 0;
   const tokens = new AuthTokens(port, Date.now);
-  const accounts = new ClientAccounts({
+  const accounts = new ClientResourceAccounts({
     connections: bounds.connections,
     bytes: bounds.keptBytes,
     lastingBytes: bounds.keptBytes * STREAM_BUDGET_SHARE,
@@ -163,7 +163,7 @@ export function createClientServer(
     openConnections.closeSurplus(isBlocked);
   };
   const sharing: FairSharing = new FairSharing(port, onLimitsChanged, bounds.keptBytes * DELAYED_SHARE);
-  const methods = guardMethods(port, {
+  const methods = withPermissionChecks(port, {
     methods: new Map([
       ...kvMethods(port, bounds),
       ...leaseMethods(port),
@@ -195,11 +195,11 @@ export function createClientServer(
     ...sharing.wrap(methods),
     openConversations,
     limits: { maxMessageBytes: bounds.maxRequestBytes + MESSAGE_OVERHEAD_BYTES, maxTimeoutMs: MAX_TIMEOUT_MS },
-    refuse: (headers: RequestHeaders) => (needsLeader(headers) && !hasLeader() ? etcdErrors.noLeader : null),
+    refuse: (headers: RequestHeaders) => (hasRequireLeaderHeader(headers) && !hasLeader() ? etcdErrors.noLeader : null),
   };
   const connections = new Set<Http2Connection>();
   const { meter } = port;
-  const countOn = countCalls(meter, methods);
+  const countOn = createCallMetering(meter, methods);
   meter.queuedRequests = () => sharing.queuedRequests;
   meter.holdings = () => sumResourceUse([...accounts.holdings(), ...sharing.leases.holdings()]);
   meter.everySecond.add(() => {
@@ -250,10 +250,10 @@ export function createClientServer(
     const own = partsOf(socket);
     if (own !== null) plain.serveSocket(socket, { service, ...own });
   };
-  const filter = new ClientFilter();
+  const filter = new ClientFaultFilter();
   const server = createSocketServer(tlsTexts, { onHttp1, onHttp2, onReport, onRefused }, filter);
   if (tlsTexts) server.on('secureConnection', trackCertificateExpiry(tlsTexts, meter.certificates));
-  const newcomers = new PendingConnections(server, {
+  const newcomers = new PendingConnectionLimiter(server, {
     atMost: bounds.newcomers,
     deadlineMs: bounds.newcomerMs,
     onTurnedAway: (address, _, { kind, bytesRead }) => {
@@ -290,8 +290,8 @@ export function createClientServer(
       return (listener.address() as AddressInfo).port;
     },
     listenLocally: async (path) => {
-      local = await listenLocally(path, (socket) =>
-        readPreface(socket, { isHttp2: () => onHttp2(socket), isOther: () => socket.destroy() }),
+      local = await listenOnUnixSocket(path, (socket) =>
+        readHttp2Preface(socket, { isHttp2: () => onHttp2(socket), isOther: () => socket.destroy() }),
       );
     },
     close: (graceMs = 1000) =>
@@ -324,7 +324,7 @@ interface Spoken {
 function createSocketServer(
   tlsTexts: ClientTls | null,
   { onHttp1, onHttp2, onReport, onRefused }: Spoken,
-  filter: ClientFilter,
+  filter: ClientFaultFilter,
 ): Server {
   const onSocket = (socket: Socket, agreed: 'h2' | 'http/1.1' | null): void => {
     // A lost connection needs no report, but without a listener the error would end the process.
@@ -335,7 +335,7 @@ function createSocketServer(
       onRefused(remoteAddressOf(socket), 'protocol');
       socket.destroy();
     };
-    readPreface(socket, {
+    readHttp2Preface(socket, {
       isHttp2: () => (agreed === 'http/1.1' ? refuse() : onHttp2(socket)),
       isOther: () => (agreed === 'h2' ? refuse() : onHttp1(socket)),
     });
@@ -346,12 +346,12 @@ function createSocketServer(
     rejectUnauthorized: true,
     minVersion: 'TLSv1.2',
     ecdhCurve: KEY_EXCHANGE_GROUPS,
-    ALPNProtocols: ['h2', 'http/1.1', REPORT_PROTOCOL],
+    ALPNProtocols: ['h2', 'http/1.1', VITALS_ALPN_PROTOCOL],
   } as const;
   const admits = createTlsAdmission(tlsTexts, onRefused);
   return createTlsServer(tlsTexts, options, (socket) => {
     if (!admits(socket)) return;
-    if (socket.alpnProtocol === REPORT_PROTOCOL) return onReport(socket);
+    if (socket.alpnProtocol === VITALS_ALPN_PROTOCOL) return onReport(socket);
     // A client that negotiates no protocol speaks HTTP/1.1.
     onSocket(socket, socket.alpnProtocol === 'h2' ? 'h2' : 'http/1.1');
   });
@@ -359,13 +359,13 @@ function createSocketServer(
 
 /** The connections of the client port whose client is known. */
 class OpenConnections {
-  readonly #accounts: ClientAccounts;
+  readonly #accounts: ClientResourceAccounts;
   readonly #maxBytes: number;
   /** Oldest first. */
   readonly #sockets = new Map<ClientConnection, Socket>();
 
   /** `maxBytes` is the budget of one connection. */
-  constructor(accounts: ClientAccounts, maxBytes: number) {
+  constructor(accounts: ClientResourceAccounts, maxBytes: number) {
     this.#accounts = accounts;
     this.#maxBytes = maxBytes;
   }

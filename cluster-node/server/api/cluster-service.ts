@@ -1,14 +1,14 @@
 /** etcdserverpb.Maintenance/Status: this node's status. */
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { etcdAlarmsOf } from './alarm-service.ts';
-import { ResponseHeaders, unaryMethod } from './calls.ts';
+import { EtcdResponseHeaders, unaryMethod } from './calls.ts';
 import { ETCD_VERSION } from './etcd-version.ts';
 import type { UnaryMethod } from './grpc-server.ts';
-import { memberIdOf, termOf } from './identity.ts';
-import type { NodePort } from './port.ts';
+import { etcdMemberIdOf, etcdRaftTermOf } from './identity.ts';
+import type { ClientApiBackend } from './port.ts';
 
-export function clusterMethods(port: NodePort): [string, UnaryMethod][] {
-  const headers = new ResponseHeaders(port);
+export function clusterMethods(port: ClientApiBackend): [string, UnaryMethod][] {
+  const headers = new EtcdResponseHeaders(port);
   return [
     [
       '/etcdserverpb.Maintenance/Status',
@@ -18,7 +18,7 @@ export function clusterMethods(port: NodePort): [string, UnaryMethod][] {
 }
 
 /** etcd's Raft figures in our terms: term = ballot (unique, growing), index = decided slot, applied index = applied slot. */
-function statusOf(port: NodePort, headers: ResponseHeaders): pb.StatusResponse {
+function statusOf(port: ClientApiBackend, headers: EtcdResponseHeaders): pb.StatusResponse {
   const status = port.status();
   const leader = port.members.find((member) => member.memberSlot === status.believedLeader);
   const { totalBytes, unusedBytes } = port.machine.held;
@@ -31,9 +31,9 @@ function statusOf(port: NodePort, headers: ResponseHeaders): pb.StatusResponse {
     version: ETCD_VERSION,
     dbSize: BigInt(totalBytes),
     dbSizeInUse: BigInt(totalBytes - unusedBytes),
-    leader: leader ? memberIdOf(leader.nodeId) : 0n,
+    leader: leader ? etcdMemberIdOf(leader.nodeId) : 0n,
     raftIndex: BigInt(status.decidedUpTo),
-    raftTerm: termOf(port),
+    raftTerm: etcdRaftTermOf(port),
     raftAppliedIndex: BigInt(status.appliedUpTo),
     errors: leader ? alarms : ['etcdserver: no leader', ...alarms],
     isLearner: port.members.some(({ memberSlot, role }) => memberSlot === port.self.memberSlot && role === 'learner'),

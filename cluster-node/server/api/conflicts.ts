@@ -7,10 +7,10 @@ import {
 } from '../../shared/contract/clients/client-calls.ts';
 import { parseAuthor } from '../../shared/contract/clients/stamp.ts';
 import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 
 /** null: the lease does not exist, or is not known to belong to a client. */
-export function leaseOwner({ machine }: Pick<NodePort, 'machine'>, id: bigint): Client | null {
+export function leaseOwner({ machine }: Pick<ClientApiBackend, 'machine'>, id: bigint): Client | null {
   const text = machine.leases.get(id)?.grantor.author;
   const author = text ? parseAuthor(text) : null;
   return author?.kind === 'client'
@@ -18,13 +18,13 @@ export function leaseOwner({ machine }: Pick<NodePort, 'machine'>, id: bigint): 
     : null;
 }
 
-export function noteRevocation({ meter }: NodePort, revoker: Client, owner: Client | null): void {
+export function recordLeaseRevocation({ meter }: ClientApiBackend, revoker: Client, owner: Client | null): void {
   if (owner !== null && !isConsoleClient(revoker) && clientIdentityOf(owner) !== clientIdentityOf(revoker))
     meter.onConflict({ ...revoker, kind: 'revokedLease' });
 }
 
 /** How many keys the lease has, and the prefix of the first. */
-export function leasedKeys({ machine }: Pick<NodePort, 'machine'>, id: bigint) {
+export function leasedKeySummary({ machine }: Pick<ClientApiBackend, 'machine'>, id: bigint) {
   const keys = machine.leases.get(id)?.keys;
   const [first] = keys ?? [];
   return { count: keys?.size ?? 0, prefix: first === undefined ? null : prefixOfKey(Buffer.from(first, 'latin1')) };
@@ -34,8 +34,8 @@ export function leasedKeys({ machine }: Pick<NodePort, 'machine'>, id: bigint) {
  * Call this before proposing a lease's expiry, and call the returned function afterwards. It records the expiry unless
  * a renewal has saved the lease.
  */
-export function prepareExpiryEvent(port: Pick<NodePort, 'machine' | 'meter'>, id: bigint): () => void {
-  const { prefix } = leasedKeys(port, id);
+export function prepareLeaseExpiryEvent(port: Pick<ClientApiBackend, 'machine' | 'meter'>, id: bigint): () => void {
+  const { prefix } = leasedKeySummary(port, id);
   const client = prefix === null ? null : leaseOwner(port, id);
   return () => {
     if (client !== null && port.machine.leases.get(id) === undefined)

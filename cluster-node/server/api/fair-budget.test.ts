@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { FairBudget } from './fair-budget.ts';
+import { FairByteBudget } from './fair-budget.ts';
 
-function fill(budget: FairBudget): number {
+function fill(budget: FairByteBudget): number {
   while (budget.take(1));
   return budget.held;
 }
 
 test('a client that is alone gets all but the reserve, which another application can use', () => {
-  const whole = new FairBudget(8000, 7);
+  const whole = new FairByteBudget(8000, 7);
   const [leaky, tidy] = [whole.part().part(), whole.part().part()];
   expect(fill(leaky)).toBe(7001);
   expect([leaky.isScarce, tidy.isScarce]).toEqual([true, false]);
@@ -17,7 +17,7 @@ test('a client that is alone gets all but the reserve, which another application
 });
 
 test('a light client is served beside a leak with its name, but further addresses cannot take the whole reserve', () => {
-  const whole = new FairBudget(8000, 7);
+  const whole = new FairByteBudget(8000, 7);
   const application = whole.part();
   fill(application.part());
   expect(application.part().take(100)).toBe(true);

@@ -5,24 +5,24 @@
  */
 import type { BudgetAccount } from './byte-budget.ts';
 
-export class FairBudget implements BudgetAccount {
+export class FairByteBudget implements BudgetAccount {
   /** Read-only outside this class. */
   held = 0;
   readonly #capacity: number;
   readonly #multiple: number;
-  readonly #parent: FairBudget | null;
+  readonly #parent: FairByteBudget | null;
   /** The number of sub-budgets that are in use. */
   #holders = 0;
 
   /** A sole active sub-budget leaves `1 / (multiple + 1)` of the capacity free. */
-  constructor(capacity: number, multiple: number, parent: FairBudget | null = null) {
+  constructor(capacity: number, multiple: number, parent: FairByteBudget | null = null) {
     this.#capacity = Math.floor(capacity);
     this.#multiple = multiple;
     this.#parent = parent;
   }
 
-  part(): FairBudget {
-    return new FairBudget(this.#capacity, this.#multiple, this);
+  part(): FairByteBudget {
+    return new FairByteBudget(this.#capacity, this.#multiple, this);
   }
 
   /** The total of all holders. */
@@ -42,7 +42,7 @@ export class FairBudget implements BudgetAccount {
 
   take(amount: number): boolean {
     if (amount === 0) return true;
-    let root: FairBudget = this.#parent ?? this;
+    let root: FairByteBudget = this.#parent ?? this;
     while (root.#parent !== null) root = root.#parent;
     const free = this.#capacity - root.held;
     if (amount > free || this.#isOverShare(free)) return false;

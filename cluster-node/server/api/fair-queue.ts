@@ -1,5 +1,5 @@
 /** A queue that serves applications round-robin, their clients round-robin, and each client's items in order. */
-import { applicationOf } from '../../shared/contract/clients/client-calls.ts';
+import { applicationNameOf } from '../../shared/contract/clients/client-calls.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 
 /** Owns the work that is not done for a client. */
@@ -11,11 +11,11 @@ export class FairQueue<Item> {
   readonly #applications = new Map<string, Map<string, Item[]>>();
 
   has({ key, client }: KeyedClient): boolean {
-    return this.#applications.get(applicationOf(client))?.has(key) ?? false;
+    return this.#applications.get(applicationNameOf(client))?.has(key) ?? false;
   }
 
   peekOf({ key, client }: KeyedClient): Item | undefined {
-    return this.#applications.get(applicationOf(client))?.get(key)?.[0];
+    return this.#applications.get(applicationNameOf(client))?.get(key)?.[0];
   }
 
   /** The remaining items keep their order. `isRemoved` must not change the queue. */
@@ -32,7 +32,7 @@ export class FairQueue<Item> {
   }
 
   push({ key, client }: KeyedClient, item: Item): void {
-    const application = applicationOf(client);
+    const application = applicationNameOf(client);
     const clients = this.#applications.get(application) ?? new Map<string, Item[]>();
     const items = clients.get(key) ?? [];
     items.push(item);
@@ -48,7 +48,7 @@ export class FairQueue<Item> {
 
   /** Takes the oldest item of one client, and moves that client to the back of the queue. */
   shiftOf({ key, client }: KeyedClient): Item | undefined {
-    return this.#take(applicationOf(client), key);
+    return this.#take(applicationNameOf(client), key);
   }
 
   #take(application: string, key: string): Item | undefined {

@@ -3,7 +3,7 @@ import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import { rethrowAsGrpcError } from './calls.ts';
 import { FairSharing } from './fair-sharing.ts';
 import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
-import { type NodePort, NodeUnavailableError } from './port.ts';
+import { type ClientApiBackend, NodeUnavailableError } from './port.ts';
 
 const PUT = '/etcdserverpb.KV/Put';
 const LARGE = new Uint8Array(1_000_000);
@@ -26,7 +26,7 @@ function node() {
   const propose = () => write(Infinity).then(() => ({ kind: 'leaseRenew', response: { header: {}, seconds: [] } }));
   const status = { believedLeader: 1 };
   const port = { status: () => status, propose, isDiskBacklogged: false, onWriteFailed: vi.fn() };
-  const sharing = new FairSharing(port as unknown as NodePort, () => {}, 0);
+  const sharing = new FairSharing(port as unknown as ClientApiBackend, () => {}, 0);
   const method: UnaryMethod = (request, { timeoutMs, caller }) =>
     request === REJECTED || (status.believedLeader === 0 && !caller.isPatient)
       ? rethrowAsGrpcError(new NodeUnavailableError('noLeader', false))

@@ -5,20 +5,20 @@
 import { isConsoleClient } from '../../shared/contract/clients/client-calls.ts';
 import type { FairSharingReport } from '../../shared/contract/clients/client-limits.ts';
 import { etcdErrors } from '../../kv/errors.ts';
-import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import type { MeteredCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import { throwEtcdError, tryAnotherNodeError } from './calls.ts';
 import { ClientLimits } from './client-limits.ts';
 import type { BidiMethod } from './grpc-bidi.ts';
 import { GrpcError } from './grpc-frame.ts';
 import type { GrpcResponse, GrpcCall, UnaryMethod } from './grpc-server.ts';
 import type { GrpcMethods } from './guard.ts';
-import { LeaseRenewals, NO_LEASE } from './lease-renewals.ts';
+import { LeaseRenewalBatcher, NO_LEASE_ID } from './lease-renewals.ts';
 import { ClientLeaseQuotas } from './lease-shares.ts';
 import { RateLimitGate } from './limit-gate.ts';
-import { type NodePort, NodeUnavailableError } from './port.ts';
-import { type RenewalPriority, RenewalPace } from './renewal-pace.ts';
-import { MAX_LANE_SEATS, type ReleaseSeats, RequestLane } from './request-lane.ts';
-import { WriteWindow } from './write-window.ts';
+import { type ClientApiBackend, NodeUnavailableError } from './port.ts';
+import { type LeaseRenewalPriority, LeaseRenewalPacer } from './renewal-pace.ts';
+import { MAX_LIMITER_SEATS, type ReleaseSeats, ConcurrencyLimiter } from './request-lane.ts';
+import { InFlightWriteWindow } from './write-window.ts';
 
 /** The cluster counts as contended for this long after two different clients have sent requests, to any of its nodes. */
 const CONTENDED_MS = 10_000;
@@ -43,7 +43,7 @@ const WRITES = /\/(Put|Txn|DeleteRange|Compact|LeaseGrant|LeaseRevoke)$/;
 const HOLDS_SEAT = /^\/etcdserverpb\.(KV|Lease)\//;
 
 const nowMs = () => performance.now();
-const isExempt = ({ counts, who }: CountedCall) => !counts || isConsoleClient(who.client);
+const isExempt = ({ counts, who }: MeteredCall) => !counts || isConsoleClient(who.client);
 
 export class FairSharing {
   readonly limits: ClientLimits;
@@ -51,12 +51,12 @@ export class FairSharing {
   readonly leases: ClientLeaseQuotas;
   /** How long a write takes without load, as disk and network allow. */
   idleLatencyMs = 0;
-  readonly #port: NodePort;
-  readonly #lanes: Record<'reads' | 'writes', RequestLane>;
-  readonly #window = new WriteWindow(() => Math.max(MIN_BACKLOG_MS, this.idleLatencyMs + BACKLOG_MS));
-  readonly #renewalPace = new RenewalPace();
-  /** Renewing `NO_LEASE` serves as a barrier: it changes nothing, and is decided after the writes that the leader already has. */
-  readonly #barriers: LeaseRenewals;
+  readonly #port: ClientApiBackend;
+  readonly #lanes: Record<'reads' | 'writes', ConcurrencyLimiter>;
+  readonly #window = new InFlightWriteWindow(() => Math.max(MIN_BACKLOG_MS, this.idleLatencyMs + BACKLOG_MS));
+  readonly #renewalPace = new LeaseRenewalPacer();
+  /** Renewing `NO_LEASE_ID` serves as a barrier: it changes nothing, and is decided after the writes that the leader already has. */
+  readonly #barriers: LeaseRenewalBatcher;
   /** Up to two of the clients that were active since the last report to the peers. */
   readonly #active = new Set<string>();
   /** When each peer last reported a client's write, by member slot. */
@@ -66,7 +66,7 @@ export class FairSharing {
   #otherAtMs = -Infinity;
   #hasLeader = true;
 
-  constructor(port: NodePort, onLimitsChanged: () => void, maxDelayedBytes: number) {
+  constructor(port: ClientApiBackend, onLimitsChanged: () => void, maxDelayedBytes: number) {
     this.#port = port;
     this.limits = new ClientLimits(nowMs, onLimitsChanged);
     this.gate = new RateLimitGate({
@@ -76,7 +76,7 @@ export class FairSharing {
       idleLatencyMs: () => this.idleLatencyMs,
     });
     this.leases = new ClientLeaseQuotas(port);
-    this.#barriers = new LeaseRenewals(port, { isPatient: false });
+    this.#barriers = new LeaseRenewalBatcher(port, { isPatient: false });
     const common = {
       nowMs,
       afterSlice: (run: () => void) => void setImmediate(run),
@@ -84,8 +84,8 @@ export class FairSharing {
       isContended: (atMs: number) => this.#isContended(atMs),
     };
     this.#lanes = {
-      reads: new RequestLane({ ...common, minSeats: 8, minSeatsPerMs: 0 }),
-      writes: new RequestLane({ ...common, minSeats: 32, minSeatsPerMs: 0.2, window: this.#window }),
+      reads: new ConcurrencyLimiter({ ...common, minSeats: 8, minSeatsPerMs: 0 }),
+      writes: new ConcurrencyLimiter({ ...common, minSeats: 32, minSeatsPerMs: 0.2, window: this.#window }),
     };
   }
 
@@ -114,13 +114,13 @@ export class FairSharing {
   }
 
   /** Counts a renewal. A client that is alone may renew as often as it likes. */
-  paceRenewal(counted: CountedCall, lease: bigint, atMs: number): RenewalPriority {
+  paceRenewal(counted: MeteredCall, lease: bigint, atMs: number): LeaseRenewalPriority {
     if (!this.#isContended(atMs) || isExempt(counted)) return 'immediate';
     return this.#renewalPace.next(counted.who.key, lease, atMs);
   }
 
   /** Call it before granting a lease. Throws GrpcError if the client's leases are about to fill the quota. */
-  checkLeaseShare({ who }: CountedCall): void {
+  checkLeaseShare({ who }: MeteredCall): void {
     if (!this.leases.mayGrant(who.key, nowMs())) throwEtcdError(etcdErrors.tooManyRequests);
   }
 
@@ -128,7 +128,7 @@ export class FairSharing {
    * Queues a call of the Lock or Election service. Resolves to a function that frees its seats, and may be called
    * repeatedly. The call frees them before it waits for a lock, or waiters would keep the holder from unlocking.
    */
-  async takeSeats(counted: CountedCall, bytes: number): Promise<() => void> {
+  async takeSeats(counted: MeteredCall, bytes: number): Promise<() => void> {
     if (isExempt(counted)) return () => {};
     const lane = this.#lanes[counted.method.name === 'Election/Leader' ? 'reads' : 'writes'];
     let release: ReleaseSeats | null = lane.enter(bytes, nowMs())
@@ -172,7 +172,7 @@ export class FairSharing {
     return (failure) => {
       const cause = failure instanceof GrpcError ? failure.cause : null;
       if (this.#hasLeader && cause instanceof NodeUnavailableError && cause.mayHaveHappened)
-        this.#barriers.renew(NO_LEASE).then(
+        this.#barriers.renew(NO_LEASE_ID).then(
           () => release(true),
           () => release(),
         );
@@ -183,7 +183,7 @@ export class FairSharing {
   /** Divides the write seats among the nodes that receive writes, because all writes go to a single leader. */
   #divideWriteSeats(): void {
     for (const [peer, atMs] of this.#writingPeers) if (nowMs() - atMs >= CONTENDED_MS) this.#writingPeers.delete(peer);
-    this.#lanes.writes.maxSeats = MAX_LANE_SEATS / (1 + this.#writingPeers.size);
+    this.#lanes.writes.maxSeats = MAX_LIMITER_SEATS / (1 + this.#writingPeers.size);
   }
 
   /**
@@ -191,7 +191,7 @@ export class FairSharing {
    * shrinks only under contention.
    */
   #competeIfSlow(
-    { counts, who }: CountedCall,
+    { counts, who }: MeteredCall,
     answer: GrpcResponse | Promise<GrpcResponse>,
   ): GrpcResponse | Promise<GrpcResponse> {
     if (!counts || !(answer instanceof Promise)) return answer;
@@ -271,7 +271,7 @@ interface QueuedCall {
   readonly bytes: number;
   readonly isWrite: boolean;
   readonly lacksLeader: () => boolean;
-  readonly port: Pick<NodePort, 'isDiskBacklogged' | 'onWriteFailed'>;
+  readonly port: Pick<ClientApiBackend, 'isDiskBacklogged' | 'onWriteFailed'>;
 }
 
 /**
@@ -280,7 +280,7 @@ interface QueuedCall {
  * running requests do not finish, so all queued requests are redirected to another node.
  */
 function queued(
-  lane: RequestLane,
+  lane: ConcurrencyLimiter,
   { call, bytes, isWrite, lacksLeader, port }: QueuedCall,
   run: (call: GrpcCall, release: ReleaseSeats) => GrpcResponse | Promise<GrpcResponse>,
 ): Promise<GrpcResponse> {

@@ -3,14 +3,14 @@
  * time.
  */
 import { etcdErrors } from '../../kv/errors.ts';
-import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import type { MeteredCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import type { ByteAccount } from './byte-budget.ts';
 import type { ApiCaller } from './caller.ts';
-import { FrameReader, grpcFrame, grpcFrameHead, GrpcError, MalformedRequestError } from './grpc-frame.ts';
-import type { ResponseCallbacks } from './grpc-stream.ts';
-import type { Http2Stream, StreamListener } from './http2/stream.ts';
+import { GrpcFrameReader, grpcFrame, grpcFrameHead, GrpcError, MalformedRequestError } from './grpc-frame.ts';
+import type { StreamingResponseCallbacks } from './grpc-stream.ts';
+import type { Http2Stream, Http2StreamListener } from './http2/stream.ts';
 import type { TimeSlicedTask, TimeSliceQueue } from './time-slices.ts';
-import { errorCode } from './http2/wire.ts';
+import { http2ErrorCode } from './http2/wire.ts';
 
 /** A service's handler for one call. An error that it throws ends the call. */
 export interface BidiHandler {
@@ -26,7 +26,7 @@ export interface BidiHandler {
 /** The service's side of one call. */
 export interface BidiStream {
   readonly caller: ApiCaller;
-  readonly counted: CountedCall;
+  readonly counted: MeteredCall;
   /** False once the call has ended or is ending. */
   readonly isOpen: boolean;
   /** The cost in bytes of the messages that the client has not read yet. */
@@ -48,11 +48,11 @@ export interface BidiStream {
 
 export type BidiMethod = (speaker: BidiStream) => BidiHandler;
 
-export interface BidiCallParts {
+export interface BidiCallDeps {
   readonly method: BidiMethod;
   readonly caller: ApiCaller;
-  readonly counted: CountedCall;
-  readonly ends: ResponseCallbacks;
+  readonly counted: MeteredCall;
+  readonly ends: StreamingResponseCallbacks;
   readonly room: ByteAccount;
   readonly lastingRoom: ByteAccount;
   readonly maxMessageBytes: number;
@@ -81,35 +81,35 @@ function settle(account: ByteAccount, bytes: number): void {
   if (bytes < 0) account.give(-bytes);
 }
 
-export class BidiCall implements StreamListener, BidiStream, TimeSlicedTask {
+export class BidiCall implements Http2StreamListener, BidiStream, TimeSlicedTask {
   unsentBytes = 0;
   /** The client has sent messages that are not processed yet. */
   isBehind = false;
   readonly room: ByteAccount;
   readonly lastingRoom: ByteAccount;
   readonly #stream: Http2Stream;
-  readonly #parts: BidiCallParts;
-  readonly #reader: FrameReader;
+  readonly #deps: BidiCallDeps;
+  readonly #reader: GrpcFrameReader;
   readonly #conversation: BidiHandler;
   /** Unprocessed bytes that are charged to the budget. */
   #unheardBytes = 0;
   #isEnded = false;
 
-  constructor(stream: Http2Stream, parts: BidiCallParts) {
+  constructor(stream: Http2Stream, deps: BidiCallDeps) {
     this.#stream = stream;
-    this.#parts = parts;
-    this.room = parts.room;
-    this.lastingRoom = parts.lastingRoom;
-    this.#reader = new FrameReader(parts.maxMessageBytes);
-    this.#conversation = parts.method(this);
+    this.#deps = deps;
+    this.room = deps.room;
+    this.lastingRoom = deps.lastingRoom;
+    this.#reader = new GrpcFrameReader(deps.maxMessageBytes);
+    this.#conversation = deps.method(this);
   }
 
   get caller(): ApiCaller {
-    return this.#parts.caller;
+    return this.#deps.caller;
   }
 
-  get counted(): CountedCall {
-    return this.#parts.counted;
+  get counted(): MeteredCall {
+    return this.#deps.counted;
   }
 
   get isOpen(): boolean {
@@ -141,19 +141,19 @@ export class BidiCall implements StreamListener, BidiStream, TimeSlicedTask {
     if (!this.isOpen) return;
     this.#begin();
     this.#isEnded = true;
-    this.#parts.ends.succeed(this.#stream);
+    this.#deps.ends.succeed(this.#stream);
   }
 
   fail(error: unknown): void {
     if (!this.isOpen) return;
     this.#isEnded = true;
-    this.#parts.ends.fail(this.#stream, error);
+    this.#deps.ends.fail(this.#stream, error);
   }
 
   abort(error: unknown): void {
     this.fail(error);
     // gRPC's clients report this code as ResourceExhausted.
-    this.#stream.reset(errorCode.enhanceYourCalm);
+    this.#stream.reset(http2ErrorCode.enhanceYourCalm);
   }
 
   hasRoomFor(messages: number, bytes: number): boolean {
@@ -165,7 +165,7 @@ export class BidiCall implements StreamListener, BidiStream, TimeSlicedTask {
     if (!this.isOpen) return;
     this.isBehind = true;
     this.#try(() => this.#reader.push(chunk));
-    this.#parts.timeSlices.ask(this);
+    this.#deps.timeSlices.ask(this);
     this.#try(() => this.#payForUnheard());
   }
 
@@ -211,15 +211,15 @@ export class BidiCall implements StreamListener, BidiStream, TimeSlicedTask {
 
   onClose(): void {
     this.counted.closed();
-    this.#parts.timeSlices.delete(this);
+    this.#deps.timeSlices.delete(this);
     this.#conversation.onClose();
     this.room.close();
     this.lastingRoom.close();
-    this.#parts.onClose();
+    this.#deps.onClose();
   }
 
   #begin(): void {
-    if (!this.#stream.hasResponded) this.#parts.ends.begin(this.#stream);
+    if (!this.#stream.hasResponded) this.#deps.ends.begin(this.#stream);
   }
 
   #payForUnheard(): void {

@@ -1,10 +1,10 @@
 import { expect, test, vi } from 'vitest';
-import { encodeGrpcMessage, FrameReader, grpcFrame, parseGrpcTimeout } from './grpc-frame.ts';
+import { encodeGrpcStatusMessage, GrpcFrameReader, grpcFrame, parseGrpcTimeout } from './grpc-frame.ts';
 
 const messages = ['', 'a', 'some more bytes', 'x'.repeat(1000)].map((text) => Buffer.from(text));
 const body = Buffer.concat(messages.map((message) => grpcFrame(message)));
 
-function readAll(reader: FrameReader, chunk: Buffer): Uint8Array[] {
+function readAll(reader: GrpcFrameReader, chunk: Buffer): Uint8Array[] {
   reader.push(chunk);
   const messages: Uint8Array[] = [];
   for (let message = reader.next(); message; message = reader.next()) messages.push(message);
@@ -14,7 +14,7 @@ function readAll(reader: FrameReader, chunk: Buffer): Uint8Array[] {
 test.each([1, 2, 3, 4, 5, 6, 7, 100, 2000])(
   'messages come whole however the body is cut (%d bytes a chunk)',
   (size) => {
-    const reader = new FrameReader(1000);
+    const reader = new GrpcFrameReader(1000);
     const read: Uint8Array[] = [];
     for (let at = 0; at < body.length; at += size) read.push(...readAll(reader, body.subarray(at, at + size)));
     expect(read.map((message) => Buffer.from(message))).toEqual(messages);
@@ -23,7 +23,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 100, 2000])(
 );
 
 test('what waits for the end of its message takes hardly more memory than its bytes, however it came', () => {
-  const reader = new FrameReader(50_000);
+  const reader = new GrpcFrameReader(50_000);
   const sent = grpcFrame(Buffer.from(Array.from({ length: 50_000 }, (_, at) => at % 251)));
   const made = vi.spyOn(Buffer, 'allocUnsafeSlow');
   for (const byte of sent.subarray(0, -1)) expect(readAll(reader, Buffer.of(byte))).toEqual([]);
@@ -35,7 +35,7 @@ test('what waits for the end of its message takes hardly more memory than its by
 });
 
 test('what follows a large message does not keep its memory', () => {
-  const reader = new FrameReader(50_000);
+  const reader = new GrpcFrameReader(50_000);
   const sent = Buffer.concat([grpcFrame(Buffer.alloc(50_000)), Buffer.of(0)]);
   readAll(reader, sent.subarray(0, 20_000));
   const made = vi.spyOn(Buffer, 'allocUnsafeSlow');
@@ -46,17 +46,17 @@ test('what follows a large message does not keep its memory', () => {
 });
 
 test('a message past the bound is refused from its length alone', () => {
-  expect(() => readAll(new FrameReader(999), grpcFrame(Buffer.alloc(1000)).subarray(0, 5))).toThrow(
+  expect(() => readAll(new GrpcFrameReader(999), grpcFrame(Buffer.alloc(1000)).subarray(0, 5))).toThrow(
     'grpc: received message larger than max (1000 vs. 999)',
   );
 });
 
 test('a compressed message is refused', () => {
-  expect(() => readAll(new FrameReader(10), Buffer.from([1, 0, 0, 0, 0]))).toThrow('compressed');
+  expect(() => readAll(new GrpcFrameReader(10), Buffer.from([1, 0, 0, 0, 0]))).toThrow('compressed');
 });
 
 test('grpc-message is percent-encoded UTF-8', () => {
-  expect(encodeGrpcMessage('100 % für\nalle')).toBe('100 %25 f%C3%BCr%0Aalle');
+  expect(encodeGrpcStatusMessage('100 % für\nalle')).toBe('100 %25 f%C3%BCr%0Aalle');
 });
 
 test.each([

@@ -31,7 +31,7 @@ export function grpcStatusOf(error: unknown): EtcdError {
   return { code: error instanceof GrpcError ? error.code : grpcCode.internal, message };
 }
 
-export function tooManyRequests(): GrpcError {
+export function tooManyRequestsError(): GrpcError {
   return new GrpcError(etcdErrors.tooManyRequests.code, etcdErrors.tooManyRequests.message);
 }
 
@@ -64,7 +64,7 @@ function writePrefix(to: Buffer, messageBytes: number): Buffer {
 const nothing = Buffer.alloc(0);
 
 /** Cuts a body that comes in chunks into messages of at most `maxMessageBytes`. */
-export class FrameReader {
+export class GrpcFrameReader {
   readonly #maxMessageBytes: number;
   /** Bytes received but not read yet: a part of a chunk, or of `#memory`. */
   #unread: Buffer = nothing;
@@ -135,7 +135,7 @@ export class FrameReader {
 }
 
 /** grpc-message: percent-encoded UTF-8, printable ASCII but "%" left as it is. */
-export function encodeGrpcMessage(text: string): string {
+export function encodeGrpcStatusMessage(text: string): string {
   return text.replace(/[^ -$&-~]+/gu, (part) =>
     Array.from(Buffer.from(part), (byte) => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`).join(''),
   );

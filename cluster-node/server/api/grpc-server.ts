@@ -6,32 +6,32 @@
  */
 import { ETCD_SNAPSHOT_METHOD, SYNOD_SNAPSHOT_METHOD } from '../../shared/contract/cluster/snapshot-preamble.ts';
 import { type EtcdError, etcdErrors, grpcCode } from '../../kv/errors.ts';
-import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import type { MeteredCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import { ByteAccount } from './byte-budget.ts';
-import { type BeginCall, isEssentialMethod } from './call-counting.ts';
+import { type BeginMeteredCall, isEssentialMethod } from './call-counting.ts';
 import type { ApiCaller, CallerResolver } from './caller.ts';
 import { BidiCall, type BidiMethod } from './grpc-bidi.ts';
 import {
-  encodeGrpcMessage,
-  FrameReader,
+  encodeGrpcStatusMessage,
+  GrpcFrameReader,
   grpcFrame,
   MalformedRequestError,
   parseGrpcTimeout,
   grpcLengthPrefix,
   grpcStatusOf,
-  tooManyRequests,
+  tooManyRequestsError,
 } from './grpc-frame.ts';
-import { type ResponseCallbacks, StreamingCall, type StreamingMethod } from './grpc-stream.ts';
-import { headerBlock } from './http2/header-block.ts';
+import { type StreamingResponseCallbacks, StreamingCall, type StreamingMethod } from './grpc-stream.ts';
+import { encodeHpackHeaders } from './http2/header-block.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
-import type { Http2Stream, StreamListener } from './http2/stream.ts';
+import type { Http2Stream, Http2StreamListener } from './http2/stream.ts';
 import { ChunkedResponse } from './chunked-response.ts';
 import type { OpenBidiCalls } from './open-bidi-calls.ts';
-import type { ClientAllowance } from './client-connection.ts';
+import type { ClientRequestBudgets } from './client-connection.ts';
 
 export interface GrpcCall {
   readonly caller: ApiCaller;
-  readonly counted: CountedCall;
+  readonly counted: MeteredCall;
   /** Milliseconds left for this call at its start, the caller's deadline bounded by the server's. */
   readonly timeoutMs: number;
   /** The client's own timeout, not capped by the server's: how long a rate limit may delay the call. Default: `timeoutMs`. */
@@ -68,11 +68,11 @@ export interface GrpcService {
   readonly openConversations: OpenBidiCalls;
   readonly limits: GrpcLimits;
   readonly callerOf: CallerResolver;
-  readonly beginCall: BeginCall;
+  readonly beginCall: BeginMeteredCall;
   /** Returns why a call with these headers is refused outright, or null. */
   readonly refuse: (headers: RequestHeaders) => EtcdError | null;
   /** `beginCall` sets `current` to the allowance of the call's client. */
-  readonly connection: { readonly current: ClientAllowance; readonly areConnectionsScarce?: boolean };
+  readonly connection: { readonly current: ClientRequestBudgets; readonly areConnectionsScarce?: boolean };
 }
 
 /** Approximate overhead of a stream besides large bodies, and of a chunk besides its bytes. */
@@ -91,9 +91,9 @@ const SMALL_ANSWER_BYTES = 4 * 1024;
 const COPIED_BYTES = 64 * 1024;
 
 const answerHeaders = { ':status': '200', 'content-type': 'application/grpc' };
-const answerBlock = headerBlock(answerHeaders);
-const okBlock = headerBlock({ 'grpc-status': '0' });
-const notGrpcBlock = headerBlock({ ':status': '415' });
+const answerBlock = encodeHpackHeaders(answerHeaders);
+const okBlock = encodeHpackHeaders({ 'grpc-status': '0' });
+const notGrpcBlock = encodeHpackHeaders({ ':status': '415' });
 
 /** Calls that go through the whole store. Only the client's deadline limits them. */
 const longCalls = new Set(['Defragment', 'Hash', 'HashKV'].map((name) => `/etcdserverpb.Maintenance/${name}`));
@@ -150,7 +150,7 @@ export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service:
     stream.listen(new UnaryCall(stream, { method, caller, counted, room, timeoutMs, askedMs, maxMessageBytes }));
 }
 
-function endsOf(counted: CountedCall): ResponseCallbacks {
+function endsOf(counted: MeteredCall): StreamingResponseCallbacks {
   return {
     begin: (stream) => stream.respond(answerBlock),
     succeed: (stream) => {
@@ -161,12 +161,12 @@ function endsOf(counted: CountedCall): ResponseCallbacks {
   };
 }
 
-class UnaryCall implements StreamListener {
+class UnaryCall implements Http2StreamListener {
   readonly #stream: Http2Stream;
   readonly #method: UnaryMethod;
   readonly #call: GrpcCall;
   readonly #room: ByteAccount;
-  readonly #reader: FrameReader;
+  readonly #reader: GrpcFrameReader;
   #request: Uint8Array | null = null;
   /** Bytes of the answer that are counted in the budget, including the part that the stream's own share covers. */
   #answerBytes = 0;
@@ -196,12 +196,12 @@ class UnaryCall implements StreamListener {
       discard: () => this.#discard(),
     };
     this.#room = call.room;
-    this.#reader = new FrameReader(call.maxMessageBytes);
+    this.#reader = new GrpcFrameReader(call.maxMessageBytes);
   }
 
   onData(chunk: Buffer): void {
     try {
-      if (!this.#room.take(chunk.length + CHUNK_BYTES)) throw tooManyRequests();
+      if (!this.#room.take(chunk.length + CHUNK_BYTES)) throw tooManyRequestsError();
       this.#reader.push(chunk);
       for (let message = this.#reader.next(); message; message = this.#reader.next()) {
         if (this.#request) throw new MalformedRequestError('a unary call carries one message');
@@ -310,9 +310,9 @@ function beyondSmall(answerBytes: number): number {
 }
 
 /** Sends the status in the trailers, or as a response of headers only ("Trailers-Only"). */
-function endWithStatus(stream: Http2Stream, counted: CountedCall, error: EtcdError): void {
+function endWithStatus(stream: Http2Stream, counted: MeteredCall, error: EtcdError): void {
   counted.failed(error);
   if (!stream.isOpen) return;
-  const status = { 'grpc-status': String(error.code), 'grpc-message': encodeGrpcMessage(error.message) };
-  stream.end(headerBlock(stream.hasResponded ? status : { ...answerHeaders, ...status }));
+  const status = { 'grpc-status': String(error.code), 'grpc-message': encodeGrpcStatusMessage(error.message) };
+  stream.end(encodeHpackHeaders(stream.hasResponded ? status : { ...answerHeaders, ...status }));
 }

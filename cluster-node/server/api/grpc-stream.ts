@@ -3,14 +3,14 @@
  * source is never polled while an earlier answer is queued, or twice in one iteration of the event loop.
  */
 
-import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import type { MeteredCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import type { ByteAccount } from './byte-budget.ts';
 import type { ApiCaller } from './caller.ts';
-import { FrameReader, MalformedRequestError, grpcLengthPrefix } from './grpc-frame.ts';
-import type { Http2Stream, StreamListener } from './http2/stream.ts';
+import { GrpcFrameReader, MalformedRequestError, grpcLengthPrefix } from './grpc-frame.ts';
+import type { Http2Stream, Http2StreamListener } from './http2/stream.ts';
 
 /** Yields answers until `next` returns null. `close` is called once, however the call ends. */
-export interface ResponseSource {
+export interface StreamingResponseSource {
   /** An answer is valid until the next is requested. */
   readonly next: () => Uint8Array | null;
   /** A counter that changes whenever the node has done work for other calls. */
@@ -19,20 +19,24 @@ export interface ResponseSource {
 }
 
 /** Throws or rejects with GrpcError. */
-export type StreamingMethod = (request: Uint8Array, caller: ApiCaller, counted: CountedCall) => Promise<ResponseSource>;
+export type StreamingMethod = (
+  request: Uint8Array,
+  caller: ApiCaller,
+  counted: MeteredCall,
+) => Promise<StreamingResponseSource>;
 
 /** How an answer is begun and ended. */
-export interface ResponseCallbacks {
+export interface StreamingResponseCallbacks {
   readonly begin: (stream: Http2Stream) => void;
   readonly succeed: (stream: Http2Stream) => void;
   readonly fail: (stream: Http2Stream, error: unknown) => void;
 }
 
-export interface StreamingParts {
+export interface StreamingCallDeps {
   readonly method: StreamingMethod;
   readonly caller: ApiCaller;
-  readonly counted: CountedCall;
-  readonly ends: ResponseCallbacks;
+  readonly counted: MeteredCall;
+  readonly ends: StreamingResponseCallbacks;
   readonly room: ByteAccount;
   /** Largest request message. */
   readonly maxMessageBytes: number;
@@ -44,19 +48,19 @@ export interface StreamingParts {
  */
 const YIELD_MS = 2;
 
-export class StreamingCall implements StreamListener {
+export class StreamingCall implements Http2StreamListener {
   readonly #stream: Http2Stream;
-  readonly #parts: StreamingParts;
-  readonly #reader: FrameReader;
+  readonly #deps: StreamingCallDeps;
+  readonly #reader: GrpcFrameReader;
   #request: Uint8Array | null = null;
-  #source: ResponseSource | null = null;
+  #source: StreamingResponseSource | null = null;
   #isSliceDue = false;
   #otherWork = 0;
 
-  constructor(stream: Http2Stream, parts: StreamingParts) {
+  constructor(stream: Http2Stream, deps: StreamingCallDeps) {
     this.#stream = stream;
-    this.#parts = parts;
-    this.#reader = new FrameReader(parts.maxMessageBytes);
+    this.#deps = deps;
+    this.#reader = new GrpcFrameReader(deps.maxMessageBytes);
   }
 
   onData(chunk: Buffer): void {
@@ -67,12 +71,12 @@ export class StreamingCall implements StreamListener {
         this.#request = message;
       }
     } catch (error) {
-      this.#parts.ends.fail(this.#stream, error);
+      this.#deps.ends.fail(this.#stream, error);
     }
   }
 
   onEnd(): void {
-    const { method, caller, counted, ends } = this.#parts;
+    const { method, caller, counted, ends } = this.#deps;
     if (this.#request === null || this.#reader.unreadBytes > 0)
       return ends.fail(this.#stream, new MalformedRequestError('the request ended before its message'));
     method(this.#request, caller, counted).then(
@@ -101,8 +105,8 @@ export class StreamingCall implements StreamListener {
   }
 
   onClose(): void {
-    this.#parts.counted.closed();
-    this.#parts.room.close();
+    this.#deps.counted.closed();
+    this.#deps.room.close();
     this.#closeSource();
   }
 
@@ -112,14 +116,14 @@ export class StreamingCall implements StreamListener {
       const answer = this.#source.next();
       if (answer === null) {
         this.#closeSource();
-        return this.#parts.ends.succeed(this.#stream);
+        return this.#deps.ends.succeed(this.#stream);
       }
       if (answer.length === 0) return this.onDrained();
-      this.#parts.counted.sent(answer.length);
+      this.#deps.counted.sent(answer.length);
       this.#stream.write(grpcLengthPrefix(answer.length), answer);
     } catch (error) {
       this.#closeSource();
-      this.#parts.ends.fail(this.#stream, error);
+      this.#deps.ends.fail(this.#stream, error);
     }
   }
 

@@ -10,7 +10,7 @@ import { rethrowAsGrpcError } from './calls.ts';
 import { type BidiHandler, type BidiMethod, budgetExhaustedError, type BidiStream } from './grpc-bidi.ts';
 import type { GrpcService, UnaryMethod } from './grpc-server.ts';
 import type { StreamingMethod } from './grpc-stream.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 
 /** These methods check permissions themselves, because the request decides what is needed. */
 const SELF_CHECKING = [
@@ -37,15 +37,18 @@ const FOR_OPERATORS = [
   LOCAL_SNAPSHOT_METHOD,
 ];
 
-export const CATCH_UP_TIMEOUT_MS = 7000;
+export const CALL_CATCH_UP_TIMEOUT_MS = 7000;
 /** Overhead in bytes of one waiting message. */
 const MESSAGE_BYTES = 256;
 
 export type GrpcMethods = Pick<GrpcService, 'methods' | 'streams' | 'conversations'>;
 
-export function guardMethods(port: NodePort, { methods, streams, conversations }: GrpcMethods): GrpcMethods {
+export function withPermissionChecks(
+  port: ClientApiBackend,
+  { methods, streams, conversations }: GrpcMethods,
+): GrpcMethods {
   const catchUp = (caller: ApiCaller, timeoutMs: number) =>
-    port.readBarrier(Math.min(timeoutMs, CATCH_UP_TIMEOUT_MS), caller).catch(rethrowAsGrpcError);
+    port.readBarrier(Math.min(timeoutMs, CALL_CATCH_UP_TIMEOUT_MS), caller).catch(rethrowAsGrpcError);
   /** What a call must wait for; null: nothing. */
   const before = (caller: ApiCaller, timeoutMs: number, isServing: boolean): Promise<void> | null => {
     const admission = isServing ? port.admission() : null;
@@ -66,7 +69,7 @@ export function guardMethods(port: NodePort, { methods, streams, conversations }
       streams,
       (method, { needsRoot, isServing }): StreamingMethod =>
         async (request, caller, counted) => {
-          const ready = before(caller, CATCH_UP_TIMEOUT_MS, isServing);
+          const ready = before(caller, CALL_CATCH_UP_TIMEOUT_MS, isServing);
           if (ready !== null) await ready;
           if (needsRoot) caller.require(rootOnly);
           return method(request, caller, counted);
@@ -76,7 +79,7 @@ export function guardMethods(port: NodePort, { methods, streams, conversations }
       if (needsRoot) throw new Error('a conversation must check permissions itself');
       return (speaker) => {
         const conversation = method(speaker);
-        const ready = before(speaker.caller, CATCH_UP_TIMEOUT_MS, isServing);
+        const ready = before(speaker.caller, CALL_CATCH_UP_TIMEOUT_MS, isServing);
         return ready === null ? conversation : bufferUntilReady(ready, speaker, conversation);
       };
     }),

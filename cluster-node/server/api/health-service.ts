@@ -1,5 +1,5 @@
 /** grpc.health.v1.Health. Clients with health checking enabled keep a `Watch` open on each connection. */
-import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { encodeProtobufMessage } from '../../shared/basics/encode-message.ts';
 import {
   HealthCheckRequest,
   HealthCheckResponse,
@@ -11,22 +11,22 @@ import { decodeRequest, throwEtcdError, unaryMethod } from './calls.ts';
 import type { BidiMethod } from './grpc-bidi.ts';
 import type { UnaryMethod } from './grpc-server.ts';
 import { singleRequestHandler } from './blocking-method.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 
 const SERVICES = new Set(['', 'etcdserverpb.Health']);
 /** How often the status is compared with the one that the watchers were sent. */
 const POLL_MS = 100;
 
 /** False for a node that is removed or has stopped serving clients. Such a node receives no more changes. */
-export function isInService({ members, self, isShut }: NodePort): boolean {
+export function isInService({ members, self, isShut }: ClientApiBackend): boolean {
   return !isShut && members.some(({ memberSlot }) => memberSlot === self.memberSlot);
 }
 
-function statusOf(port: NodePort): Status {
+function statusOf(port: ClientApiBackend): Status {
   return isInService(port) && port.status().believedLeader !== 0 ? Status.SERVING : Status.NOT_SERVING;
 }
 
-export function healthCheckMethod(port: NodePort): [string, UnaryMethod] {
+export function healthCheckMethod(port: ClientApiBackend): [string, UnaryMethod] {
   const method = unaryMethod({ request: HealthCheckRequest, response: HealthCheckResponse }, ({ service }) =>
     SERVICES.has(service)
       ? { status: statusOf(port) }
@@ -36,7 +36,7 @@ export function healthCheckMethod(port: NodePort): [string, UnaryMethod] {
 }
 
 /** Sends the current status and then each change. As in etcd, the stream of an unknown service stays open. */
-export function healthWatchMethod(port: NodePort): [string, BidiMethod] {
+export function healthWatchMethod(port: ClientApiBackend): [string, BidiMethod] {
   const watchers = new Set<(status: Status) => void>();
   let timer: NodeJS.Timeout | undefined;
   const poll = () => {
@@ -47,7 +47,7 @@ export function healthWatchMethod(port: NodePort): [string, BidiMethod] {
   const method: BidiMethod = (speaker) => {
     let reported: Status | null = null;
     const tell = (status: Status) => {
-      if (status !== reported) speaker.say(encodeMessage(HealthCheckResponse, { status }));
+      if (status !== reported) speaker.say(encodeProtobufMessage(HealthCheckResponse, { status }));
       reported = status;
     };
     const begin = (bytes: Uint8Array) => {

@@ -7,7 +7,7 @@ export function etcdClusterIdOf(clusterId: string): bigint {
 }
 
 /** A stable unsigned 64-bit id, never 0 (which means "none" in etcd's API). */
-export function memberIdOf(nodeId: string): bigint {
+export function etcdMemberIdOf(nodeId: string): bigint {
   return idOf(`member ${nodeId}`);
 }
 
@@ -21,6 +21,6 @@ const TERMS_PER_GENERATION = 10n ** 12n;
  * etcd's raft term: the leader's ballot, or 0 without one. Ballots begin again in each generation, but the term must not
  * fall: Patroni refuses a member that reports a lower term than it has seen in that cluster.
  */
-export function termOf({ leaderBallot, generation }: { leaderBallot: number; generation: number }): bigint {
+export function etcdRaftTermOf({ leaderBallot, generation }: { leaderBallot: number; generation: number }): bigint {
   return leaderBallot === 0 ? 0n : BigInt(generation - 1) * TERMS_PER_GENERATION + BigInt(leaderBallot);
 }

@@ -2,32 +2,32 @@
  * etcdserverpb.KV. Changes are replicated and answered once applied here. Reads wait until this node has applied all that
  * was acknowledged before them, unless the caller settles for this node's own state (`serializable`).
  */
-import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { encodeProtobufMessage } from '../../shared/basics/encode-message.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
-import { checkOperation, checkRange, checkTxn, isLargeOperation } from '../../kv/check.ts';
+import { checkKvOperation, checkRangeRequest, checkTxn, exceedsLegacyOperationLimits } from '../../kv/check.ts';
 import type { KvOperation } from '../../kv/command.ts';
 import { type EtcdError, etcdErrors } from '../../kv/errors.ts';
-import type { OperationResult } from '../../kv/execute.ts';
+import type { KvOperationResult } from '../../kv/execute.ts';
 import { decodePut } from '../../kv/put-request.ts';
-import { type AnyResponse, isReadOnlyTxn, isSerializable, responseBytes } from '../../kv/transaction.ts';
+import { type KvResponse, isReadOnlyTxn, isSerializableTxn, kvResponseBytes } from '../../kv/transaction.ts';
 import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
 import {
   decodeRequest,
   rethrowAsGrpcError,
   throwEtcdError,
-  ResponseHeaders,
+  EtcdResponseHeaders,
   unaryMethod,
   withRequestBytes,
 } from './calls.ts';
 import type { GrpcResponse, GrpcCall, UnaryMethod } from './grpc-server.ts';
-import { noteTransaction } from './lock-waits.ts';
-import type { NodePort } from './port.ts';
+import { recordTxnConflict } from './lock-waits.ts';
+import type { ClientApiBackend } from './port.ts';
 import { authorizeAndPropose } from './propose-permitted.ts';
 import { refuseWhileUpgrading } from './upgrading.ts';
 import { answerRange, answerTransaction } from './read-answer.ts';
 
 type ChangeCall = GrpcCall & { readonly requestBytes: number };
-type ResponseOf<K> = Extract<OperationResult, { kind: K; response: unknown }>['response'];
+type ResponseOf<K> = Extract<KvOperationResult, { kind: K; response: unknown }>['response'];
 
 export interface RequestLimits {
   readonly maxTxnOps: number;
@@ -35,29 +35,32 @@ export interface RequestLimits {
   readonly maxRequestBytes: number;
 }
 
-export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: RequestLimits): [string, UnaryMethod][] {
-  const headers = new ResponseHeaders(port);
+export function kvMethods(
+  port: ClientApiBackend,
+  { maxTxnOps, maxRequestBytes }: RequestLimits,
+): [string, UnaryMethod][] {
+  const headers = new EtcdResponseHeaders(port);
 
   function observe(kind: 'write' | 'read', { counted }: GrpcCall): void {
     if (counted.counts) port.observe(kind, performance.now() - counted.startedAtMs);
   }
 
-  function change<T extends AnyResponse>(
+  function change<T extends KvResponse>(
     operation: KvOperation,
     call: ChangeCall,
-    responseIn: (result: OperationResult) => T,
+    responseIn: (result: KvOperationResult) => T,
   ): Promise<T> {
     if (call.requestBytes > maxRequestBytes) throwEtcdError(etcdErrors.requestTooLarge);
-    const error = operation.kind === 'txn' ? checkTxn(operation.request, maxTxnOps) : checkOperation(operation);
+    const error = operation.kind === 'txn' ? checkTxn(operation.request, maxTxnOps) : checkKvOperation(operation);
     if (error) reject(call, error);
-    const logged: KvOperation = isLargeOperation(operation, call.requestBytes)
+    const logged: KvOperation = exceedsLegacyOperationLimits(operation, call.requestBytes)
       ? { ...operation, isLarge: true }
       : operation;
     if (logged.isLarge) refuseWhileUpgrading(port, 'largeRequests', port.hasLargeWrites);
     return authorizeAndPropose(port, logged, call).then((result) => {
       const response = responseIn(result);
       // The change has happened, so the error must not look like a refusal.
-      if (!call.keepAnswer(responseBytes(response))) throwEtcdError(etcdErrors.timeout);
+      if (!call.keepAnswer(kvResponseBytes(response))) throwEtcdError(etcdErrors.timeout);
       observe('write', call);
       return headers.complete(response);
     }, rethrowAsGrpcError);
@@ -85,7 +88,7 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
   const range: UnaryMethod = (bytes, call) => {
     const request = decodeRequest(pb.RangeRequest, bytes);
     about(call, request.key);
-    const error = checkRange(request);
+    const error = checkRangeRequest(request);
     if (error) throwEtcdError(error);
     return read(call, request.serializable, () => {
       call.caller.require((rights) => rights.mayRead(request));
@@ -95,18 +98,18 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
 
   const txn: UnaryMethod = (bytes, call) => {
     const request = decodeRequest(pb.TxnRequest, bytes);
-    about(call, firstKeyOf(request));
+    about(call, firstKeyOfTxn(request));
     call.counted.isWrite = !isReadOnlyTxn(request);
     if (call.counted.isWrite) {
       const changed = change({ kind: 'txn', request }, withRequestBytes(call, bytes.length), responseOf('txn'));
       return changed.then((response) => {
-        noteTransaction(port, call.counted, { request, response });
-        return encodeMessage(pb.TxnResponse, response);
+        recordTxnConflict(port, call.counted, { request, response });
+        return encodeProtobufMessage(pb.TxnResponse, response);
       });
     }
     const flaw = checkTxn(request, maxTxnOps);
     if (flaw) reject(call, flaw);
-    return read(call, isSerializable(request), () => {
+    return read(call, isSerializableTxn(request), () => {
       const error = call.caller.denial((rights) => rights.mayTransact(request));
       if (error) throwEtcdError(error);
       return answerTransaction({ machine: port.machine, headers, call }, request);
@@ -153,12 +156,12 @@ function about<C extends GrpcCall>(call: C, key: Uint8Array | undefined): C {
   return call;
 }
 
-export function firstKeyOf({ compare, success, failure }: pb.TxnRequest): Uint8Array | undefined {
+export function firstKeyOfTxn({ compare, success, failure }: pb.TxnRequest): Uint8Array | undefined {
   const first = (success[0] ?? failure[0])?.request?.value;
   return first !== undefined && 'key' in first ? first.key : compare[0]?.key;
 }
 
-function responseOf<K extends KvOperation['kind']>(kind: K): (result: OperationResult) => ResponseOf<K> {
+function responseOf<K extends KvOperation['kind']>(kind: K): (result: KvOperationResult) => ResponseOf<K> {
   return (result) => {
     if (result.kind === 'error') throwEtcdError(result.error);
     if (result.kind !== kind) throw new Error(`a ${kind} was answered with the result of a ${result.kind}`);

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { scheduleStep } from './later-steps.ts';
+import { scheduleWorkStep } from './later-steps.ts';
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -11,7 +11,7 @@ test('long reads get as much of a turn as the other work took, up to a milliseco
   const slices: (() => void)[] = [];
   vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
   vi.stubGlobal('setImmediate', (run: () => void) => slices.push(run));
-  for (let step = 0; step < 14; step++) scheduleStep(() => (nowMs += 0.125));
+  for (let step = 0; step < 14; step++) scheduleWorkStep(() => (nowMs += 0.125));
   const tookMs = [0, 0.5, 30, 0].map((otherWorkMs) => {
     const beganMs = (nowMs += otherWorkMs);
     slices.shift()?.();

@@ -17,7 +17,7 @@ let isSliceDue = false;
 let askedAtMs = 0;
 
 /** `step` must not throw. Steps are scheduled round-robin by their `owner`. */
-export function scheduleStep(step: () => void, owner = NO_CLIENT): void {
+export function scheduleWorkStep(step: () => void, owner = NO_CLIENT): void {
   waiting.push(owner, step);
   if (!isSliceDue) scheduleSlice();
 }
@@ -48,11 +48,11 @@ export function runStepsDeferred<Result>(steps: WorkSteps<Result>, owner = NO_CL
       try {
         const step = steps.next();
         if (step.done) resolve(step.value);
-        else scheduleStep(next, owner);
+        else scheduleWorkStep(next, owner);
       } catch (error) {
         reject(error);
       }
     };
-    scheduleStep(next, owner);
+    scheduleWorkStep(next, owner);
   });
 }

@@ -6,23 +6,23 @@ import {
   parseLeaseId,
 } from '../../shared/contract/clients/inspection.ts';
 import type { Lease } from '../../kv/leases.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 
 /** An entry ends with its lease. */
 const clients = new WeakMap<Lease, Client>();
 
-export function noteLeaseClient({ machine }: NodePort, id: bigint, client: Client): void {
+export function noteLeaseClient({ machine }: ClientApiBackend, id: bigint, client: Client): void {
   const lease = machine.leases.get(id);
   if (lease !== undefined) clients.set(lease, client);
 }
 
-export function leaseClientOf({ machine }: NodePort, id: bigint): Client | undefined {
+export function leaseClientOf({ machine }: ClientApiBackend, id: bigint): Client | undefined {
   const lease = machine.leases.get(id);
   return lease && clients.get(lease);
 }
 
 export function leaseClients(
-  port: NodePort,
+  port: ClientApiBackend,
   request: InspectionRequest<'LeaseClients'>,
 ): InspectionAnswer<'LeaseClients'> {
   const known = request.leases.flatMap((id) => {

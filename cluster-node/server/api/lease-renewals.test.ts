@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { KvOperation } from '../../kv/command.ts';
-import { Leases } from '../../kv/leases.ts';
-import { LeaseRenewals } from './lease-renewals.ts';
-import type { NodePort } from './port.ts';
+import { LeaseTable } from '../../kv/leases.ts';
+import { LeaseRenewalBatcher } from './lease-renewals.ts';
+import type { ClientApiBackend } from './port.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -18,7 +18,7 @@ function renewalsOnHeldLog(port: object = {}, isCrowded = false) {
   return {
     proposed,
     decide,
-    renewals: new LeaseRenewals({ propose, ...port } as unknown as NodePort, undefined, () => isCrowded),
+    renewals: new LeaseRenewalBatcher({ propose, ...port } as unknown as ClientApiBackend, undefined, () => isCrowded),
   };
 }
 
@@ -48,7 +48,7 @@ test.each([
   { what: 'granted after the restore', here: 8, truly: 8, seconds: 10 },
   { what: 'granted again under its old id while this node lags', here: 7, truly: 9, seconds: 10 },
 ])('a lease $what is renewed for $seconds seconds', async ({ here, truly, seconds }) => {
-  const machine = { leases: new Leases(), revision: 1 };
+  const machine = { leases: new LeaseTable(), revision: 1 };
   const see = (renewedAt: number | null) => renewedAt && machine.leases.grant({ id: 1n, ttl: 10, renewedAt });
   see(here);
   const readBarrier = () => Promise.resolve().then(() => see(truly));

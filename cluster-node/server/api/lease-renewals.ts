@@ -5,8 +5,8 @@
  * A lease from before a restore is not renewed, so its holder learns of the loss. It is not revoked either: its keys
  * stay until it expires, so that nobody gets a lock while the holder may still count on it.
  */
-import type { LeaseRenewals as Renewed } from '../../kv/execute.ts';
-import type { NodePort, Requester } from './port.ts';
+import type { LeaseRenewalsResult as Renewed } from '../../kv/execute.ts';
+import type { ClientApiBackend, Requester } from './port.ts';
 
 /** How long renewals wait for the previous proposal to be answered. */
 const PATIENCE_MS = 100;
@@ -14,7 +14,7 @@ const LEASES_AT_ONCE = 10_000;
 const PROPOSAL_MS = 7000;
 
 /** No lease has this ID. */
-export const NO_LEASE = 0n;
+export const NO_LEASE_ID = 0n;
 
 export interface LeaseRenewal {
   /** The lease's remaining time; null: it does not exist, or is left to expire. */
@@ -28,8 +28,8 @@ interface Batch {
   readonly begin: () => void;
 }
 
-export class LeaseRenewals {
-  readonly #port: NodePort;
+export class LeaseRenewalBatcher {
+  readonly #port: ClientApiBackend;
   readonly #by: Requester;
   readonly #isCrowded: () => boolean;
   /** The renewals that have not been proposed yet. */
@@ -41,7 +41,7 @@ export class LeaseRenewals {
    * While `isCrowded` is true, proposals are `PATIENCE_MS` apart, which leaves CPU time for clients that are still
    * connecting.
    */
-  constructor(port: NodePort, by: Requester = { isPatient: true }, isCrowded = () => false) {
+  constructor(port: ClientApiBackend, by: Requester = { isPatient: true }, isCrowded = () => false) {
     this.#isCrowded = isCrowded;
     this.#by = by;
     this.#port = port;

@@ -4,26 +4,26 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { encodeProtobufMessage } from '../../shared/basics/encode-message.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
-import { checkOperation } from '../../kv/check.ts';
+import { checkKvOperation } from '../../kv/check.ts';
 import type { KvOperation } from '../../kv/command.ts';
-import type { OperationResult } from '../../kv/execute.ts';
+import type { KvOperationResult } from '../../kv/execute.ts';
 import {
   decodeRequest,
   rethrowAsGrpcError,
   throwEtcdError,
-  ResponseHeaders,
+  EtcdResponseHeaders,
   tryAnotherNodeError,
   unaryMethod,
 } from './calls.ts';
-import { leasedKeys, leaseOwner, noteRevocation } from './conflicts.ts';
+import { leasedKeySummary, leaseOwner, recordLeaseRevocation } from './conflicts.ts';
 import { type BidiHandler, type BidiMethod, budgetExhaustedError, type BidiStream } from './grpc-bidi.ts';
-import { tooManyRequests } from './grpc-frame.ts';
+import { tooManyRequestsError } from './grpc-frame.ts';
 import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
 import { noteLeaseClient } from './lease-clients.ts';
-import { LeaseRenewals, NO_LEASE, type LeaseRenewal } from './lease-renewals.ts';
-import type { NodePort } from './port.ts';
+import { LeaseRenewalBatcher, NO_LEASE_ID, type LeaseRenewal } from './lease-renewals.ts';
+import type { ClientApiBackend } from './port.ts';
 import type { FairSharing } from './fair-sharing.ts';
 import { waitUntilApplied } from './settled.ts';
 import { authorizeAndPropose } from './propose-permitted.ts';
@@ -34,11 +34,11 @@ const KEY_OVERHEAD_BYTES = 128;
 /** etcd's answer for a lease that does not exist. */
 const NO_LEASE_SECONDS = -1n;
 
-export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
-  const headers = new ResponseHeaders(port);
+export function leaseMethods(port: ClientApiBackend): [string, UnaryMethod][] {
+  const headers = new EtcdResponseHeaders(port);
 
-  async function change(operation: KvOperation, call: GrpcCall): Promise<OperationResult> {
-    const error = checkOperation(operation);
+  async function change(operation: KvOperation, call: GrpcCall): Promise<KvOperationResult> {
+    const error = checkKvOperation(operation);
     if (error) throwEtcdError(error);
     const result = await authorizeAndPropose(port, operation, call).catch(rethrowAsGrpcError);
     return result.kind === 'error' ? throwEtcdError(result.error) : result;
@@ -55,9 +55,9 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
 
   const revoke = async (request: pb.LeaseRevokeRequest, call: GrpcCall): Promise<pb.LeaseRevokeResponse> => {
     const owner = leaseOwner(port, request.ID);
-    const { count, prefix } = leasedKeys(port, request.ID);
+    const { count, prefix } = leasedKeySummary(port, request.ID);
     const result = await change({ kind: 'leaseRevoke', request }, call);
-    noteRevocation(port, call.counted.who.client, owner);
+    recordLeaseRevocation(port, call.counted.who.client, owner);
     port.meter.onEvent('deletedKeys', { who: call.counted.who, prefix }, count);
     if (result.kind !== 'leaseRevoke') throw new Error(`a revocation was answered with the result of a ${result.kind}`);
     return headers.complete(result.response);
@@ -74,7 +74,7 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
     const lease = leases.get(ID);
     const header = headers.now();
     if (lease === undefined) return { header, ID, TTL: NO_LEASE_SECONDS, grantedTTL: 0n, keys: [] };
-    if (keys && !call.keepAnswer(lease.keyBytes + lease.keys.size * KEY_OVERHEAD_BYTES)) throw tooManyRequests();
+    if (keys && !call.keepAnswer(lease.keyBytes + lease.keys.size * KEY_OVERHEAD_BYTES)) throw tooManyRequestsError();
     const attached = keys ? leases.keysOf(ID).map((key) => Buffer.from(key, 'latin1')) : [];
     const TTL = BigInt(port.leaseSecondsLeft(ID) ?? lease.ttl);
     return { header, ID, TTL, grantedTTL: BigInt(lease.ttl), keys: attached };
@@ -85,7 +85,7 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
     await waitUntilApplied(port, call.timeoutMs);
     const { leases } = port.machine;
     call.caller.require((rights) => [...leases.all()].every(({ id }) => rights.mayReadLease(id)));
-    if (!call.keepAnswer(leases.size * 16)) throw tooManyRequests();
+    if (!call.keepAnswer(leases.size * 16)) throw tooManyRequestsError();
     return { header: headers.now(), leases: Array.from(leases.all(), ({ id }) => ({ ID: id })) };
   };
 
@@ -114,15 +114,15 @@ function randomId(): bigint {
   return randomBytes(8).readBigUInt64BE() >> 1n || 1n;
 }
 
-type Pacing = Pick<KeepAliveParts, 'isOverLimit' | 'paceOf'> & { readonly isCrowded: () => boolean };
+type Pacing = Pick<KeepAliveDeps, 'isOverLimit' | 'paceOf'> & { readonly isCrowded: () => boolean };
 
 export function keepAliveMethods(
-  port: NodePort,
+  port: ClientApiBackend,
   { isOverLimit = () => false, paceOf = () => 'immediate', isCrowded }: Partial<Pacing> = {},
 ): [string, BidiMethod][] {
-  const headers = new ResponseHeaders(port);
-  const patient = new LeaseRenewals(port, { isPatient: true }, isCrowded);
-  const impatient = new LeaseRenewals(port, { isPatient: false }, isCrowded);
+  const headers = new EtcdResponseHeaders(port);
+  const patient = new LeaseRenewalBatcher(port, { isPatient: true }, isCrowded);
+  const impatient = new LeaseRenewalBatcher(port, { isPatient: false }, isCrowded);
   const keepAlive: BidiMethod = (speaker) =>
     new KeepAliveStream({
       port,
@@ -135,11 +135,11 @@ export function keepAliveMethods(
   return [['/etcdserverpb.Lease/LeaseKeepAlive', keepAlive]];
 }
 
-interface KeepAliveParts {
-  readonly port: NodePort;
+interface KeepAliveDeps {
+  readonly port: ClientApiBackend;
   readonly speaker: BidiStream;
-  readonly headers: ResponseHeaders;
-  readonly renewals: LeaseRenewals;
+  readonly headers: EtcdResponseHeaders;
+  readonly renewals: LeaseRenewalBatcher;
   /** Counts a renewal against the operator's limits. */
   readonly isOverLimit: (client: Client) => boolean;
   readonly paceOf: FairSharing['paceRenewal'];
@@ -158,9 +158,9 @@ const ID_BYTES = 32;
 /** Time for the stream's other renewals to arrive and be forwarded before its client is sent to another node. */
 const REDIRECT_DELAY_MS = 100;
 
-/** All leases that this node does not know are paced as one lease, `NO_LEASE`. */
+/** All leases that this node does not know are paced as one lease, `NO_LEASE_ID`. */
 class KeepAliveStream implements BidiHandler {
-  readonly #parts: KeepAliveParts;
+  readonly #deps: KeepAliveDeps;
   /** The number of renewals that a limit or fair sharing is delaying, by lease. */
   readonly #delayed = new Map<bigint, number>();
   /** Unknown leases whose renewals were dropped. They may exist, because this node may lag. */
@@ -169,24 +169,24 @@ class KeepAliveStream implements BidiHandler {
   #inFlight = 0;
   #hasEnded = false;
 
-  constructor(parts: KeepAliveParts) {
-    this.#parts = parts;
+  constructor(deps: KeepAliveDeps) {
+    this.#deps = deps;
   }
 
   onMessage(bytes: Uint8Array): void {
-    const { port, speaker } = this.#parts;
+    const { port, speaker } = this.#deps;
     const { counted } = speaker;
     const { ID } = decodeRequest(pb.LeaseKeepAliveRequest, bytes);
     if (port.isDiskBacklogged) this.#redirect ??= setTimeout(() => this.#redirectIfBacklogged(), REDIRECT_DELAY_MS);
-    const pacedId = port.machine.leases.get(ID) === undefined ? NO_LEASE : ID;
-    const pace = this.#parts.paceOf(counted, pacedId, performance.now());
-    const isOverLimit = this.#parts.isOverLimit(counted.who.client);
+    const pacedId = port.machine.leases.get(ID) === undefined ? NO_LEASE_ID : ID;
+    const pace = this.#deps.paceOf(counted, pacedId, performance.now());
+    const isOverLimit = this.#deps.isOverLimit(counted.who.client);
     if (!isOverLimit && pace === 'immediate') return this.#renew(ID);
     const delayed = this.#delayed.get(pacedId) ?? 0;
     const isDropped = pace === 'surplus' ? delayed > 0 : isOverLimit && delayed >= MAX_DELAYED_PER_LEASE;
     // Delaying a renewal slows a client that renews in a loop, without letting its lease expire.
     if (!isDropped) return this.#renew(ID, pacedId);
-    if (pacedId === NO_LEASE) {
+    if (pacedId === NO_LEASE_ID) {
       if (!speaker.room.take(ID_BYTES)) throw budgetExhaustedError();
       this.#unverified.push(ID);
     }
@@ -196,7 +196,7 @@ class KeepAliveStream implements BidiHandler {
 
   onEnd(): void {
     this.#hasEnded = true;
-    if (this.#inFlight === 0) this.#parts.speaker.end();
+    if (this.#inFlight === 0) this.#deps.speaker.end();
   }
 
   onClose(): void {
@@ -205,7 +205,7 @@ class KeepAliveStream implements BidiHandler {
 
   /** A follower with a backlogged disk forwards renewals, but does not learn their results. */
   #redirectIfBacklogged(): void {
-    const { port, speaker } = this.#parts;
+    const { port, speaker } = this.#deps;
     this.#redirect = undefined;
     if (port.isDiskBacklogged && port.status().believedLeader !== port.self.memberSlot)
       speaker.fail(tryAnotherNodeError());
@@ -213,7 +213,7 @@ class KeepAliveStream implements BidiHandler {
 
   /** With `pacedId`, the renewal is delayed. */
   #renew(ID: bigint, pacedId?: bigint): void {
-    const { port, speaker, renewals } = this.#parts;
+    const { port, speaker, renewals } = this.#deps;
     const askedAtMs = performance.now();
     speaker.caller.require((rights) => rights.mayWriteLease(ID));
     if (!speaker.room.take(RENEWAL_BYTES)) throw budgetExhaustedError();
@@ -227,7 +227,7 @@ class KeepAliveStream implements BidiHandler {
   }
 
   async #renewLater(ID: bigint, pacedId: bigint): Promise<LeaseRenewal> {
-    const { port, speaker, renewals } = this.#parts;
+    const { port, speaker, renewals } = this.#deps;
     this.#delayed.set(pacedId, (this.#delayed.get(pacedId) ?? 0) + 1);
     await sleep(Math.min(MAX_RENEWAL_DELAY_MS, 100 * (port.machine.leases.get(ID)?.ttl ?? 1)));
     const left = (this.#delayed.get(pacedId) ?? 1) - 1;
@@ -247,7 +247,7 @@ class KeepAliveStream implements BidiHandler {
   }
 
   #answer(ID: bigint, result: { seconds: number; revision: bigint }): void {
-    const { speaker } = this.#parts;
+    const { speaker } = this.#deps;
     if (!speaker.isOpen) return;
     speaker.room.give(RENEWAL_BYTES);
     this.#inFlight -= 1;
@@ -257,9 +257,11 @@ class KeepAliveStream implements BidiHandler {
   }
 
   #respond(ID: bigint, { seconds, revision }: { seconds: number; revision: bigint }): void {
-    const { port, speaker, headers } = this.#parts;
+    const { port, speaker, headers } = this.#deps;
     if (seconds === 0) port.meter.onConflict({ ...speaker.counted.who.client, kind: 'lostLease' });
-    speaker.say(encodeMessage(pb.LeaseKeepAliveResponse, { header: headers.at(revision), ID, TTL: BigInt(seconds) }));
+    speaker.say(
+      encodeProtobufMessage(pb.LeaseKeepAliveResponse, { header: headers.at(revision), ID, TTL: BigInt(seconds) }),
+    );
   }
 }
 

@@ -1,8 +1,8 @@
 /** How much of the quota each client's leases take. A leak of leases must not stop the puts of other clients. */
-import { applicationOf, type Client, clientKey } from '../../shared/contract/clients/client-calls.ts';
+import { applicationNameOf, type Client, clientKey } from '../../shared/contract/clients/client-calls.ts';
 import type { ClientResourceUse } from '../../shared/contract/clients/resource-use.ts';
 import { parseAuthor } from '../../shared/contract/clients/stamp.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 
 /** An application whose leases take this share of the quota is reported. */
 const EXCESSIVE_RATIO = 0.25;
@@ -10,7 +10,7 @@ const EXCESSIVE_RATIO = 0.25;
 const NEARLY_FULL_RATIO = 0.85;
 const RECOUNT_MS = 250;
 
-type Port = Pick<NodePort, 'machine' | 'quotaBytes'>;
+type Port = Pick<ClientApiBackend, 'machine' | 'quotaBytes'>;
 
 export class ClientLeaseQuotas {
   readonly #port: Port;
@@ -40,7 +40,7 @@ export class ClientLeaseQuotas {
       const client = this.#clientOf(grantor);
       return client === null ? [] : { client, leases: grantor.count, bytes: grantor.bytes };
     });
-    return [...Map.groupBy(grantors, ({ client }) => applicationOf(client)).values()].flatMap((same) => {
+    return [...Map.groupBy(grantors, ({ client }) => applicationNameOf(client)).values()].flatMap((same) => {
       const allBytes = same.reduce((sum, { bytes }) => sum + bytes, 0);
       const isExcessive = allBytes > EXCESSIVE_RATIO * (quotaBytes ?? Infinity);
       return same.map(({ client, leases, bytes }): ClientResourceUse => {

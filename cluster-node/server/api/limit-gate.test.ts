@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
-import { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
-import { MethodMeter } from '../../monitoring/metrics/clients/method-meter.ts';
+import { MeteredCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import { GrpcMethodMeter } from '../../monitoring/metrics/clients/method-meter.ts';
 import { ClientLimits } from './client-limits.ts';
 import type { GrpcCall } from './grpc-server.ts';
 import { RateLimitGate } from './limit-gate.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 
 const REFUSED = 'etcdserver: too many requests';
 
@@ -21,17 +21,17 @@ function limitedTo(rate: number, port: object = {}) {
   const order = { client: 'shop', rate, ttlMs: 600_000, version: 1 };
   limits.set(order);
   const gate = new RateLimitGate({
-    port: port as NodePort,
+    port: port as ClientApiBackend,
     limits,
     maxDelayedBytes: 160 * 16_384,
     idleLatencyMs: () => 0,
   });
-  const method = new MethodMeter('/etcdserverpb.KV/Put', { type: 'unary', isTimed: true });
+  const method = new GrpcMethodMeter('/etcdserverpb.KV/Put', { type: 'unary', isTimed: true });
   const served: string[] = [];
   const errors: string[] = [];
   const timeouts: number[] = [];
   const put = (key: string, { address = '10.0.0.1', ...options }: Partial<GrpcCall> & { address?: string } = {}) => {
-    const counted = new CountedCall(meter, method, {
+    const counted = new MeteredCall(meter, method, {
       key: address,
       client: { address, certificate: 'shop', user: null },
     });
@@ -151,15 +151,15 @@ test('a node that stops sends the waiting requests to another node', async () =>
 
 /** The blocked client revokes 100 leases once a second, for five seconds. No revocation removes its lease. */
 async function revokeRepeatedly(lease: object | undefined) {
-  const readBarrier = vi.fn<NodePort['readBarrier']>(() => Promise.resolve());
+  const readBarrier = vi.fn<ClientApiBackend['readBarrier']>(() => Promise.resolve());
   const { gate, meter } = limitedTo(0, { readBarrier, machine: { leases: { get: () => lease } } });
-  const method = new MethodMeter('/etcdserverpb.Lease/LeaseRevoke', { type: 'unary', isTimed: true });
+  const method = new GrpcMethodMeter('/etcdserverpb.Lease/LeaseRevoke', { type: 'unary', isTimed: true });
   const who = { key: 'shop', client: { address: '10.0.0.1', certificate: 'shop', user: null } };
   const serve = vi.fn<(request: Uint8Array) => Uint8Array>((request) => request);
   for (let second = 0; second < 5; second++) {
     const answers = Array.from({ length: 100 }, (_, at) => {
       const call = {
-        counted: new CountedCall(meter, method, who),
+        counted: new MeteredCall(meter, method, who),
         caller: { isPatient: true },
         timeoutMs: 500,
       } as GrpcCall;

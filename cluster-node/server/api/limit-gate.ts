@@ -3,19 +3,19 @@
  * or the queue is full. A request that releases a lock passes at once, even from a blocked client: other clients wait
  * for that lock.
  */
-import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import type { MeteredCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import { isEssentialMethod } from './call-counting.ts';
 import type { ApiCaller } from './caller.ts';
 import { rethrowAsGrpcError, tryAnotherNodeError } from './calls.ts';
 import type { ClientLimits } from './client-limits.ts';
 import type { BidiHandler, BidiMethod, BidiStream } from './grpc-bidi.ts';
-import { tooManyRequests } from './grpc-frame.ts';
+import { tooManyRequestsError } from './grpc-frame.ts';
 import type { GrpcResponse, GrpcCall, UnaryMethod } from './grpc-server.ts';
 import type { StreamingMethod } from './grpc-stream.ts';
-import { CATCH_UP_TIMEOUT_MS, bufferUntilReady } from './guard.ts';
-import { RateLimitQueue, type WaitResult } from './limit-queue.ts';
-import { lookUpOwnership, type RemovalTarget, readLimitedRequest } from './limited-request.ts';
-import type { NodePort } from './port.ts';
+import { CALL_CATCH_UP_TIMEOUT_MS, bufferUntilReady } from './guard.ts';
+import { RateLimitQueue, type RateLimitWaitResult } from './limit-queue.ts';
+import { lookUpOwnership, type RemovedLeaseOrKey, classifyForRateLimit } from './limited-request.ts';
+import type { ClientApiBackend } from './port.ts';
 
 /** Refusals are delayed this long. Otherwise a client that retries at once would load the node as much as if it were served. */
 const REFUSAL_DELAY_MS = 1000;
@@ -36,8 +36,8 @@ const RETRIES_PER_CLIENT = { max: 1, perMs: 1000 };
 /** Requests that may be releases share one read barrier per interval, because the rate limit does not cover those barriers. */
 const BARRIER_INTERVAL_MS = 50;
 
-interface GateParts {
-  readonly port: NodePort;
+interface GateDeps {
+  readonly port: ClientApiBackend;
   readonly limits: ClientLimits;
   /** The memory for the delayed requests of all clients. */
   readonly maxDelayedBytes: number;
@@ -46,23 +46,23 @@ interface GateParts {
 
 interface LimitedCall {
   readonly caller: ApiCaller;
-  readonly counted: CountedCall;
+  readonly counted: MeteredCall;
   readonly deadlineMs: number;
   /** The memory that the request holds while it waits. Infinity: it cannot wait. */
   readonly bytes: number;
 }
 
 export class RateLimitGate {
-  readonly #parts: GateParts;
+  readonly #deps: GateDeps;
   readonly #queue: RateLimitQueue;
   readonly #attempts = new Allowance(ATTEMPTS_PER_KEY);
   readonly #retries = new Allowance(RETRIES_PER_CLIENT);
   /** Invariant: these read barriers have not started yet, so each covers all writes that precede any request that joins it. */
   readonly #nextBarriers = new Map<ApiCaller['isPatient'], Promise<void>>();
 
-  constructor(parts: GateParts) {
-    this.#parts = parts;
-    this.#queue = new RateLimitQueue(parts.limits, parts.maxDelayedBytes);
+  constructor(deps: GateDeps) {
+    this.#deps = deps;
+    this.#queue = new RateLimitQueue(deps.limits, deps.maxDelayedBytes);
   }
 
   /** Sends the delayed requests to another node. */
@@ -86,14 +86,14 @@ export class RateLimitGate {
 
   stream(method: StreamingMethod): StreamingMethod {
     return (request, caller, counted) =>
-      this.#parts.limits.appliesTo(counted.who.client)
+      this.#deps.limits.appliesTo(counted.who.client)
         ? this.#admitOrRefuse(request, { caller, counted }, 0).then(() => method(request, caller, counted))
         : method(request, caller, counted);
   }
 
   /** Streams of watches and renewals are charged for each message by their services. */
   conversation(method: BidiMethod, speaker: BidiStream): BidiHandler {
-    const { limits } = this.#parts;
+    const { limits } = this.#deps;
     const { counted } = speaker;
     if (!limits.appliesTo(counted.who.client)) return method(speaker);
     if (limits.blocks(counted.who.client) && !isEssentialMethod(counted.method)) {
@@ -124,9 +124,9 @@ export class RateLimitGate {
    * Returns false if a watch may be created now. Otherwise `create` is called later, unless the stream ends first.
    * A watch is never refused, because client libraries do not retry it.
    */
-  delaysWatch(counted: CountedCall, create: () => void): boolean {
-    if (this.#parts.limits.admits(counted.who.client)) return false;
-    const settle = (result: WaitResult) => result === 'admitted' && create();
+  delaysWatch(counted: MeteredCall, create: () => void): boolean {
+    if (this.#deps.limits.admits(counted.who.client)) return false;
+    const settle = (result: RateLimitWaitResult) => result === 'admitted' && create();
     this.#queue.add({ counted, flow: counted.method.name, bytes: 0, startByMs: Infinity, settle });
     return true;
   }
@@ -142,16 +142,16 @@ export class RateLimitGate {
   }
 
   async #admit(request: Uint8Array, call: LimitedCall): Promise<boolean> {
-    const { limits, idleLatencyMs } = this.#parts;
+    const { limits, idleLatencyMs } = this.#deps;
     const { counted, deadlineMs } = call;
     const { client } = counted.who;
     if (limits.admits(client)) return true;
-    const { flow, removes } = readLimitedRequest(counted.method.name, request);
+    const { flow, removes } = classifyForRateLimit(counted.method.name, request);
     if (removes.length > 0 && (await this.#isRelease(removes, call))) return true;
     counted.isLimited = true;
     const startByMs = deadlineMs - Math.min(RUN_MS + 2 * idleLatencyMs(), (deadlineMs - counted.startedAtMs) / 4);
     const bytes = Math.max(MIN_WAITER_BYTES, call.bytes);
-    const result = await new Promise<WaitResult>((settle) => {
+    const result = await new Promise<RateLimitWaitResult>((settle) => {
       this.#queue.add({ counted, flow, bytes, startByMs, settle });
     });
     if (result === 'closed') throw tryAnotherNodeError();
@@ -160,8 +160,11 @@ export class RateLimitGate {
     return result === 'admitted';
   }
 
-  async #isRelease(removes: readonly RemovalTarget[], { caller, counted, deadlineMs }: LimitedCall): Promise<boolean> {
-    const { port } = this.#parts;
+  async #isRelease(
+    removes: readonly RemovedLeaseOrKey[],
+    { caller, counted, deadlineMs }: LimitedCall,
+  ): Promise<boolean> {
+    const { port } = this.#deps;
     const find = () => removes.flatMap((removed) => lookUpOwnership(port, counted.who.client, removed) ?? []);
     const areHeld = (all: ReturnType<typeof find>) => all.length > 0 && all.every(({ isHeld }) => isHeld);
     let found = find();
@@ -182,7 +185,7 @@ export class RateLimitGate {
         setTimeout(resolve, BARRIER_INTERVAL_MS).unref();
       }).then(() => {
         this.#nextBarriers.delete(isPatient);
-        return this.#parts.port.readBarrier(CATCH_UP_TIMEOUT_MS, { isPatient });
+        return this.#deps.port.readBarrier(CALL_CATCH_UP_TIMEOUT_MS, { isPatient });
       });
     this.#nextBarriers.set(isPatient, barrier);
     return barrier;
@@ -213,6 +216,6 @@ class Allowance {
 function refuseLater(deadlineMs: number): Promise<never> {
   const delayMs = Math.max(0, Math.min(REFUSAL_DELAY_MS, Math.floor((deadlineMs - performance.now()) / 2)));
   return new Promise((_, reject) => {
-    setTimeout(() => reject(tooManyRequests()), delayMs).unref();
+    setTimeout(() => reject(tooManyRequestsError()), delayMs).unref();
   });
 }

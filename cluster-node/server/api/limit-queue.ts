@@ -4,49 +4,49 @@
  * requests with which the same client stays a leader.
  */
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
-import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import type { MeteredCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import type { ClientLimits } from './client-limits.ts';
-import { FairBudget } from './fair-budget.ts';
+import { FairByteBudget } from './fair-budget.ts';
 
 const TICK_MS = 25;
 
 /** `refused`: the wait timed out, the queue is full, or the client is blocked or gone. `closed`: the node stops. */
-export type WaitResult = 'admitted' | 'refused' | 'closed';
+export type RateLimitWaitResult = 'admitted' | 'refused' | 'closed';
 
-export interface QueuedRequest {
-  readonly counted: Pick<CountedCall, 'who' | 'counts'>;
+export interface RateLimitedRequest {
+  readonly counted: Pick<MeteredCall, 'who' | 'counts'>;
   /** Requests of one flow are admitted in order. */
   readonly flow: string;
   readonly bytes: number;
   readonly startByMs: number;
   /** Called once. It may add another waiter. */
-  readonly settle: (result: WaitResult) => void;
+  readonly settle: (result: RateLimitWaitResult) => void;
 }
 
 interface Flow {
-  readonly memory: FairBudget;
-  readonly waiters: Set<QueuedRequest>;
+  readonly memory: FairByteBudget;
+  readonly waiters: Set<RateLimitedRequest>;
 }
 
 interface WaitingClient {
   readonly client: Client;
-  readonly memory: FairBudget;
+  readonly memory: FairByteBudget;
   readonly flows: Map<string, Flow>;
 }
 
 export class RateLimitQueue {
   readonly #limits: ClientLimits;
-  readonly #memory: FairBudget;
+  readonly #memory: FairByteBudget;
   /** Invariant: no client or flow in it is empty. The first entries are served next. */
   readonly #clients = new Map<string, WaitingClient>();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(limits: ClientLimits, maxBytes: number) {
     this.#limits = limits;
-    this.#memory = new FairBudget(maxBytes, 15);
+    this.#memory = new FairByteBudget(maxBytes, 15);
   }
 
-  add(waiter: QueuedRequest): void {
+  add(waiter: RateLimitedRequest): void {
     const { key, client } = waiter.counted.who;
     const owner: WaitingClient = this.#clients.get(key) ?? { client, memory: this.#memory.part(), flows: new Map() };
     const flow = owner.flows.get(waiter.flow) ?? { memory: owner.memory.part(), waiters: new Set() };
@@ -95,7 +95,7 @@ export class RateLimitQueue {
     }
   }
 
-  #settle(waiter: QueuedRequest, result: WaitResult): void {
+  #settle(waiter: RateLimitedRequest, result: RateLimitWaitResult): void {
     const { key } = waiter.counted.who;
     const flows = this.#clients.get(key)?.flows;
     const flow = flows?.get(waiter.flow);

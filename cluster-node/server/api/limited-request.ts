@@ -6,17 +6,17 @@ import * as lock from '../../shared/contract/etcd/lock.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
 import { leaseOwner } from './conflicts.ts';
-import { firstKeyOf } from './kv-service.ts';
+import { firstKeyOfTxn } from './kv-service.ts';
 import { leaseClientOf } from './lease-clients.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 
 /** A lease's ID, or a key. */
-export type RemovalTarget = bigint | Uint8Array;
+export type RemovedLeaseOrKey = bigint | Uint8Array;
 
 interface Subject {
   readonly key?: Uint8Array | undefined;
   /** Missing: the request does more than remove single keys or a lease. */
-  readonly removes?: readonly RemovalTarget[];
+  readonly removes?: readonly RemovedLeaseOrKey[];
 }
 
 /** A lock or a registration has few keys. Each costs a lookup before the limit applies. */
@@ -38,10 +38,10 @@ const readers: Readonly<Record<string, (request: Uint8Array) => Subject>> = {
 };
 
 /** A flow is one method under one key prefix. */
-export function readLimitedRequest(
+export function classifyForRateLimit(
   method: string,
   request: Uint8Array,
-): { flow: string; removes: readonly RemovalTarget[] } {
+): { flow: string; removes: readonly RemovedLeaseOrKey[] } {
   try {
     const { key, removes = [] } = readers[method]?.(request) ?? {};
     return { flow: key ? `${method} ${prefixOfKey(key)}` : method, removes };
@@ -53,11 +53,11 @@ export function readLimitedRequest(
 
 /** Libraries release a key with "if it is still mine, delete it", and some add "else read it". */
 function subjectOfTransaction(txn: pb.TxnRequest): Subject {
-  const key = firstKeyOf(txn);
+  const key = firstKeyOfTxn(txn);
   const operations = [...txn.success, ...txn.failure];
   if (operations.length > MAX_RELEASE_OPERATIONS || txn.compare.some(({ rangeEnd }) => rangeEnd.length > 0))
     return { key };
-  const removes: RemovalTarget[] = [];
+  const removes: RemovedLeaseOrKey[] = [];
   for (const { request } of operations) {
     if (request?.$case !== 'requestDeleteRange' && request?.$case !== 'requestRange') return { key };
     if (request.value.rangeEnd.length > 0) return { key };
@@ -72,9 +72,9 @@ function subjectOfTransaction(txn: pb.TxnRequest): Subject {
  * lease exists here.
  */
 export function lookUpOwnership(
-  port: NodePort,
+  port: ClientApiBackend,
   client: Client,
-  removed: RemovalTarget,
+  removed: RemovedLeaseOrKey,
 ): { id: string; isHeld: boolean } | null {
   if (typeof removed === 'bigint')
     return port.machine.leases.get(removed) ? { id: `${removed}`, isHeld: holdsLease(port, client, removed) } : null;
@@ -84,7 +84,7 @@ export function lookUpOwnership(
   return { id: `${kv.modRevision} ${crc32(removed)}`, isHeld: kv.lease !== 0n && holdsLease(port, client, kv.lease) };
 }
 
-function holdsLease(port: NodePort, client: Client, id: bigint): boolean {
+function holdsLease(port: ClientApiBackend, client: Client, id: bigint): boolean {
   const owner = leaseOwner(port, id);
   return (
     owner === null ||

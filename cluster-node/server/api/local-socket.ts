@@ -9,12 +9,12 @@ import { createServer, type Server, type Socket } from 'node:net';
 const MAX_CONNECTIONS = 64;
 const accepted = new WeakSet<Socket>();
 
-export function isLocalSocket(socket: Socket): boolean {
+export function isUnixSocket(socket: Socket): boolean {
   return accepted.has(socket);
 }
 
 /** An existing socket is stale, since the caller holds the data folder's lock. Rejects with the system's error. */
-export async function listenLocally(path: string, onSocket: (socket: Socket) => void): Promise<Server> {
+export async function listenOnUnixSocket(path: string, onSocket: (socket: Socket) => void): Promise<Server> {
   if (lstatSync(path, { throwIfNoEntry: false })?.isSocket()) rmSync(path);
   const server = createServer((socket) => {
     accepted.add(socket);

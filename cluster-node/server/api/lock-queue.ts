@@ -4,18 +4,18 @@
  * first holds the lock, and each waiter watches the key before its own.
  */
 import { randomBytes } from 'node:crypto';
-import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { encodeProtobufMessage } from '../../shared/basics/encode-message.ts';
 import type { KeyValue } from '../../shared/contract/etcd/kv.ts';
-import { DEFAULT_REQUEST_BYTES } from '../../shared/contract/cluster/cluster-settings.ts';
+import { DEFAULT_MAX_REQUEST_BYTES } from '../../shared/contract/cluster/cluster-settings.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
-import type { AuthorText } from '../../shared/contract/clients/stamp.ts';
+import type { EncodedAuthor } from '../../shared/contract/clients/stamp.ts';
 import type { KvOperation } from '../../kv/command.ts';
 import { etcdErrors, grpcCode } from '../../kv/errors.ts';
 import type { KeyRange } from '../../kv/store.ts';
 import type { Watcher } from '../../kv/watches.ts';
 import type { ApiCaller } from './caller.ts';
-import { rethrowAsGrpcError, throwEtcdError, failAfterWrite } from './calls.ts';
-import type { ClientCall, NodePort } from './port.ts';
+import { rethrowAsGrpcError, throwEtcdError, rethrowAfterWrite } from './calls.ts';
+import type { ClientCall, ClientApiBackend } from './port.ts';
 import { authorizeAndPropose } from './propose-permitted.ts';
 
 const PROPOSAL_MS = 7000;
@@ -30,18 +30,18 @@ export interface LockWaiter {
 
 /** Acts for one call, with its caller's permissions. */
 export class LockQueue {
-  readonly #port: NodePort;
+  readonly #port: ClientApiBackend;
   readonly #isPatient: boolean;
   readonly #user: string | undefined;
-  readonly #author: AuthorText;
+  readonly #author: EncodedAuthor;
   readonly #mostBytes: number;
   readonly #call: ClientCall | undefined;
 
   /** Throws GrpcError for an invalid token. */
   constructor(
-    port: NodePort,
+    port: ClientApiBackend,
     caller: Pick<ApiCaller, 'user' | 'author' | 'isPatient'>,
-    { maxRequestBytes = DEFAULT_REQUEST_BYTES, call }: { maxRequestBytes?: number; call?: ClientCall } = {},
+    { maxRequestBytes = DEFAULT_MAX_REQUEST_BYTES, call }: { maxRequestBytes?: number; call?: ClientCall } = {},
   ) {
     this.#port = port;
     this.#call = call;
@@ -49,7 +49,7 @@ export class LockQueue {
     this.#author = caller.author();
     this.#isPatient = caller.isPatient;
     // Cap the size at the default limit, because nodes of every release must be able to execute the request.
-    this.#mostBytes = Math.min(maxRequestBytes, DEFAULT_REQUEST_BYTES);
+    this.#mostBytes = Math.min(maxRequestBytes, DEFAULT_MAX_REQUEST_BYTES);
   }
 
   /**
@@ -85,7 +85,7 @@ export class LockQueue {
     } catch (error) {
       // If this call granted the lease, a retry would get a new lease and wait behind this key. So delete the key, and if
       // that fails, tell the client that the outcome is unknown.
-      if (lease === 0n) await this.#cleanUp(deletionOf(key, createRevision)).catch(() => failAfterWrite(error));
+      if (lease === 0n) await this.#cleanUp(deletionOf(key, createRevision)).catch(() => rethrowAfterWrite(error));
       else await this.#stopWaiting(name, place).catch(() => undefined);
       throw error;
     }
@@ -141,7 +141,8 @@ export class LockQueue {
   }
 
   async #txn(request: pb.TxnRequest, call: ClientCall | undefined): Promise<pb.TxnResponse> {
-    if (encodeMessage(pb.TxnRequest, request).length > this.#mostBytes) throwEtcdError(etcdErrors.requestTooLarge);
+    if (encodeProtobufMessage(pb.TxnRequest, request).length > this.#mostBytes)
+      throwEtcdError(etcdErrors.requestTooLarge);
     const result = await this.#propose({ kind: 'txn', request }, call).catch(rethrowAsGrpcError);
     // Like etcd, pass on only the message of a store error, not its code.
     if (result.kind === 'error') throwEtcdError({ ...result.error, code: grpcCode.unknown });

@@ -2,33 +2,37 @@
  * v3lockpb.Lock and v3electionpb.Election: locks and elections as services, for client libraries that do not implement
  * them on the client.
  */
-import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { encodeProtobufMessage } from '../../shared/basics/encode-message.ts';
 import * as election from '../../shared/contract/etcd/election.ts';
 import type { KeyValue } from '../../shared/contract/etcd/kv.ts';
 import * as lock from '../../shared/contract/etcd/lock.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { grpcCode } from '../../kv/errors.ts';
 import type { ApiCaller } from './caller.ts';
-import { throwEtcdError, ResponseHeaders } from './calls.ts';
+import { throwEtcdError, EtcdResponseHeaders } from './calls.ts';
 import type { FairSharing } from './fair-sharing.ts';
 import type { BidiHandler, BidiMethod, BidiStream } from './grpc-bidi.ts';
 import { LockQueue } from './lock-queue.ts';
-import { LockWaits } from './lock-waits.ts';
-import { singleRequestHandler, blockingMethod } from './blocking-method.ts';
-import type { NodePort } from './port.ts';
+import { LockWaitTracker } from './lock-waits.ts';
+import { singleRequestHandler, blockingGrpcMethod } from './blocking-method.ts';
+import type { ClientApiBackend } from './port.ts';
 
 const LEADER_MISSING = { code: grpcCode.unknown, message: '"leader" field must be provided' };
 
 type QueueOf = (caller: ApiCaller, call: Pick<BidiStream, 'counted'>) => LockQueue;
 
-export function lockMethods(port: NodePort, maxRequestBytes: number, sharing: FairSharing): [string, BidiMethod][] {
-  const headers = new ResponseHeaders(port);
-  const waits = new LockWaits(port);
+export function lockMethods(
+  port: ClientApiBackend,
+  maxRequestBytes: number,
+  sharing: FairSharing,
+): [string, BidiMethod][] {
+  const headers = new EtcdResponseHeaders(port);
+  const waits = new LockWaitTracker(port);
   const queueOf: QueueOf = (caller, { counted }) => new LockQueue(port, caller, { maxRequestBytes, call: counted });
   return [
     [
       '/v3lockpb.Lock/Lock',
-      blockingMethod(
+      blockingGrpcMethod(
         sharing,
         { request: lock.LockRequest, response: lock.LockResponse },
         async ({ name, lease }, caller, call) => {
@@ -44,7 +48,7 @@ export function lockMethods(port: NodePort, maxRequestBytes: number, sharing: Fa
     ],
     [
       '/v3lockpb.Lock/Unlock',
-      blockingMethod(
+      blockingGrpcMethod(
         sharing,
         { request: lock.UnlockRequest, response: lock.UnlockResponse },
         async ({ key }, caller, call) => {
@@ -62,11 +66,11 @@ export function lockMethods(port: NodePort, maxRequestBytes: number, sharing: Fa
   ];
 }
 
-function electionMethods(headers: ResponseHeaders, queueOf: QueueOf, sharing: FairSharing): [string, BidiMethod][] {
+function electionMethods(headers: EtcdResponseHeaders, queueOf: QueueOf, sharing: FairSharing): [string, BidiMethod][] {
   return [
     [
       '/v3electionpb.Election/Campaign',
-      blockingMethod(
+      blockingGrpcMethod(
         sharing,
         { request: election.CampaignRequest, response: election.CampaignResponse },
         async ({ name, lease, value }, caller, call) => {
@@ -79,7 +83,7 @@ function electionMethods(headers: ResponseHeaders, queueOf: QueueOf, sharing: Fa
     ],
     [
       '/v3electionpb.Election/Proclaim',
-      blockingMethod(
+      blockingGrpcMethod(
         sharing,
         { request: election.ProclaimRequest, response: election.ProclaimResponse },
         async ({ leader, value }, caller, call) => {
@@ -91,7 +95,7 @@ function electionMethods(headers: ResponseHeaders, queueOf: QueueOf, sharing: Fa
     ],
     [
       '/v3electionpb.Election/Leader',
-      blockingMethod(
+      blockingGrpcMethod(
         sharing,
         { request: election.LeaderRequest, response: election.LeaderResponse },
         async ({ name }, caller, call) => {
@@ -105,7 +109,7 @@ function electionMethods(headers: ResponseHeaders, queueOf: QueueOf, sharing: Fa
     ],
     [
       '/v3electionpb.Election/Resign',
-      blockingMethod(
+      blockingGrpcMethod(
         sharing,
         { request: election.ResignRequest, response: election.ResignResponse },
         async ({ leader }, caller, call) => {
@@ -120,13 +124,13 @@ function electionMethods(headers: ResponseHeaders, queueOf: QueueOf, sharing: Fa
 }
 
 /** Reports the election's leader, now and whenever the leader or its proclaimed value changes. */
-function observation(speaker: BidiStream, headers: ResponseHeaders, queueOf: QueueOf): BidiHandler {
+function observation(speaker: BidiStream, headers: EtcdResponseHeaders, queueOf: QueueOf): BidiHandler {
   let stop = (): void => {};
   let reportedRevision = 0n;
   const tell = (kv: KeyValue | null) => {
     if (kv === null || !speaker.isOpen || kv.modRevision === reportedRevision) return;
     reportedRevision = kv.modRevision;
-    speaker.say(encodeMessage(election.LeaderResponse, { header: headers.now(), kv }));
+    speaker.say(encodeProtobufMessage(election.LeaderResponse, { header: headers.now(), kv }));
   };
   const begin = (bytes: Uint8Array) => {
     const { name } = election.LeaderRequest.decode(bytes);

@@ -7,11 +7,11 @@ import type * as pb from '../../shared/contract/etcd/rpc.ts';
 import { keyText } from '../../kv/ordered-map.ts';
 import type { KeyRange } from '../../kv/store.ts';
 import { NO_VERSION, type VersionRef } from '../../kv/versions.ts';
-import type { CountedCall, KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
+import type { MeteredCall, KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
 import { leaseOwner } from './conflicts.ts';
 import { lockKeySuffixes } from './inspection/leases.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 
 /** Limits the keys, including deleted ones, scanned to find lock holders. Beyond it, waits are counted without a holder. */
 const MAX_KEYS_PER_SECOND = 50_000;
@@ -28,12 +28,12 @@ interface Wait {
   isQueued: boolean;
 }
 
-export class LockWaits {
-  readonly #port: NodePort;
+export class LockWaitTracker {
+  readonly #port: ClientApiBackend;
   readonly #waits = new Set<Wait>();
   #keysLeft = MAX_KEYS_PER_SECOND;
 
-  constructor(port: NodePort) {
+  constructor(port: ClientApiBackend) {
     this.#port = port;
   }
 
@@ -92,13 +92,13 @@ export class LockWaits {
   }
 }
 
-function isLockKey({ machine }: NodePort, ref: VersionRef): boolean {
+function isLockKey({ machine }: ClientApiBackend, ref: VersionRef): boolean {
   const { versions } = machine.keys;
   if (ref === NO_VERSION || versions.lease(ref) === 0n || versions.value(ref).length > 0) return false;
   return lockKeySuffixes(versions.lease(ref)).some((end) => keyText(versions.key(ref)).endsWith(end));
 }
 
-function noteHolder(port: NodePort, ref: VersionRef, prefix: string | null): void {
+function noteHolder(port: ClientApiBackend, ref: VersionRef, prefix: string | null): void {
   const { versions } = port.machine.keys;
   const owner = leaseOwner(port, versions.lease(ref));
   if (owner !== null)
@@ -106,9 +106,9 @@ function noteHolder(port: NodePort, ref: VersionRef, prefix: string | null): voi
 }
 
 /** Counts a transaction that failed to take a lock, or whose comparison prevented its write. */
-export function noteTransaction(
-  port: NodePort,
-  call: CountedCall,
+export function recordTxnConflict(
+  port: ClientApiBackend,
+  call: MeteredCall,
   { request, response }: { request: pb.TxnRequest; response: pb.TxnResponse },
 ): void {
   const holder = rivalOf(port, request, response);
@@ -123,7 +123,7 @@ export function noteTransaction(
  * Finds the key that blocks a lock attempt, which is a transaction that creates a leased key unless it exists. Either
  * that key is the lock itself, or it joins a queue whose first key the transaction reads.
  */
-function rivalOf(port: NodePort, { compare, success }: pb.TxnRequest, response: pb.TxnResponse): VersionRef {
+function rivalOf(port: ClientApiBackend, { compare, success }: pb.TxnRequest, response: pb.TxnResponse): VersionRef {
   const put = success[0]?.request;
   if (put?.$case !== 'requestPut' || put.value.lease === 0n || compare[0]?.targetUnion?.value !== 0n) return NO_VERSION;
   const { keys } = port.machine;

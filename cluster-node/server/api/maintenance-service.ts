@@ -3,22 +3,22 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { etcdErrors } from '../../kv/errors.ts';
-import { throwEtcdError, ResponseHeaders, unaryMethod } from './calls.ts';
+import { throwEtcdError, EtcdResponseHeaders, unaryMethod } from './calls.ts';
 import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
-import { memberIdOf } from './identity.ts';
-import type { NodePort } from './port.ts';
+import { etcdMemberIdOf } from './identity.ts';
+import type { ClientApiBackend } from './port.ts';
 
 const SWEPT_AT_ONCE = 10_000;
 
-export function maintenanceMethods(port: NodePort): [string, UnaryMethod][] {
-  const headers = new ResponseHeaders(port);
+export function maintenanceMethods(port: ClientApiBackend): [string, UnaryMethod][] {
+  const headers = new EtcdResponseHeaders(port);
   let isBusy = false;
 
   const moveLeader = async (
     { targetID }: pb.MoveLeaderRequest,
     { timeoutMs }: GrpcCall,
   ): Promise<pb.MoveLeaderResponse> => {
-    const target = port.members.find(({ nodeId }) => memberIdOf(nodeId) === targetID);
+    const target = port.members.find(({ nodeId }) => etcdMemberIdOf(nodeId) === targetID);
     if (port.status().believedLeader !== port.self.memberSlot) throwEtcdError(etcdErrors.notLeader);
     if (target?.role !== 'voter') throwEtcdError(etcdErrors.badTransferee);
     const outcome = await port.handOver(target.memberSlot, timeoutMs);
@@ -82,6 +82,6 @@ export function maintenanceMethods(port: NodePort): [string, UnaryMethod][] {
   ];
 }
 
-function* sweeping({ machine }: NodePort): Generator<void, void, void> {
+function* sweeping({ machine }: ClientApiBackend): Generator<void, void, void> {
   while (machine.sweep(SWEPT_AT_ONCE)) yield;
 }

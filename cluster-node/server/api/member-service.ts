@@ -1,15 +1,15 @@
 /** etcdserverpb.Cluster: lists and changes the members. A new member is always a learner, so adding one cannot cost the quorum. */
 import type { ConfigurationChange, Member } from '../../shared/contract/cluster/configuration.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
-import { clientEndpointOf, withPort } from '../../shared/contract/cluster/node-addresses.ts';
+import { clientEndpointOf, joinHostPort } from '../../shared/contract/cluster/node-addresses.ts';
 import { memberAddressSchema } from '../../shared/contract/cluster/node-config.ts';
 import { rootOnly } from '../../kv/admin/rights.ts';
 import { etcdErrors, grpcCode, memberErrors } from '../../kv/errors.ts';
 import { proposeAdminChange } from './administer.ts';
-import { rethrowAsGrpcError, throwEtcdError, ResponseHeaders, unaryMethod } from './calls.ts';
+import { rethrowAsGrpcError, throwEtcdError, EtcdResponseHeaders, unaryMethod } from './calls.ts';
 import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
-import { memberIdOf } from './identity.ts';
-import type { NodePort } from './port.ts';
+import { etcdMemberIdOf } from './identity.ts';
+import type { ClientApiBackend } from './port.ts';
 
 type Endpoint = Pick<Member, 'address' | 'peerPort'>;
 
@@ -17,8 +17,8 @@ const PEER_URL = /^https?:\/\/(?:\[(.+)\]|([^:]+)):(\d+)$/;
 const placeSchema = memberAddressSchema.pick({ address: true, peerPort: true });
 const CATCH_UP_MS = 1000;
 
-export function memberMethods(port: NodePort, clientScheme: 'http' | 'https'): [string, UnaryMethod][] {
-  const headers = new ResponseHeaders(port);
+export function memberMethods(port: ClientApiBackend, clientScheme: 'http' | 'https'): [string, UnaryMethod][] {
+  const headers = new EtcdResponseHeaders(port);
   const listOf = (members: readonly Member[]) => ({
     header: headers.now(),
     members: members.map((member) => etcdMember(member, clientScheme)),
@@ -29,7 +29,7 @@ export function memberMethods(port: NodePort, clientScheme: 'http' | 'https'): [
   };
   /** Checks a request against the newest members and permissions. */
   const changing =
-    <Request>(act: (port: NodePort, request: Request, call: GrpcCall) => Promise<readonly Member[]>) =>
+    <Request>(act: (port: ClientApiBackend, request: Request, call: GrpcCall) => Promise<readonly Member[]>) =>
     async (request: Request, call: GrpcCall) => {
       await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
       call.caller.require(rootOnly);
@@ -55,7 +55,7 @@ export function memberMethods(port: NodePort, clientScheme: 'http' | 'https'): [
  * The request has only a peer URL. The node ID, name and client port follow documented rules, so that the new node can
  * be configured to match (docs/reference/files.md).
  */
-function add(port: NodePort, { peerURLs }: pb.MemberAddRequest, call: GrpcCall) {
+function add(port: ClientApiBackend, { peerURLs }: pb.MemberAddRequest, call: GrpcCall) {
   const place = placeIn(peerURLs);
   if (port.members.some((member) => isAt(member, place))) throwEtcdError(memberErrors.urlExists);
   const slot = port.nextMemberSlot;
@@ -67,17 +67,17 @@ function add(port: NodePort, { peerURLs }: pb.MemberAddRequest, call: GrpcCall) 
   );
 }
 
-function promote(port: NodePort, { ID }: pb.MemberPromoteRequest, call: GrpcCall) {
+function promote(port: ClientApiBackend, { ID }: pb.MemberPromoteRequest, call: GrpcCall) {
   const { role, memberSlot } = memberWith(port, ID);
   if (role !== 'learner') throwEtcdError(memberErrors.notLearner);
   return change(port, { kind: 'promote', memberSlot }, call);
 }
 
-function remove(port: NodePort, { ID }: pb.MemberRemoveRequest, call: GrpcCall) {
+function remove(port: ClientApiBackend, { ID }: pb.MemberRemoveRequest, call: GrpcCall) {
   return change(port, { kind: 'remove', memberSlot: memberWith(port, ID).memberSlot }, call);
 }
 
-async function update(port: NodePort, { ID, peerURLs }: pb.MemberUpdateRequest, call: GrpcCall) {
+async function update(port: ClientApiBackend, { ID, peerURLs }: pb.MemberUpdateRequest, call: GrpcCall) {
   const place = placeIn(peerURLs);
   const member = memberWith(port, ID);
   if (isAt(member, place)) return port.members;
@@ -88,7 +88,7 @@ async function update(port: NodePort, { ID, peerURLs }: pb.MemberUpdateRequest, 
   return port.members;
 }
 
-async function change(port: NodePort, wanted: ConfigurationChange, call: GrpcCall): Promise<readonly Member[]> {
+async function change(port: ClientApiBackend, wanted: ConfigurationChange, call: GrpcCall): Promise<readonly Member[]> {
   const outcome = await port.changeMembers(wanted, call.timeoutMs, call.counted);
   if (outcome.kind === 'notLeader') throwEtcdError(etcdErrors.noLeader);
   if (outcome.kind === 'unknown') throwEtcdError(etcdErrors.timeout);
@@ -110,8 +110,8 @@ function refuse(reason: string): never {
   throwEtcdError({ code: grpcCode.failedPrecondition, message: `the members were not changed: ${reason}` });
 }
 
-function memberWith(port: NodePort, id: bigint): Member {
-  return port.members.find(({ nodeId }) => memberIdOf(nodeId) === id) ?? throwEtcdError(memberErrors.notFound);
+function memberWith(port: ClientApiBackend, id: bigint): Member {
+  return port.members.find(({ nodeId }) => etcdMemberIdOf(nodeId) === id) ?? throwEtcdError(memberErrors.notFound);
 }
 
 function placeIn(urls: readonly string[]): Endpoint {
@@ -127,9 +127,9 @@ function isAt(member: Member, { address, peerPort }: Endpoint): boolean {
 
 function etcdMember(member: Member, clientScheme: 'http' | 'https'): pb.Member {
   return {
-    ID: memberIdOf(member.nodeId),
+    ID: etcdMemberIdOf(member.nodeId),
     name: member.name,
-    peerURLs: [`https://${withPort(member.address, member.peerPort)}`],
+    peerURLs: [`https://${joinHostPort(member.address, member.peerPort)}`],
     clientURLs: [`${clientScheme}://${clientEndpointOf(member)}`],
     isLearner: member.role === 'learner',
   };

@@ -1,8 +1,8 @@
 /** Tracks open streaming calls, which never end by themselves, and ends them when clients should use another node. */
 import { etcdErrors } from '../../kv/errors.ts';
-import { needsLeader } from './caller.ts';
+import { hasRequireLeaderHeader } from './caller.ts';
 import type { BidiStream } from './grpc-bidi.ts';
-import { GrpcError, tooManyRequests } from './grpc-frame.ts';
+import { GrpcError, tooManyRequestsError } from './grpc-frame.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
 import { isEssentialMethod } from './call-counting.ts';
@@ -16,7 +16,7 @@ export class OpenBidiCalls {
   #pollsWithoutLeader = 0;
 
   add(speaker: BidiStream, headers: RequestHeaders): void {
-    this.#needsLeader.set(speaker, needsLeader(headers));
+    this.#needsLeader.set(speaker, hasRequireLeaderHeader(headers));
   }
 
   delete(speaker: BidiStream): void {
@@ -37,7 +37,7 @@ export class OpenBidiCalls {
       const { counted } = speaker;
       if (!counted.counts || isEssentialMethod(counted.method) || !isBlocked(counted.who.client)) continue;
       counted.isLimited = true;
-      speaker.abort(tooManyRequests());
+      speaker.abort(tooManyRequestsError());
     }
   }
 

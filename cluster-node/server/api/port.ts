@@ -7,9 +7,9 @@ import type { ConfigurationChange, Member } from '../../shared/contract/cluster/
 import type { MemberChangeOutcome } from '../../shared/contract/calls/member-call.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
-import type { AuthorText } from '../../shared/contract/clients/stamp.ts';
+import type { EncodedAuthor } from '../../shared/contract/clients/stamp.ts';
 import type { KvOperation } from '../../kv/command.ts';
-import type { OperationResult } from '../../kv/execute.ts';
+import type { KvOperationResult } from '../../kv/execute.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import type { WatchRegistry } from '../../kv/watches.ts';
 import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
@@ -68,7 +68,7 @@ export interface ClientCall {
 export interface Requester {
   readonly user?: string | undefined;
   /** Needed for operations that change keys. */
-  readonly author?: AuthorText;
+  readonly author?: EncodedAuthor;
   /** The request waits for a leader until its timeout. Other requests are refused after four election timeouts. */
   readonly isPatient: boolean;
   /** Left out for a write that must happen even if the client has gone. */
@@ -81,7 +81,7 @@ export interface Requester {
   readonly narrow?: () => KvOperation;
 }
 
-export interface NodePort {
+export interface ClientApiBackend {
   readonly clusterId: string;
   /** From 1; see contract/cluster/generation.ts. */
   readonly generation: number;
@@ -124,7 +124,7 @@ export interface NodePort {
    * leader changes meanwhile. Rejects with NodeUnavailableError. This and the following calls may exceed their timeout
    * by 100 ms or one tick of the node. If the client leaves after the operation was sent, this still waits for the result.
    */
-  propose(operation: KvOperation, timeoutMs: number, by?: Requester): Promise<OperationResult>;
+  propose(operation: KvOperation, timeoutMs: number, by?: Requester): Promise<KvOperationResult>;
   /** Resolves when this node's machine has applied everything that was acknowledged anywhere before the call. */
   readBarrier(timeoutMs: number, by?: Pick<Requester, 'isPatient'>): Promise<void>;
   /** A client reads without `readBarrier`, so this node should learn of decisions without delay. */

@@ -4,11 +4,11 @@
  */
 import type { KvOperation } from '../../kv/command.ts';
 import type { EtcdError } from '../../kv/errors.ts';
-import type { OperationResult } from '../../kv/execute.ts';
+import type { KvOperationResult } from '../../kv/execute.ts';
 import { isConditionalPut } from '../../kv/transaction.ts';
 import type { ApiCaller } from './caller.ts';
 import { runStepsDeferred } from './later-steps.ts';
-import type { ClientCall, NodePort } from './port.ts';
+import type { ClientCall, ClientApiBackend } from './port.ts';
 
 interface ProposingCall {
   readonly caller: Pick<ApiCaller, 'user' | 'author' | 'isPatient'>;
@@ -17,16 +17,16 @@ interface ProposingCall {
   readonly counted: ClientCall | undefined;
 }
 
-/** Like `NodePort.propose`. Throws GrpcError for an invalid token. */
+/** Like `ClientApiBackend.propose`. Throws GrpcError for an invalid token. */
 export function authorizeAndPropose(
-  port: NodePort,
+  port: ClientApiBackend,
   operation: KvOperation,
   { caller, timeoutMs, counted }: ProposingCall,
-): Promise<OperationResult> {
-  const propose = (user: string | undefined): Promise<OperationResult> => {
+): Promise<KvOperationResult> {
+  const propose = (user: string | undefined): Promise<KvOperationResult> => {
     const by = { user, author: caller.author(), isPatient: caller.isPatient, call: counted };
     if (operation.kind !== 'txn' || isConditionalPut(operation.request)) return port.propose(operation, timeoutMs, by);
-    const afterCheck = (refusal: EtcdError | null): Promise<OperationResult> =>
+    const afterCheck = (refusal: EtcdError | null): Promise<KvOperationResult> =>
       refusal ? Promise.resolve({ kind: 'error', error: refusal }) : port.propose(operation, timeoutMs, by);
     const checked = runStepsDeferred(port.machine.checkWork(operation.request));
     return checked instanceof Promise ? checked.then(afterCheck) : afterCheck(checked);
@@ -42,6 +42,6 @@ export function authorizeAndPropose(
   });
 }
 
-function denialOf({ machine }: NodePort, operation: KvOperation, user: string) {
+function denialOf({ machine }: ClientApiBackend, operation: KvOperation, user: string) {
   return machine.admin.denial(user, (rights) => rights.mayExecute(operation));
 }

@@ -1,5 +1,5 @@
 /** Makes the answer to a Range, or to a transaction that only reads: whole if it is small, and otherwise in chunks. */
-import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { encodeProtobufMessage } from '../../shared/basics/encode-message.ts';
 import { KeyValue } from '../../shared/contract/etcd/kv.ts';
 import {
   type RangeRequest,
@@ -11,20 +11,20 @@ import {
 } from '../../shared/contract/etcd/rpc.ts';
 import { etcdErrors, grpcCode } from '../../kv/errors.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
-import { pairsBytes, keyValuesOf, revisionHeader } from '../../kv/range.ts';
-import type { RangeRead, ReadResult, ReadTransaction, ReadSteps } from '../../kv/reading.ts';
+import { keyValuesBytes, keyValuesOf, revisionHeader } from '../../kv/range.ts';
+import type { RangeRead, KvReadResult, ReadTransaction, KvReadSteps } from '../../kv/reading.ts';
 import { KEYS_PER_WORK_STEP, type WorkSteps } from '../../kv/steps.ts';
 import type { VersionRef } from '../../kv/versions.ts';
-import { throwEtcdError, type ResponseHeaders } from './calls.ts';
+import { throwEtcdError, type EtcdResponseHeaders } from './calls.ts';
 import type { GrpcResponse, GrpcCall } from './grpc-server.ts';
-import { BULK_WRITE_BYTES } from './http2/output-memory.ts';
+import { HTTP2_BULK_WRITE_BYTES } from './http2/output-memory.ts';
 import { runStepsDeferred } from './later-steps.ts';
 import { ChunkedResponse } from './chunked-response.ts';
-import { protobufFieldHeader, PairEncoder } from '../../kv/pair-encoding.ts';
+import { protobufFieldHeader, KeyValueEncoder } from '../../kv/pair-encoding.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 
 /** A chunk ends with the pair that fills it to this size. It should then still fit into one write to the socket. */
-const CHUNK_BYTES = BULK_WRITE_BYTES - 16 * 1024;
+const CHUNK_BYTES = HTTP2_BULK_WRITE_BYTES - 16 * 1024;
 /** A smaller answer is built at once. */
 const LONG_BYTES = 128 * 1024;
 /** Pairs measured per step. Measuring a pair takes several times as long as finding it. */
@@ -41,37 +41,37 @@ const RESPONSE_BYTES = 64;
 const RESPONSES = 3;
 const OP = { range: 1, txn: 4 };
 
-interface ReadParts {
+interface ReadDeps {
   readonly machine: KeyValueMachine;
-  readonly headers: ResponseHeaders;
+  readonly headers: EtcdResponseHeaders;
   readonly call: Pick<GrpcCall, 'keepAnswer' | 'counted'>;
 }
 
 /** Like `answerTransaction`, throws or rejects with GrpcError. */
-export function answerRange(parts: ReadParts, request: RangeRequest): GrpcResponse | Promise<GrpcResponse> {
+export function answerRange(deps: ReadDeps, request: RangeRequest): GrpcResponse | Promise<GrpcResponse> {
   if (request.rangeEnd.length > 0)
     return runStepsDeferred(
-      answerInSteps(parts, (reading) => reading.range(request)),
-      parts.call.counted.who,
+      answerInSteps(deps, (reading) => reading.range(request)),
+      deps.call.counted.who,
     );
   // Most reads ask for one key, and need neither steps nor a view of the store.
-  const result = parts.machine.range(request);
+  const result = deps.machine.range(request);
   if (result.kind === 'error') throwEtcdError(result.error);
-  if (result.response.count === 0n) parts.call.counted.note('emptyReads');
-  if (!parts.call.keepAnswer(pairsBytes(result.response.kvs))) throwEtcdError(etcdErrors.tooManyRequests);
-  return encodeMessage(RangeResponse, parts.headers.complete(result.response));
+  if (result.response.count === 0n) deps.call.counted.note('emptyReads');
+  if (!deps.call.keepAnswer(keyValuesBytes(result.response.kvs))) throwEtcdError(etcdErrors.tooManyRequests);
+  return encodeProtobufMessage(RangeResponse, deps.headers.complete(result.response));
 }
 
-export function answerTransaction(parts: ReadParts, request: TxnRequest): GrpcResponse | Promise<GrpcResponse> {
+export function answerTransaction(deps: ReadDeps, request: TxnRequest): GrpcResponse | Promise<GrpcResponse> {
   return runStepsDeferred(
-    answerInSteps(parts, (reading) => reading.transaction(request)),
-    parts.call.counted.who,
+    answerInSteps(deps, (reading) => reading.transaction(request)),
+    deps.call.counted.who,
   );
 }
 
 function* answerInSteps(
-  { machine, headers, call }: ReadParts,
-  begin: (reading: ReadTransaction) => ReadSteps,
+  { machine, headers, call }: ReadDeps,
+  begin: (reading: ReadTransaction) => KvReadSteps,
 ): WorkSteps<GrpcResponse> {
   // This also ends the read when the client has left.
   const keep = (bytes: number) => void (call.keepAnswer(bytes) || throwEtcdError(etcdErrors.tooManyRequests));
@@ -113,7 +113,7 @@ class AnswerWriter {
   }
 
   /** Splits the pairs into chunks. */
-  *measure(read: ReadResult): WorkSteps<void> {
+  *measure(read: KvReadResult): WorkSteps<void> {
     this.#keep(RESPONSE_BYTES);
     if (read.kind === 'txn') {
       for (const one of read.reads) yield* this.measure(one);
@@ -134,7 +134,7 @@ class AnswerWriter {
     this.#chunks.set(read, chunks);
   }
 
-  answer(read: ReadResult, header: ResponseHeader, owner: KeyedClient): GrpcResponse {
+  answer(read: KvReadResult, header: ResponseHeader, owner: KeyedClient): GrpcResponse {
     if (this.#pairsBytes < LONG_BYTES) {
       this.#keep(this.#pairsBytes);
       return encoded(this.#response(read, header, true));
@@ -166,7 +166,7 @@ class AnswerWriter {
   }
 
   /** Without `isWhole`, the pairs and the nested responses are left out. */
-  #response(read: ReadResult, header: ResponseHeader, isWhole: boolean): Response {
+  #response(read: KvReadResult, header: ResponseHeader, isWhole: boolean): Response {
     if (read.kind === 'range') {
       const kvs = isWhole ? keyValuesOf(this.#reading.versions, read.refs, read.keysOnly) : [];
       return { $case: 'responseRange', value: { header, kvs, more: read.more, count: BigInt(read.count) } };
@@ -178,12 +178,12 @@ class AnswerWriter {
   }
 
   /** As in etcd, a nested transaction has no revision. */
-  #nestedHeader({ kind }: ReadResult): ResponseHeader {
+  #nestedHeader({ kind }: KvReadResult): ResponseHeader {
     return revisionHeader(kind === 'range' ? this.#reading.revision : 0);
   }
 
   /** Encodes the repeated field after all other fields, which is valid because protobuf allows any field order. */
-  #protobufParts(read: ReadResult, header: ResponseHeader): (Buffer | Chunk)[] {
+  #protobufParts(read: KvReadResult, header: ResponseHeader): (Buffer | Chunk)[] {
     const rest = Buffer.from(encoded(this.#response(read, header, false)));
     if (read.kind === 'range') return [rest, ...(this.#chunks.get(read) ?? [])];
     const nested = read.reads.flatMap((one) => {
@@ -203,7 +203,7 @@ class AnswerWriter {
         : part;
   }
 
-  *#json(read: ReadResult, header: ResponseHeader): Generator<Buffer, void> {
+  *#json(read: KvReadResult, header: ResponseHeader): Generator<Buffer, void> {
     const { $case, value } = this.#response(read, header, false);
     const rest = JSON.stringify($case === 'responseRange' ? RangeResponse.toJSON(value) : TxnResponse.toJSON(value));
     const items = read.kind === 'range' ? (this.#chunks.get(read) ?? []) : read.reads;
@@ -226,15 +226,17 @@ class AnswerWriter {
     return JSON.stringify(pairs.map((pair) => KeyValue.toJSON(pair))).slice(1, -1);
   }
 
-  #encoderOf({ keysOnly }: RangeRead): PairEncoder {
-    return new PairEncoder(this.#reading.versions, keysOnly);
+  #encoderOf({ keysOnly }: RangeRead): KeyValueEncoder {
+    return new KeyValueEncoder(this.#reading.versions, keysOnly);
   }
 }
 
 type Response = Extract<ResponseOp['response'], { $case: 'responseRange' | 'responseTxn' }>;
 
 function encoded({ $case, value }: Response): Uint8Array {
-  return $case === 'responseRange' ? encodeMessage(RangeResponse, value) : encodeMessage(TxnResponse, value);
+  return $case === 'responseRange'
+    ? encodeProtobufMessage(RangeResponse, value)
+    : encodeProtobufMessage(TxnResponse, value);
 }
 
 function lengthOf(parts: readonly { readonly length: number }[]): number {

@@ -4,19 +4,19 @@
  */
 
 /** A `surplus` renewal is dropped if another renewal of its lease is waiting on the same stream, and delayed otherwise. */
-export type RenewalPriority = 'immediate' | 'delayed' | 'surplus';
+export type LeaseRenewalPriority = 'immediate' | 'delayed' | 'surplus';
 
 const PERIOD_MS = 500;
 /** Repeated renewals per client and period. */
 const MAX_IMMEDIATE = 32;
 const MAX_DELAYED = 2048;
 
-export class RenewalPace {
+export class LeaseRenewalPacer {
   readonly #clients = new Map<string, { readonly leases: Set<bigint>; repeats: number }>();
   #endsAtMs = -Infinity;
 
   /** Counts one renewal. */
-  next(clientKey: string, lease: bigint, nowMs: number): RenewalPriority {
+  next(clientKey: string, lease: bigint, nowMs: number): LeaseRenewalPriority {
     if (nowMs >= this.#endsAtMs) {
       this.#clients.clear();
       this.#endsAtMs = nowMs + PERIOD_MS;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { FairQueue } from './fair-queue.ts';
-import { MAX_LANE_SEATS, RequestLane } from './request-lane.ts';
+import { MAX_LIMITER_SEATS, ConcurrencyLimiter } from './request-lane.ts';
 
 const client = (certificate: string, address = '10.0.0.1') => ({
   key: `${certificate} ${address}`,
@@ -13,7 +13,7 @@ function simulate(callers: readonly Who[], { perMs = 10, idleMs = 1, isContended
   let nowMs = 0;
   const slices: (() => void)[] = [];
   const running: { readonly dueMs: number; readonly finish: () => void }[] = [];
-  const lane = new RequestLane({
+  const lane = new ConcurrencyLimiter({
     minSeats: 8,
     minSeatsPerMs: 0,
     targetMs: () => idleMs + 4,
@@ -71,7 +71,7 @@ test('light clients that fill the lane do not starve those in the queue', () => 
 
 test("a burst of short requests does not wait for another client's long ones", () => {
   const slices: (() => void)[] = [];
-  const lane = new RequestLane({
+  const lane = new ConcurrencyLimiter({
     minSeats: 8,
     minSeatsPerMs: 0,
     targetMs: () => -1,
@@ -105,7 +105,7 @@ test('a client that is alone is limited only by the reserve', () => {
       many(5000, () => quiet),
       { isContended: false },
     ).running,
-  ).toHaveLength(MAX_LANE_SEATS);
+  ).toHaveLength(MAX_LIMITER_SEATS);
 });
 
 test('the queue serves applications in turn, and the addresses of each in turn', () => {

@@ -6,13 +6,13 @@
  * loop. While clients compete, the limit shrinks until those queues are short. The backlog then waits here, where a
  * light client passes it.
  */
-import { applicationOf } from '../../shared/contract/clients/client-calls.ts';
+import { applicationNameOf } from '../../shared/contract/clients/client-calls.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 import { FairQueue } from './fair-queue.ts';
-import type { WriteWindow } from './write-window.ts';
+import type { InFlightWriteWindow } from './write-window.ts';
 
 /** Three quarters of what the core accepts. The rest is left to lease renewals and consoles. */
-export const MAX_LANE_SEATS = 3072;
+export const MAX_LIMITER_SEATS = 3072;
 const SEAT_BYTES = 16 * 1024;
 /** `minSeatsPerMs` applies to requests of up to this size. */
 const MIN_RATE_BYTES = 512;
@@ -22,9 +22,9 @@ const GROW = 1.2;
 const LIGHT_SEATS = 2;
 
 const seatsOf = (bytes: number) => 1 + Math.floor(bytes / SEAT_BYTES);
-const isSmall = ({ bytes }: LaneRequest) => bytes < SEAT_BYTES;
+const isSmall = ({ bytes }: ConcurrencyLimiterRequest) => bytes < SEAT_BYTES;
 
-export interface LaneOptions {
+export interface ConcurrencyLimiterOptions {
   readonly minSeats: number;
   /**
    * The limit always allows this rate of small requests, so that a slow disk is not mistaken for overload. The same rate
@@ -32,7 +32,7 @@ export interface LaneOptions {
    */
   readonly minSeatsPerMs: number;
   /** Limits the bytes being written, even for a sole client. Only small requests of light clients bypass this window. */
-  readonly window?: WriteWindow;
+  readonly window?: InFlightWriteWindow;
   /** The limit shrinks if even the fastest request of a round takes longer. */
   readonly targetMs: () => number;
   readonly isContended: (nowMs: number) => boolean;
@@ -44,7 +44,7 @@ export interface LaneOptions {
 /** Frees a request's seats. `isWritten`: its bytes went through the log. */
 export type ReleaseSeats = (isWritten?: boolean) => void;
 
-export interface LaneRequest {
+export interface ConcurrencyLimiterRequest {
   readonly who: KeyedClient;
   readonly bytes: number;
   /** Must not throw, and must call `release` once. */
@@ -53,15 +53,15 @@ export interface LaneRequest {
   readonly expires?: (latencyMs: number) => boolean;
 }
 
-export class RequestLane {
+export class ConcurrencyLimiter {
   /** The limit for a client that is alone. */
-  maxSeats = MAX_LANE_SEATS;
+  maxSeats = MAX_LIMITER_SEATS;
   /** Set by every request. The owner may reset it. */
   isInUse = false;
   /** The latencies of the last two rounds since the queue formed. A single slow round may be a stall that has ended. */
   #latenciesMs: [number, number] = [0, 0];
-  readonly #options: LaneOptions;
-  readonly #queue = new FairQueue<LaneRequest>();
+  readonly #options: ConcurrencyLimiterOptions;
+  readonly #queue = new FairQueue<ConcurrencyLimiterRequest>();
   readonly #seatsOfClients = new Map<string, number>();
   readonly #seatsOfApplications = new Map<string, number>();
   #seats = 0;
@@ -72,7 +72,7 @@ export class RequestLane {
   /** The limit on seats while clients compete. */
   #limit: number;
   #finished: {
-    readonly request: LaneRequest;
+    readonly request: ConcurrencyLimiterRequest;
     readonly startedAtMs: number;
     readonly isBypass: boolean;
     readonly isWritten: boolean;
@@ -81,7 +81,7 @@ export class RequestLane {
   /** A round ends when a request that started in it has finished. */
   #round = { beganAtMs: 0, fastestMs: Infinity };
 
-  constructor(options: LaneOptions) {
+  constructor(options: ConcurrencyLimiterOptions) {
     this.#options = options;
     this.#limit = options.minSeats;
   }
@@ -106,7 +106,7 @@ export class RequestLane {
     if (this.#queue.size > 0) this.#scheduleSlice();
   }
 
-  submit(request: LaneRequest): void {
+  submit(request: ConcurrencyLimiterRequest): void {
     const nowMs = this.#options.nowMs();
     const hasRoom = this.#queue.size === 0 && this.#seats < this.#limit && this.#hasWindow(nowMs);
     if (hasRoom || (this.#mayBypass(request, nowMs) && !this.#queue.has(request.who)))
@@ -125,7 +125,7 @@ export class RequestLane {
     return this.#options.window?.hasRoom(nowMs) ?? true;
   }
 
-  #mayBypass(request: LaneRequest, nowMs: number): boolean {
+  #mayBypass(request: ConcurrencyLimiterRequest, nowMs: number): boolean {
     return this.#isLight(request.who) && (isSmall(request) || this.#hasWindow(nowMs));
   }
 
@@ -133,11 +133,11 @@ export class RequestLane {
   #isLight(who: KeyedClient): boolean {
     return (
       (this.#seatsOfClients.get(who.key) ?? 0) < LIGHT_SEATS &&
-      (this.#seatsOfApplications.get(applicationOf(who.client)) ?? 0) < this.#limit + this.#options.minSeats
+      (this.#seatsOfApplications.get(applicationNameOf(who.client)) ?? 0) < this.#limit + this.#options.minSeats
     );
   }
 
-  #start(request: LaneRequest, startedAtMs: number, isBypass: boolean): void {
+  #start(request: ConcurrencyLimiterRequest, startedAtMs: number, isBypass: boolean): void {
     const seats = seatsOf(request.bytes);
     if (isBypass) this.#bypassSeats += seats;
     if (!isBypass || !isSmall(request)) this.#options.window?.take(request.bytes);
@@ -153,7 +153,7 @@ export class RequestLane {
   #charge({ key, client }: KeyedClient, seats: number): void {
     this.#seats += seats;
     add(this.#seatsOfClients, key, seats);
-    add(this.#seatsOfApplications, applicationOf(client), seats);
+    add(this.#seatsOfApplications, applicationNameOf(client), seats);
   }
 
   #scheduleSlice(): void {
@@ -208,7 +208,7 @@ export class RequestLane {
     this.#latenciesMs = [this.#latenciesMs[1], fastestMs];
     const factor = fastestMs > targetMs() ? SHRINK : this.#queue.size > 0 ? GROW : 1;
     const floor = (minSeatsPerMs * fastestMs) / Math.max(1, this.#bytesPerRequest / MIN_RATE_BYTES);
-    this.#limit = Math.min(MAX_LANE_SEATS, Math.max(minSeats, floor, this.#limit * factor));
+    this.#limit = Math.min(MAX_LIMITER_SEATS, Math.max(minSeats, floor, this.#limit * factor));
     this.#round = { beganAtMs: nowMs, fastestMs: Infinity };
   }
 }

@@ -1,6 +1,9 @@
 import { expect, test, vi } from 'vitest';
-import { revokeClientLeasesCall, type RevokeClientLeases } from '../../shared/contract/clients/console-writes.ts';
-import { authorText } from '../../shared/contract/clients/stamp.ts';
+import {
+  revokeClientLeasesCall,
+  type RevokeClientLeasesRequest,
+} from '../../shared/contract/clients/console-writes.ts';
+import { encodeAuthor } from '../../shared/contract/clients/stamp.ts';
 import { decodeCommand, type KvOperation } from '../../kv/command.ts';
 import { etcdErrors } from '../../kv/errors.ts';
 import { callOf, LoneNode, put, settle } from '../clients/port-under-test.ts';
@@ -8,7 +11,7 @@ import { NodeUnavailableError } from './port.ts';
 import { revokeClientLeasesMethod } from './revoke-granted.ts';
 
 function grant(ID: bigint, certificate = 'batch'): KvOperation {
-  const grantor = authorText({ address: '10.0.0.7', certificate, user: null });
+  const grantor = encodeAuthor({ address: '10.0.0.7', certificate, user: null });
   return { kind: 'leaseGrant', request: { ID, TTL: 60n }, grantor };
 }
 
@@ -18,7 +21,7 @@ async function previewed() {
   for (const write of [grant(1n), grant(3n, 'other'), put('shown', '', 1n), grant(2n)]) await node.write(write);
   const { appliedUpTo: grantedUpTo, revision: attachedUpTo } = node.machine;
   const [, method] = revokeClientLeasesMethod(node.port);
-  const revoke = async (changed: Partial<RevokeClientLeases> = {}, call = callOf()) => {
+  const revoke = async (changed: Partial<RevokeClientLeasesRequest> = {}, call = callOf()) => {
     const request = { by: 'batch', generation: 1, grantedUpTo, attachedUpTo, total: 2, unattributed: 0, ...changed };
     const answer = (await method(Buffer.from(JSON.stringify(request)), call)) as Buffer;
     return revokeClientLeasesCall.answer.parse(JSON.parse(answer.toString()));
@@ -68,7 +71,7 @@ test.for<[string, KvOperation[], bigint[]]>([
   expect(left()).toEqual(expected);
 });
 
-test.for<[string, Partial<RevokeClientLeases>]>([
+test.for<[string, Partial<RevokeClientLeasesRequest>]>([
   ['of another generation', { generation: 2 }],
   ['that showed fewer leases', { total: 1 }],
 ])('revokes nothing after a preview %s', async ([, changed]) => {

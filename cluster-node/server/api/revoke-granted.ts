@@ -2,22 +2,22 @@
 import {
   revokeClientLeasesCall,
   type RevokedLeases,
-  type RevokeClientLeases,
+  type RevokeClientLeasesRequest,
 } from '../../shared/contract/clients/console-writes.ts';
 import type { KvOperation } from '../../kv/command.ts';
 import { etcdErrors } from '../../kv/errors.ts';
-import type { HeldLease } from '../../kv/leases.ts';
+import type { LeaseTableEntry } from '../../kv/leases.ts';
 import type { WorkSteps } from '../../kv/steps.ts';
 import { decodeRequest, rethrowAsGrpcError, throwEtcdError } from './calls.ts';
 import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
-import { grantorsNamed, leaseCountOf, LEASES_PER_STEP } from './inspection/grantors.ts';
+import { grantorsNamed, leaseCountOf, LEASES_PER_INSPECTION_STEP } from './inspection/grantors.ts';
 import { runTimeSliced } from './inspection/inspection-service.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 
 /** Leases and their keys in one entry. Other clients' writes wait while it is applied. */
 const MAX_BATCH = 4096;
 
-export function revokeClientLeasesMethod(port: NodePort): [string, UnaryMethod] {
+export function revokeClientLeasesMethod(port: ClientApiBackend): [string, UnaryMethod] {
   const decode = (bytes: Uint8Array) => revokeClientLeasesCall.request.parse(JSON.parse(Buffer.from(bytes).toString()));
   const method: UnaryMethod = async (bytes, call) => {
     call.counted.isWrite = true;
@@ -42,24 +42,26 @@ export function revokeClientLeasesMethod(port: NodePort): [string, UnaryMethod] 
   return [revokeClientLeasesCall.path, method];
 }
 
-function leasesGrantedBy(port: NodePort, by: string): number {
+function leasesGrantedBy(port: ClientApiBackend, by: string): number {
   return [...grantorsNamed(port, by).keys()].reduce((sum, one) => sum + leaseCountOf(port, one), 0);
 }
 
-export const hasNewKeys = (
-  lease: Readonly<HeldLease>,
-  { attachedUpTo = Infinity }: Pick<RevokeClientLeases, 'attachedUpTo'>,
+export const hasNewlyAttachedKeys = (
+  lease: Readonly<LeaseTableEntry>,
+  { attachedUpTo = Infinity }: Pick<RevokeClientLeasesRequest, 'attachedUpTo'>,
 ) => lease.keys.size > 0 && lease.attachedUpTo > attachedUpTo;
 
 /** Checks the batch again in a reserved slot: until then, clients can attach keys, renew a lease or reuse its ID. */
 async function revoke(
-  port: NodePort,
-  order: RevokeClientLeases & { readonly batch: readonly Readonly<HeldLease>[] },
+  port: ClientApiBackend,
+  order: RevokeClientLeasesRequest & { readonly batch: readonly Readonly<LeaseTableEntry>[] },
   { caller, timeoutMs, counted }: GrpcCall,
 ): Promise<number> {
   let covered = order.batch;
   const narrow = (): KvOperation => {
-    covered = covered.filter((lease) => port.machine.leases.get(lease.id) === lease && !hasNewKeys(lease, order));
+    covered = covered.filter(
+      (lease) => port.machine.leases.get(lease.id) === lease && !hasNewlyAttachedKeys(lease, order),
+    );
     return { kind: 'leaseEnd', request: covered };
   };
   const by = { user: caller.user(), author: caller.author(), isPatient: caller.isPatient, call: counted, narrow };
@@ -68,20 +70,20 @@ async function revoke(
 }
 
 function* nextBatch(
-  port: NodePort,
-  request: RevokeClientLeases,
-): WorkSteps<{ batch: HeldLease[]; matching: number; spared: number }> {
+  port: ClientApiBackend,
+  request: RevokeClientLeasesRequest,
+): WorkSteps<{ batch: LeaseTableEntry[]; matching: number; spared: number }> {
   const grantors = grantorsNamed(port, request.by);
   // Counting every match for every batch takes quadratic time, so it is done only if there can be too many.
   const mustCountAll = request.unattributed !== 0 && leasesGrantedBy(port, request.by) > request.total;
-  const batch: HeldLease[] = [];
+  const batch: LeaseTableEntry[] = [];
   let [size, visited, matching, spared] = [0, 0, 0, 0];
   for (const lease of port.machine.leases.all()) {
     if (lease.grantedAt > request.grantedUpTo || (size >= MAX_BATCH && !mustCountAll)) break;
-    if (++visited % LEASES_PER_STEP === 0) yield;
+    if (++visited % LEASES_PER_INSPECTION_STEP === 0) yield;
     if (!grantors.has(lease.grantor.author)) continue;
     matching++;
-    if (hasNewKeys(lease, request)) spared++;
+    if (hasNewlyAttachedKeys(lease, request)) spared++;
     else if (size < MAX_BATCH) {
       batch.push(lease);
       size += 1 + lease.keys.size;

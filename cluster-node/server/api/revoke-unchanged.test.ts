@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { type RevokeIfUnchanged, revokeIfUnchangedCall } from '../../shared/contract/clients/console-writes.ts';
+import { type RevokeIfUnchangedRequest, revokeIfUnchangedCall } from '../../shared/contract/clients/console-writes.ts';
 import { decodeCommand } from '../../kv/command.ts';
 import { etcdErrors } from '../../kv/errors.ts';
 import { callOf, LoneNode, put, settle } from '../clients/port-under-test.ts';
@@ -13,7 +13,7 @@ async function previewed() {
   await node.write(put('shown', '', 1n));
   const preview = { lease: '0000000000000001', generation: 1, attachedUpTo: node.machine.revision, mayForward: false };
   const [, method] = revokeIfUnchangedMethod(node.port);
-  const revoke = async (changed: Partial<RevokeIfUnchanged> = {}, call = callOf()) => {
+  const revoke = async (changed: Partial<RevokeIfUnchangedRequest> = {}, call = callOf()) => {
     const answer = (await method(Buffer.from(JSON.stringify({ ...preview, ...changed })), call)) as Buffer;
     return revokeIfUnchangedCall.answer.parse(JSON.parse(answer.toString())).revision;
   };

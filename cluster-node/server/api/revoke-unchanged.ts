@@ -5,13 +5,13 @@ import type { KvOperation } from '../../kv/command.ts';
 import { etcdErrors } from '../../kv/errors.ts';
 import { decodeRequest, rethrowAsGrpcError, throwEtcdError } from './calls.ts';
 import type { UnaryMethod } from './grpc-server.ts';
-import type { NodePort } from './port.ts';
-import { hasNewKeys } from './revoke-granted.ts';
+import type { ClientApiBackend } from './port.ts';
+import { hasNewlyAttachedKeys } from './revoke-granted.ts';
 
 /** A reserved slot must be filled. */
 const NO_CHANGE: KvOperation = { kind: 'leaseEnd', request: [] };
 
-export function revokeIfUnchangedMethod(port: NodePort): [string, UnaryMethod] {
+export function revokeIfUnchangedMethod(port: ClientApiBackend): [string, UnaryMethod] {
   const decode = (bytes: Uint8Array) => revokeIfUnchangedCall.request.parse(JSON.parse(Buffer.from(bytes).toString()));
   const answer = (revision: number | null) => Buffer.from(JSON.stringify({ revision }));
   const method: UnaryMethod = async (bytes, { caller, counted, timeoutMs }) => {
@@ -20,7 +20,7 @@ export function revokeIfUnchangedMethod(port: NodePort): [string, UnaryMethod] {
     const id = parseLeaseId(request.lease);
     const mustStay = () => {
       const lease = port.machine.leases.get(id);
-      return request.generation !== port.generation || (lease !== undefined && hasNewKeys(lease, request));
+      return request.generation !== port.generation || (lease !== undefined && hasNewlyAttachedKeys(lease, request));
     };
     await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
     if (mustStay()) return answer(null);

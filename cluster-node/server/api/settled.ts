@@ -1,10 +1,13 @@
 /** Lets a call wait for the end of a long entry, for no longer than its client waits. */
 import { etcdErrors } from '../../kv/errors.ts';
 import { throwEtcdError } from './calls.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 
 /** Resolves when no entry is partly executed. Rejects with GrpcError. */
-export async function waitUntilApplied({ machine }: Pick<NodePort, 'machine'>, timeoutMs: number): Promise<void> {
+export async function waitUntilApplied(
+  { machine }: Pick<ClientApiBackend, 'machine'>,
+  timeoutMs: number,
+): Promise<void> {
   if (machine.isSettled) return;
   const late = Promise.withResolvers<void>();
   const timer = setTimeout(late.resolve, timeoutMs);

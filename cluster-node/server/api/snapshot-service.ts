@@ -4,20 +4,20 @@
  * of 512 bytes and followed by the SHA-256 of everything before.
  */
 import { createHash } from 'node:crypto';
-import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { encodeProtobufMessage } from '../../shared/basics/encode-message.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import {
   ETCD_SNAPSHOT_METHOD,
   LOCAL_SNAPSHOT_METHOD,
   SYNOD_SNAPSHOT_METHOD,
 } from '../../shared/contract/cluster/snapshot-preamble.ts';
-import { exportDatabase } from '../../kv/etcd-database/export.ts';
+import { exportEtcdDatabase } from '../../kv/etcd-database/export.ts';
 import { etcdErrors } from '../../kv/errors.ts';
 import { protobufFieldHeader } from '../../kv/pair-encoding.ts';
 import type { ApiCaller } from './caller.ts';
-import { rethrowAsGrpcError, throwEtcdError, ResponseHeaders } from './calls.ts';
-import type { ResponseSource, StreamingMethod } from './grpc-stream.ts';
-import type { NodePort, SnapshotSource } from './port.ts';
+import { rethrowAsGrpcError, throwEtcdError, EtcdResponseHeaders } from './calls.ts';
+import type { StreamingResponseSource, StreamingMethod } from './grpc-stream.ts';
+import type { ClientApiBackend, SnapshotSource } from './port.ts';
 import { waitUntilApplied } from './settled.ts';
 
 /** Maximum number of concurrent snapshots. Each holds memory until it has been read. */
@@ -29,10 +29,13 @@ const BLOB_FIELD = 3;
 const HEAD_ROOM = 128;
 const NOTHING = new Uint8Array(0);
 
-export function snapshotMethods(port: NodePort): [string, StreamingMethod][] {
-  const headers = new ResponseHeaders(port);
+export function snapshotMethods(port: ClientApiBackend): [string, StreamingMethod][] {
+  const headers = new EtcdResponseHeaders(port);
   let open = 0;
-  const send = async (barrier: () => Promise<void>, sourceOf: () => SnapshotSource): Promise<ResponseSource> => {
+  const send = async (
+    barrier: () => Promise<void>,
+    sourceOf: () => SnapshotSource,
+  ): Promise<StreamingResponseSource> => {
     if (open >= AT_ONCE) throwEtcdError(etcdErrors.tooManyRequests);
     open++;
     try {
@@ -64,10 +67,10 @@ export function snapshotMethods(port: NodePort): [string, StreamingMethod][] {
   ];
 }
 
-function databaseOf({ machine }: NodePort): SnapshotSource {
+function databaseOf({ machine }: ClientApiBackend): SnapshotSource {
   const content = machine.openContent();
   const { appliedUpTo: slot, revision } = machine;
-  return { slot, revision, bytes: exportDatabase(content), close: () => content.view.close() };
+  return { slot, revision, bytes: exportEtcdDatabase(content), close: () => content.view.close() };
 }
 
 /**
@@ -80,7 +83,7 @@ function* answersOf(chunks: Iterable<Uint8Array>, header: pb.ResponseHeader): Ge
   let memory = Buffer.alloc(HEAD_ROOM);
   let [heldBytes, totalBytes] = [0, 0];
   const heldAnswer = (remainingBytes: bigint) => {
-    const fields = encodeMessage(pb.SnapshotResponse, { header, remainingBytes, blob: NOTHING });
+    const fields = encodeProtobufMessage(pb.SnapshotResponse, { header, remainingBytes, blob: NOTHING });
     const head = Buffer.concat([fields, protobufFieldHeader(BLOB_FIELD, heldBytes)]);
     memory.set(head, HEAD_ROOM - head.length);
     return memory.subarray(HEAD_ROOM - head.length, HEAD_ROOM + heldBytes);
@@ -97,5 +100,5 @@ function* answersOf(chunks: Iterable<Uint8Array>, header: pb.ResponseHeader): Ge
   const zeros = new Uint8Array((ALIGNED_BYTES - (totalBytes % ALIGNED_BYTES)) % ALIGNED_BYTES);
   const blob = Buffer.concat([zeros, hash.update(zeros).digest()]);
   yield heldAnswer(BigInt(blob.length));
-  yield encodeMessage(pb.SnapshotResponse, { header, remainingBytes: 0n, blob });
+  yield encodeProtobufMessage(pb.SnapshotResponse, { header, remainingBytes: 0n, blob });
 }

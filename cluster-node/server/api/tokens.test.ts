@@ -7,7 +7,7 @@ import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { authErrors } from '../../kv/errors.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { createCallerResolver } from './caller.ts';
-import { tokenSlotOf, AuthTokens } from './tokens.ts';
+import { authTokenSlotOf, AuthTokens } from './tokens.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
@@ -105,5 +105,5 @@ test('logins share one write, and a token names the slot that a node needs to ju
   const { tokens } = startNode();
   const issued = await Promise.all([tokens.issue('ann', 'first'), tokens.issue('root', 'first')]);
   issued.push(await tokens.issue('ann', 'first'));
-  expect([machine.appliedUpTo, ...issued.map(tokenSlotOf)]).toEqual([1, 1, 1, 1]);
+  expect([machine.appliedUpTo, ...issued.map(authTokenSlotOf)]).toEqual([1, 1, 1, 1]);
 });

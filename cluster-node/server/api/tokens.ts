@@ -8,7 +8,7 @@
  */
 import { createPublicKey, generateKeyPairSync, type KeyObject, sign, verify } from 'node:crypto';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 
 /** Every node accepts a token for this long after the login. */
 const LIFE_MS = 24 * 3_600_000;
@@ -19,7 +19,7 @@ const PROPOSAL_MS = 7000;
 const TOKEN = /^(\d{1,16}\.(\d{1,16})\.([\w-]+)\.([\w-]{43}))\.([\w-]{86})$/;
 
 /** What a verified token says. */
-export interface TokenClaims {
+export interface AuthTokenClaims {
   readonly user: string;
   readonly passwordHash: string;
   readonly signer: string;
@@ -31,10 +31,10 @@ interface SigningKey {
   readonly privateKey: KeyObject;
 }
 
-type TokenPort = Pick<NodePort, 'clusterId' | 'machine' | 'propose'>;
+type TokenPort = Pick<ClientApiBackend, 'clusterId' | 'machine' | 'propose'>;
 
 /** The slot that a node must have applied to verify the token; 0 for a malformed token. */
-export function tokenSlotOf(token: string): Slot {
+export function authTokenSlotOf(token: string): Slot {
   return Number.parseInt(token, 10) || 0;
 }
 
@@ -42,7 +42,7 @@ export class AuthTokens {
   readonly #port: TokenPort;
   readonly #clock: () => number;
   /** Verifying a signature takes longer than answering a request. */
-  readonly #verified = new Map<string, TokenClaims>();
+  readonly #verified = new Map<string, AuthTokenClaims>();
   #key: SigningKey | null = null;
   #publishing: Promise<SigningKey> | null = null;
 
@@ -64,7 +64,7 @@ export class AuthTokens {
   }
 
   /** null: the token is not this cluster's, or has expired. Also check `holds`. */
-  read(token: string): TokenClaims | null {
+  read(token: string): AuthTokenClaims | null {
     const login = this.#verified.get(token) ?? this.#verify(token);
     const nowUnixMs = this.#clock();
     if (login === null || nowUnixMs > login.expiresAtUnixMs) return null;
@@ -73,12 +73,12 @@ export class AuthTokens {
   }
 
   /** False once the user is deleted, the password is changed, or authentication was disabled. */
-  holds({ user, passwordHash, signer }: TokenClaims): boolean {
+  holds({ user, passwordHash, signer }: AuthTokenClaims): boolean {
     const { auth } = this.#port.machine.admin;
     return auth.users.get(user)?.passwordHash === passwordHash && auth.hasSigner(signer);
   }
 
-  #verify(token: string): TokenClaims | null {
+  #verify(token: string): AuthTokenClaims | null {
     const [, claims = '', issued = '', name = '', signer = '', signature = ''] = TOKEN.exec(token) ?? [];
     const { auth } = this.#port.machine.admin;
     const user = Buffer.from(name, 'base64url').toString();

@@ -2,9 +2,9 @@
 import { supportsFeature, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { grpcCode } from '../../kv/errors.ts';
 import { throwEtcdError } from './calls.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 
-type Port = Pick<NodePort, 'members' | 'releaseOf'>;
+type Port = Pick<ClientApiBackend, 'members' | 'releaseOf'>;
 
 /** The members that run, or may run, a release before `needed`. */
 export function membersBeforeRelease(port: Port, needed: PeerRelease) {
@@ -19,7 +19,7 @@ export function membersBeforeRelease(port: Port, needed: PeerRelease) {
  * Throws GrpcError unless all members are known to run `needed` or a later release. `wasUsed`: the log already has such
  * an entry, so all members once ran that release, and a silent member need not be waited for.
  */
-export function refuseWhileUpgrading(port: NodePort, needed: PeerRelease, wasUsed = false): void {
+export function refuseWhileUpgrading(port: ClientApiBackend, needed: PeerRelease, wasUsed = false): void {
   const reasons = membersBeforeRelease(port, needed).flatMap(({ memberSlot, name }) => {
     if (port.releaseOf(memberSlot) !== null) return `${name} runs an older release of Synod`;
     return wasUsed ? [] : `the release of ${name} is unknown, because it has not responded`;

@@ -4,7 +4,7 @@
  * then gets all its new events in one response. The first event after a quiet time is sent at once.
  */
 import type { BidiStream } from './grpc-bidi.ts';
-import { type EncodedEvents, RESPONSE_OVERHEAD_BYTES } from './watch-events.ts';
+import { type EncodedWatchEvents, WATCH_RESPONSE_OVERHEAD_BYTES } from './watch-events.ts';
 
 /** From this many watchers of the same keys on one node, their events are gathered. */
 export const MIN_WATCHERS_TO_BATCH = 32;
@@ -20,7 +20,7 @@ export function shouldBatchEvents(eventsBytes: number, crowd: number): boolean {
   return crowd >= MIN_WATCHERS_TO_BATCH && eventsBytes < MAX_RESPONSE_BYTES;
 }
 
-export interface EventRecipient {
+export interface WatchEventRecipient {
   sendEvents(header: Uint8Array, events: Uint8Array): void;
 }
 
@@ -33,7 +33,7 @@ interface Held {
   bytes: number;
 }
 
-interface WatchEventBufferParts {
+interface WatchEventBufferDeps {
   readonly speaker: Pick<BidiStream, 'room' | 'unsentBytes' | 'hasRoomFor'>;
   readonly onRoundEnded: () => void;
 }
@@ -41,31 +41,31 @@ interface WatchEventBufferParts {
 export class WatchEventBuffer {
   /** The size of the events of all recipients. */
   bytes = 0;
-  readonly #parts: WatchEventBufferParts;
-  readonly #held = new Map<EventRecipient, Held>();
+  readonly #deps: WatchEventBufferDeps;
+  readonly #held = new Map<WatchEventRecipient, Held>();
   /** The recipients that this round has not served yet, in reverse order. */
-  #round: EventRecipient[] = [];
+  #round: WatchEventRecipient[] = [];
   #state: 'idle' | 'resting' | 'sending' | 'waitingForClient' = 'idle';
   #restMs = 0;
   /** Most recipients of a round get the same events as the previous recipient. */
   #joined: { readonly parts: readonly Uint8Array[]; readonly whole: Uint8Array } | null = null;
 
-  constructor(parts: WatchEventBufferParts) {
-    this.#parts = parts;
+  constructor(deps: WatchEventBufferDeps) {
+    this.#deps = deps;
   }
 
-  has(recipient: EventRecipient): boolean {
+  has(recipient: WatchEventRecipient): boolean {
     return this.#held.has(recipient);
   }
 
   /** `crowd`: how many watchers get these events. Returns false and holds nothing new if there is no room. */
-  hold(recipient: EventRecipient, { header, events }: EncodedEvents, crowd: number): boolean {
+  hold(recipient: WatchEventRecipient, { header, events }: EncodedWatchEvents, crowd: number): boolean {
     const earlier = this.#held.get(recipient);
     const isFull = (earlier?.bytes ?? 0) + events.length > MAX_RESPONSE_BYTES;
     if (isFull && !this.release(recipient)) return false;
     const held = earlier === undefined || isFull ? { header, events: [], bytes: 0 } : earlier;
-    const bytes = events.length + (held.bytes === 0 ? RESPONSE_OVERHEAD_BYTES : 0);
-    if (!this.#parts.speaker.room.take(bytes)) return false;
+    const bytes = events.length + (held.bytes === 0 ? WATCH_RESPONSE_OVERHEAD_BYTES : 0);
+    if (!this.#deps.speaker.room.take(bytes)) return false;
     if (held.bytes === 0) this.#held.set(recipient, held);
     held.header = header;
     held.events.push(events);
@@ -79,20 +79,20 @@ export class WatchEventBuffer {
   }
 
   /** Sends the recipient's events now. Returns false if there is no room for that. */
-  release(recipient: EventRecipient): boolean {
+  release(recipient: WatchEventRecipient): boolean {
     const held = this.#held.get(recipient);
     if (held === undefined) return true;
-    if (!this.#parts.speaker.hasRoomFor(1, held.bytes)) return false;
+    if (!this.#deps.speaker.hasRoomFor(1, held.bytes)) return false;
     this.drop(recipient);
     recipient.sendEvents(held.header, this.#join(held.events));
     return true;
   }
 
   /** For a recipient that has ended. */
-  drop(recipient: EventRecipient): void {
+  drop(recipient: WatchEventRecipient): void {
     const bytes = this.#held.get(recipient)?.bytes ?? 0;
     this.#held.delete(recipient);
-    this.#parts.speaker.room.give(bytes);
+    this.#deps.speaker.room.give(bytes);
     this.bytes -= bytes;
   }
 
@@ -112,17 +112,17 @@ export class WatchEventBuffer {
     this.#round = [...this.#held.keys()].reverse();
     if (this.#round.length > 0) return this.#send();
     this.#state = 'idle';
-    this.#parts.onRoundEnded();
+    this.#deps.onRoundEnded();
   };
 
   #send(): void {
     this.#state = 'sending';
-    while (this.#round.length > 0 && this.#parts.speaker.unsentBytes < QUEUED_BYTES)
+    while (this.#round.length > 0 && this.#deps.speaker.unsentBytes < QUEUED_BYTES)
       // A recipient without room waits for the next round.
-      this.release(this.#round.pop() as EventRecipient);
+      this.release(this.#round.pop() as WatchEventRecipient);
     this.#state = this.#round.length > 0 ? 'waitingForClient' : 'resting';
     if (this.#state !== 'resting') return;
     setTimeout(this.#beginRound, this.#restMs).unref();
-    this.#parts.onRoundEnded();
+    this.#deps.onRoundEnded();
   }
 }

@@ -2,14 +2,14 @@ import { expect, test } from 'vitest';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { ByteAccount, ByteBudget } from './byte-budget.ts';
 import type { BidiStream } from './grpc-bidi.ts';
-import { WatchRequests } from './watch-requests.ts';
+import { WatchRequestQueue } from './watch-requests.ts';
 
 /** Watch 1 exists, and every new watch is delayed until `admit`. */
 function stream() {
   const lastingRoom = new ByteAccount(new ByteBudget(10_000));
   const waiting: (() => void)[] = [];
   const handled: string[] = [];
-  const requests = new WatchRequests({
+  const requests = new WatchRequestQueue({
     speaker: { lastingRoom, isOpen: true } as BidiStream,
     delays: (_, create) => waiting.push(create) > 0,
     watchers: new Map([[1n, null]]),

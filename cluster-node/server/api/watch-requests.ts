@@ -14,23 +14,23 @@ const RESUMED_AT_ONCE = 100;
 
 export type WatchRequest = pb.WatchRequest['requestUnion'];
 
-interface WatchRequestsParts {
+interface WatchRequestsDeps {
   readonly speaker: BidiStream;
   readonly delays: RateLimitGate['delaysWatch'];
   readonly watchers: ReadonlyMap<bigint, unknown>;
   readonly handle: (request: WatchRequest) => void;
 }
 
-export class WatchRequests {
-  readonly #parts: WatchRequestsParts;
+export class WatchRequestQueue {
+  readonly #deps: WatchRequestsDeps;
   readonly #delayed: Uint8Array[] = [];
 
-  constructor(parts: WatchRequestsParts) {
-    this.#parts = parts;
+  constructor(deps: WatchRequestsDeps) {
+    this.#deps = deps;
   }
 
   receive(bytes: Uint8Array): void {
-    const { speaker, watchers, handle } = this.#parts;
+    const { speaker, watchers, handle } = this.#deps;
     const { requestUnion: request } = decodeRequest(pb.WatchRequest, bytes);
     const isRelease = request?.$case === 'cancelRequest' && watchers.has(request.value.watchId);
     if (isRelease || (this.#delayed.length === 0 && !this.#isDelayed(request))) return handle(request);
@@ -40,13 +40,13 @@ export class WatchRequests {
   }
 
   #isDelayed(request: WatchRequest): boolean {
-    const { delays, speaker } = this.#parts;
+    const { delays, speaker } = this.#deps;
     return request?.$case === 'createRequest' && delays(speaker.counted, () => this.#resume(true));
   }
 
   /** `isAdmitted`: the limit has already counted the first request. */
   #resume(isAdmitted: boolean): void {
-    const { speaker, handle } = this.#parts;
+    const { speaker, handle } = this.#deps;
     let handled = 0;
     try {
       for (const bytes of this.#delayed) {

@@ -15,7 +15,7 @@ import { WatchRegistry } from '../../kv/watches.ts';
 import { ByteAccount, ByteBudget } from './byte-budget.ts';
 import type { BidiHandler, BidiMethod, BidiStream } from './grpc-bidi.ts';
 import { MIN_WATCHERS_TO_BATCH } from './watch-event-buffer.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 import { watchMethods } from './watch-service.ts';
 
 const SEEDS = Number(process.env['SYNOD_WATCH_SEEDS'] ?? 4);
@@ -112,7 +112,7 @@ class Node {
     nowMs: () => this.#readings++,
     later: (delayMs, run) => void setTimeout(run, delayMs + 1),
   });
-  readonly watch = watchMethods(this as unknown as NodePort, PROGRESS_MS)[0]?.[1] as BidiMethod;
+  readonly watch = watchMethods(this as unknown as ClientApiBackend, PROGRESS_MS)[0]?.[1] as BidiMethod;
 
   apply({ log }: Model, entries: number): void {
     const { machine } = this;

@@ -2,25 +2,30 @@
  * etcdserverpb.Watch: many watchers on one stream, each with a number. Events come from this node's own state as slots
  * are applied, so a node that is cut off reports late, but never wrongly and never twice.
  */
-import { encodeMessage } from '../../shared/basics/encode-message.ts';
-import { isApiServerWatch } from '../../shared/contract/clients/kubernetes.ts';
+import { encodeProtobufMessage } from '../../shared/basics/encode-message.ts';
+import { isKubeApiServerWatch } from '../../shared/contract/clients/kubernetes.ts';
 import { Event_EventType as EventType } from '../../shared/contract/etcd/kv.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import type { PermissionCheck } from '../../kv/admin/rights.ts';
-import { type EtcdError, etcdErrors, grpcCode, statusText } from '../../kv/errors.ts';
+import { type EtcdError, etcdErrors, grpcCode, formatGrpcStatus } from '../../kv/errors.ts';
 import type { KeyChange } from '../../kv/key-change.ts';
 import { isOpenEndedRange, type KeyRange } from '../../kv/store.ts';
 import type { VersionStore } from '../../kv/versions.ts';
 import type { Watcher } from '../../kv/watches.ts';
 import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
-import { ResponseHeaders } from './calls.ts';
+import { EtcdResponseHeaders } from './calls.ts';
 import type { BidiHandler, BidiMethod, BidiStream } from './grpc-bidi.ts';
-import { WatchEventBuffer, shouldBatchEvents, type EventRecipient } from './watch-event-buffer.ts';
+import { WatchEventBuffer, shouldBatchEvents, type WatchEventRecipient } from './watch-event-buffer.ts';
 import type { RateLimitGate } from './limit-gate.ts';
-import { LockWaits } from './lock-waits.ts';
-import type { NodePort } from './port.ts';
-import { EventBatches, type EventOptions, emptyResponse, RESPONSE_OVERHEAD_BYTES } from './watch-events.ts';
-import { type WatchRequest, WatchRequests } from './watch-requests.ts';
+import { LockWaitTracker } from './lock-waits.ts';
+import type { ClientApiBackend } from './port.ts';
+import {
+  WatchEventBatchCache,
+  type WatchEventOptions,
+  emptyWatchResponse,
+  WATCH_RESPONSE_OVERHEAD_BYTES,
+} from './watch-events.ts';
+import { type WatchRequest, WatchRequestQueue } from './watch-requests.ts';
 
 /**
  * Beyond this, a client gets no more events until it has read the queued ones. The events that it missed are then read
@@ -40,13 +45,13 @@ const everythingFrom = new Uint8Array(1);
 
 /** `progressMs`: interval of progress notifications to idle watchers that request them. */
 export function watchMethods(
-  port: NodePort,
+  port: ClientApiBackend,
   progressMs: number,
   delays: RateLimitGate['delaysWatch'] = () => false,
 ): [string, BidiMethod][] {
-  const headers = new ResponseHeaders(port);
-  const batches = new EventBatches(headers);
-  const lockWaits = new LockWaits(port);
+  const headers = new EtcdResponseHeaders(port);
+  const batches = new WatchEventBatchCache(headers);
+  const lockWaits = new LockWaitTracker(port);
   return [
     [
       '/etcdserverpb.Watch/Watch',
@@ -55,32 +60,32 @@ export function watchMethods(
   ];
 }
 
-interface WatchStreamParts {
-  readonly port: NodePort;
-  readonly headers: ResponseHeaders;
-  readonly batches: EventBatches;
-  readonly lockWaits: LockWaits;
+interface WatchStreamDeps {
+  readonly port: ClientApiBackend;
+  readonly headers: EtcdResponseHeaders;
+  readonly batches: WatchEventBatchCache;
+  readonly lockWaits: LockWaitTracker;
   readonly speaker: BidiStream;
   readonly progressMs: number;
   readonly delays: RateLimitGate['delaysWatch'];
 }
 
-type StreamParts = WatchStreamParts & { readonly held: WatchEventBuffer };
+type StreamDeps = WatchStreamDeps & { readonly held: WatchEventBuffer };
 
 class WatchStream implements BidiHandler {
-  readonly #parts: StreamParts;
+  readonly #deps: StreamDeps;
   readonly #watchers = new Map<bigint, StreamWatcher>();
   readonly #progress: NodeJS.Timeout;
-  readonly #requests: WatchRequests;
+  readonly #requests: WatchRequestQueue;
   #nextId = 0n;
   #isProgressAskedFor = false;
   #isProgressDue = false;
 
-  constructor(parts: WatchStreamParts) {
-    const held = new WatchEventBuffer({ speaker: parts.speaker, onRoundEnded: () => this.#tellProgressSoon() });
-    this.#parts = { ...parts, held };
-    this.#requests = new WatchRequests({ ...parts, watchers: this.#watchers, handle: (one) => this.#handle(one) });
-    this.#progress = setInterval(() => this.#tellProgressOfEach(), parts.progressMs).unref();
+  constructor(deps: WatchStreamDeps) {
+    const held = new WatchEventBuffer({ speaker: deps.speaker, onRoundEnded: () => this.#tellProgressSoon() });
+    this.#deps = { ...deps, held };
+    this.#requests = new WatchRequestQueue({ ...deps, watchers: this.#watchers, handle: (one) => this.#handle(one) });
+    this.#progress = setInterval(() => this.#tellProgressOfEach(), deps.progressMs).unref();
   }
 
   onMessage(bytes: Uint8Array): void {
@@ -103,8 +108,8 @@ class WatchStream implements BidiHandler {
   }
 
   onDrained(): void {
-    this.#parts.held.onDrained();
-    this.#parts.port.watches.resume(this.#parts.speaker);
+    this.#deps.held.onDrained();
+    this.#deps.port.watches.resume(this.#deps.speaker);
   }
 
   /** A client that has finished sending may still be listening. */
@@ -113,25 +118,25 @@ class WatchStream implements BidiHandler {
   onClose(): void {
     clearInterval(this.#progress);
     for (const watcher of this.#watchers.values()) {
-      this.#parts.port.watches.remove(watcher);
-      this.#parts.held.drop(watcher);
+      this.#deps.port.watches.remove(watcher);
+      this.#deps.held.drop(watcher);
       watcher.endLockWait?.();
     }
-    this.#parts.speaker.counted.addWatches(-this.#watchers.size);
+    this.#deps.speaker.counted.addWatches(-this.#watchers.size);
     this.#watchers.clear();
   }
 
   #create(request: pb.WatchCreateRequest): void {
-    const { port, speaker } = this.#parts;
+    const { port, speaker } = this.#deps;
     const range = { key: request.key.length === 0 ? everythingFrom : request.key, rangeEnd: request.rangeEnd };
     const prefix = prefixOfKey(range.key);
     if (request.startRevision < 0n) return this.#refuse(prefix, etcdErrors.compacted);
     const denial = speaker.caller.denial((rights) => rights.mayRead(range));
-    if (denial !== null) return this.#refuse(prefix, denial, statusText(denial));
+    if (denial !== null) return this.#refuse(prefix, denial, formatGrpcStatus(denial));
     const flaw = this.#flawOf(request, range);
     if (flaw !== null) return this.#refuse(prefix, { code: grpcCode.invalidArgument, message: flaw });
     const watchId = request.watchId === 0n ? this.#freeId() : request.watchId;
-    const watcher = new StreamWatcher(this.#parts, {
+    const watcher = new StreamWatcher(this.#deps, {
       watchId,
       prefix,
       range: { key: new Uint8Array(range.key), rangeEnd: new Uint8Array(range.rangeEnd) },
@@ -148,8 +153,8 @@ class WatchStream implements BidiHandler {
     countRequest(speaker, prefix, null);
     this.#watchers.set(watchId, watcher);
     speaker.counted.addWatches(1);
-    if (isApiServerWatch(request)) speaker.counted.who.isKubernetes = true;
-    watcher.endLockWait = this.#parts.lockWaits.onWatch(speaker.counted.who, watcher.range);
+    if (isKubeApiServerWatch(request)) speaker.counted.who.isKubernetes = true;
+    watcher.endLockWait = this.#deps.lockWaits.onWatch(speaker.counted.who, watcher.range);
     this.#say({ watchId, created: true });
     // Sending the response may have exceeded the budget and ended the call.
     if (!this.#watchers.has(watchId)) return;
@@ -158,7 +163,7 @@ class WatchStream implements BidiHandler {
   }
 
   #refuse(prefix: string, error: EtcdError, cancelReason = error.message): void {
-    countRequest(this.#parts.speaker, prefix, error);
+    countRequest(this.#deps.speaker, prefix, error);
     this.#say({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
   }
 
@@ -179,7 +184,7 @@ class WatchStream implements BidiHandler {
   #cancel(watchId: bigint): void {
     const watcher = this.#watchers.get(watchId);
     if (watcher === undefined) return;
-    this.#parts.held.release(watcher);
+    this.#deps.held.release(watcher);
     this.#say({ watchId, canceled: true });
     this.#forget(watchId);
   }
@@ -189,12 +194,12 @@ class WatchStream implements BidiHandler {
     if (watcher === undefined) return;
     this.#watchers.delete(watchId);
     watcher.endLockWait?.();
-    this.#parts.speaker.counted.addWatches(-1);
-    this.#parts.port.watches.remove(watcher);
-    this.#parts.held.drop(watcher);
-    this.#parts.speaker.lastingRoom.give(watcher.keptBytes);
+    this.#deps.speaker.counted.addWatches(-1);
+    this.#deps.port.watches.remove(watcher);
+    this.#deps.held.drop(watcher);
+    this.#deps.speaker.lastingRoom.give(watcher.keptBytes);
     // This watcher's buffered events may have been all that kept the other watchers waiting.
-    this.#parts.port.watches.resume(this.#parts.speaker);
+    this.#deps.port.watches.resume(this.#deps.speaker);
     this.#tellProgressSoon();
   }
 
@@ -215,14 +220,14 @@ class WatchStream implements BidiHandler {
 
   #tellProgressOfEach(): void {
     // Notices would pile up for a client that does not read.
-    if (this.#parts.speaker.unsentBytes >= MAX_UNSENT_BYTES) return;
+    if (this.#deps.speaker.unsentBytes >= MAX_UNSENT_BYTES) return;
     for (const [watchId, watcher] of this.#watchers)
       if (watcher.takeIdleness() && watcher.isUpToDate) this.#say({ watchId });
   }
 
   #say(response: Partial<pb.WatchResponse>): void {
-    const { speaker, headers } = this.#parts;
-    speaker.say(encodeMessage(pb.WatchResponse, { ...emptyResponse, header: headers.now(), ...response }));
+    const { speaker, headers } = this.#deps;
+    speaker.say(encodeProtobufMessage(pb.WatchResponse, { ...emptyWatchResponse, header: headers.now(), ...response }));
   }
 }
 
@@ -234,7 +239,7 @@ function countRequest({ counted }: BidiStream, prefix: string, error: EtcdError 
 
 const allTypes = [EventType.PUT, EventType.DELETE];
 
-interface WatcherParts extends EventOptions {
+interface WatcherDeps extends WatchEventOptions {
   readonly watchId: bigint;
   readonly prefix: string;
   readonly range: KeyRange;
@@ -245,21 +250,21 @@ interface WatcherParts extends EventOptions {
   readonly onLost: () => void;
 }
 
-class StreamWatcher implements Watcher, EventRecipient {
+class StreamWatcher implements Watcher, WatchEventRecipient {
   endLockWait: (() => void) | null = null;
-  readonly #stream: StreamParts;
-  readonly #parts: WatcherParts;
+  readonly #stream: StreamDeps;
+  readonly #deps: WatcherDeps;
   readonly #encodedId: Uint8Array;
   #hasHeard = false;
 
-  constructor(stream: StreamParts, parts: WatcherParts) {
+  constructor(stream: StreamDeps, deps: WatcherDeps) {
     this.#stream = stream;
-    this.#parts = parts;
-    this.#encodedId = encodeMessage(pb.WatchResponse, { ...emptyResponse, watchId: parts.watchId });
+    this.#deps = deps;
+    this.#encodedId = encodeProtobufMessage(pb.WatchResponse, { ...emptyWatchResponse, watchId: deps.watchId });
   }
 
   get range(): KeyRange {
-    return this.#parts.range;
+    return this.#deps.range;
   }
 
   get stream(): BidiStream {
@@ -287,20 +292,20 @@ class StreamWatcher implements Watcher, EventRecipient {
   takeIdleness(): boolean {
     const isIdle = !this.#hasHeard;
     this.#hasHeard = false;
-    return isIdle && this.#parts.progressNotify;
+    return isIdle && this.#deps.progressNotify;
   }
 
   tell(changes: readonly KeyChange[], versions: VersionStore, crowd: number): boolean {
     if (this.#endIfDenied()) return false;
     const { speaker, batches, held } = this.#stream;
-    const batch = batches.of(changes, versions, this.#parts);
+    const batch = batches.of(changes, versions, this.#deps);
     if (batch.bytes > MAX_NEWS_BYTES) {
       this.onLost(null);
       return false;
     }
     // The event buffer charges the budget itself.
     const isHeld = shouldBatchEvents(batch.bytes, crowd);
-    if (!isHeld && !speaker.hasRoomFor(batch.responses, batch.bytes + batch.responses * RESPONSE_OVERHEAD_BYTES))
+    if (!isHeld && !speaker.hasRoomFor(batch.responses, batch.bytes + batch.responses * WATCH_RESPONSE_OVERHEAD_BYTES))
       return false;
     const { encoded } = batch;
     if (encoded[0] === undefined) return true;
@@ -326,39 +331,44 @@ class StreamWatcher implements Watcher, EventRecipient {
     const { port, speaker } = this.#stream;
     const { admin } = port.machine;
     if (!admin.auth.isEnabled) return false;
-    const { user } = this.#parts;
+    const { user } = this.#deps;
     const need: PermissionCheck = (rights) => rights.mayRead(this.range);
     const denial = user ? admin.denial(user, need) : speaker.caller.denial(need);
     if (denial === null) return false;
-    countRequest(speaker, this.#parts.prefix, denial);
-    this.#say({ canceled: true, cancelReason: statusText(denial) });
-    this.#parts.onLost();
+    countRequest(speaker, this.#deps.prefix, denial);
+    this.#say({ canceled: true, cancelReason: formatGrpcStatus(denial) });
+    this.#deps.onLost();
     return true;
   }
 
   onInStep(): void {
-    this.#parts.onInStep();
+    this.#deps.onInStep();
   }
 
   onLost(compactedUpTo: number | null): void {
-    if (compactedUpTo !== null) countRequest(this.#stream.speaker, this.#parts.prefix, etcdErrors.compacted);
+    if (compactedUpTo !== null) countRequest(this.#stream.speaker, this.#deps.prefix, etcdErrors.compacted);
     // As in etcd, the response header carries no revision.
     if (compactedUpTo !== null) this.#say({ canceled: true, compactRevision: BigInt(compactedUpTo) });
     else this.#say({ canceled: true, cancelReason: 'etcdserver: the events of one revision are too large to send' });
-    this.#parts.onLost();
+    this.#deps.onLost();
   }
 
   #say(response: Partial<pb.WatchResponse>): void {
     this.#stream.held.release(this);
     const header = this.#stream.headers.at(0n);
     this.#send(
-      encodeMessage(pb.WatchResponse, { ...emptyResponse, header, watchId: this.#parts.watchId, ...response }),
+      encodeProtobufMessage(pb.WatchResponse, {
+        ...emptyWatchResponse,
+        header,
+        watchId: this.#deps.watchId,
+        ...response,
+      }),
     );
   }
 
   #send(response: Uint8Array, events?: Uint8Array): void {
     const { speaker } = this.#stream;
-    speaker.counted.prefix = this.#parts.prefix;
+    speaker.counted.prefix = this.#deps.prefix;
     speaker.say(response, events);
     speaker.counted.prefix = null;
   }

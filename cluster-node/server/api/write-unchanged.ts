@@ -3,17 +3,17 @@
  * created and deleted again. The leader runs the check on the state that the entry is applied to, and logs a plain
  * transaction.
  */
-import { writeIfUnchangedCall, type WrittenKeys } from '../../shared/contract/clients/console-writes.ts';
-import { UNDO_GROUP_SIZE, undoGroups } from '../../shared/contract/clients/key-changes.ts';
+import { writeIfUnchangedCall, type WriteIfUnchangedResult } from '../../shared/contract/clients/console-writes.ts';
+import { UNDO_GROUP_SIZE, groupUndoWrites } from '../../shared/contract/clients/key-changes.ts';
 import { type RequestOp, TxnRequest } from '../../shared/contract/etcd/rpc.ts';
-import { checkOperation, isLargeOperation } from '../../kv/check.ts';
+import { checkKvOperation, exceedsLegacyOperationLimits } from '../../kv/check.ts';
 import type { KvOperation } from '../../kv/command.ts';
 import { type EtcdError, etcdErrors } from '../../kv/errors.ts';
 import { revisionError } from '../../kv/range.ts';
 import { decodeRequest, rethrowAsGrpcError, throwEtcdError } from './calls.ts';
 import type { UnaryMethod } from './grpc-server.ts';
 import type { RequestLimits } from './kv-service.ts';
-import type { NodePort } from './port.ts';
+import type { ClientApiBackend } from './port.ts';
 import { refuseWhileUpgrading } from './upgrading.ts';
 
 interface Write {
@@ -21,15 +21,18 @@ interface Write {
   readonly op: RequestOp;
 }
 
-export function writeIfUnchangedMethod(port: NodePort, { maxRequestBytes }: RequestLimits): [string, UnaryMethod] {
+export function writeIfUnchangedMethod(
+  port: ClientApiBackend,
+  { maxRequestBytes }: RequestLimits,
+): [string, UnaryMethod] {
   const method: UnaryMethod = async (bytes, { caller, timeoutMs, counted }) => {
     counted.isWrite = true;
     if (bytes.length > maxRequestBytes) throwEtcdError(etcdErrors.requestTooLarge);
     const { since, writes } = decodeRequest({ decode }, bytes);
     const all = transactionOf(writes);
-    const flaw = writes.length > UNDO_GROUP_SIZE ** 2 ? etcdErrors.tooManyOps : checkOperation(all);
+    const flaw = writes.length > UNDO_GROUP_SIZE ** 2 ? etcdErrors.tooManyOps : checkKvOperation(all);
     if (flaw) throwEtcdError(flaw);
-    const size = isLargeOperation(all, bytes.length) ? ({ isLarge: true } as const) : null;
+    const size = exceedsLegacyOperationLimits(all, bytes.length) ? ({ isLarge: true } as const) : null;
     if (size) refuseWhileUpgrading(port, 'largeRequests', port.hasLargeWrites);
     await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
     if (port.status().believedLeader !== port.self.memberSlot) throwEtcdError(etcdErrors.notLeader);
@@ -47,7 +50,10 @@ export function writeIfUnchangedMethod(port: NodePort, { maxRequestBytes }: Requ
     const result = await port.propose(all, timeoutMs, { ...by, narrow }).catch(rethrowAsGrpcError);
     if (result.kind === 'error') throwEtcdError(result.error);
     if (checked.error) throwEtcdError(checked.error);
-    const answer: WrittenKeys = { written: checked.written, revision: Number(result.response.header?.revision) };
+    const answer: WriteIfUnchangedResult = {
+      written: checked.written,
+      revision: Number(result.response.header?.revision),
+    };
     return Buffer.from(JSON.stringify(answer));
   };
   return [writeIfUnchangedCall.path, method];
@@ -68,7 +74,7 @@ function decode(bytes: Uint8Array): { since: bigint; writes: Write[] } {
 }
 
 function transactionOf(writes: readonly Write[]): KvOperation {
-  const groups = undoGroups(writes.map(({ op }) => op)).map(
+  const groups = groupUndoWrites(writes.map(({ op }) => op)).map(
     (success): RequestOp => ({ request: { $case: 'requestTxn', value: { compare: [], success, failure: [] } } }),
   );
   return { kind: 'txn', request: { compare: [], success: groups, failure: [] } };

@@ -8,7 +8,7 @@ const MIN_BYTES = 768 * 1024;
 /** Twice the largest send window between two nodes. It bounds the backlog if the disks suddenly become slow. */
 const MAX_BYTES = 8 * 1024 * 1024;
 
-export class WriteWindow {
+export class InFlightWriteWindow {
   readonly #backlogMs: () => number;
   #bytes = 0;
   /** An exponential moving average of the completed bytes, up to `#measuredAtMs`. */

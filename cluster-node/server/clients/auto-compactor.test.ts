@@ -8,7 +8,7 @@ import { PutRequest } from '../../shared/contract/etcd/rpc.ts';
 import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { AutoCompactor } from './auto-compactor.ts';
-import { revisionAgesFile } from './revision-ages.ts';
+import { openRevisionAgeStore } from './revision-ages.ts';
 
 /** A node that makes one revision a second. */
 function nodeWith(rule: AutoCompaction) {
@@ -29,7 +29,7 @@ function nodeWith(rule: AutoCompaction) {
   let startedAtUnixMs = 1e12;
   let saving = Promise.resolve();
   const start = (generationId: string) => {
-    const file = revisionAgesFile({
+    const file = openRevisionAgeStore({
       path,
       generationId,
       nowUnixMs: () => startedAtUnixMs + nowMs,

@@ -3,25 +3,25 @@
  * which revision, and stores that, so the schedule survives failovers and restarts. A node applies a revision only
  * after it was made, so delays can only keep more history than was asked for.
  */
-import type { NodePort } from '../api/port.ts';
+import type { ClientApiBackend } from '../api/port.ts';
 import type { AutoCompaction } from '../../shared/contract/cluster/cluster-settings.ts';
-import type { RevisionAges } from './revision-ages.ts';
+import type { RevisionAgeStore } from './revision-ages.ts';
 
 const PROPOSAL_MS = 5000;
 /** History is dropped in steps of this share of what is kept, because each compaction costs a pass over all versions. */
 const STEP_RATIO = 0.1;
 
-type Port = Pick<NodePort, 'machine' | 'propose'>;
+type Port = Pick<ClientApiBackend, 'machine' | 'propose'>;
 
 export class AutoCompactor {
   readonly #port: Port;
   readonly #rule: AutoCompaction;
-  readonly #ages: RevisionAges | undefined;
+  readonly #ages: RevisionAgeStore | undefined;
   /** Oldest first. */
   readonly #noted: { readonly atMs: number; readonly revision: number }[] = [];
   #isProposing = false;
 
-  constructor(port: Port, rule: AutoCompaction, ages?: RevisionAges) {
+  constructor(port: Port, rule: AutoCompaction, ages?: RevisionAgeStore) {
     this.#ages = ages;
     this.#port = port;
     this.#rule = rule;

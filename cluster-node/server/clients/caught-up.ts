@@ -6,7 +6,7 @@
 
 const READ_WITHIN_MS = 10_000;
 
-export interface CaughtUpParts {
+export interface CaughtUpMonitorDeps {
   readonly read: (timeoutMs: number) => Promise<void>;
   readonly hasLeader: () => boolean;
   /** Monotonic. */
@@ -15,17 +15,17 @@ export interface CaughtUpParts {
 }
 
 export class CaughtUpMonitor {
-  readonly #parts: CaughtUpParts;
+  readonly #deps: CaughtUpMonitorDeps;
   #isReading = false;
   /** When the last answered read began. */
   #proved: { readonly atMs: number; readonly atUnixMs: number } | null = null;
 
-  constructor(parts: CaughtUpParts) {
-    this.#parts = parts;
+  constructor(deps: CaughtUpMonitorDeps) {
+    this.#deps = deps;
   }
 
   prove(): void {
-    const { read, hasLeader, nowMs, nowUnixMs } = this.#parts;
+    const { read, hasLeader, nowMs, nowUnixMs } = this.#deps;
     if (this.#isReading || !hasLeader()) return;
     const began = { atMs: nowMs(), atUnixMs: nowUnixMs() };
     this.#isReading = true;
@@ -43,6 +43,6 @@ export class CaughtUpMonitor {
     if (proved === null) return null;
     // Use the earlier of two estimates: the wall clock may have been set back, and the monotonic clock stops during a
     // suspend.
-    return Math.floor(Math.min(proved.atUnixMs, this.#parts.nowUnixMs() - (this.#parts.nowMs() - proved.atMs)));
+    return Math.floor(Math.min(proved.atUnixMs, this.#deps.nowUnixMs() - (this.#deps.nowMs() - proved.atMs)));
   }
 }

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { ClientPort, type ClientPortParts } from './client-port.ts';
+import { NodeClientApiBackend, type NodeApiBackendDeps } from './client-port.ts';
 
 test.each([
   { backlogged: 'logDisk', reason: 'slowDisk' },
   { backlogged: 'loop', reason: 'busy' },
 ])('a backlog in $backlogged refuses requests as $reason', async ({ backlogged, reason }) => {
-  const port = new ClientPort({
+  const port = new NodeClientApiBackend({
     config: {},
     self: { memberSlot: 1 },
     membership: { slots: [1] },
@@ -14,7 +14,7 @@ test.each([
     links: {},
     logDisk: { isBacklogged: backlogged === 'logDisk' },
     loop: { isBacklogged: backlogged === 'loop' },
-  } as unknown as ClientPortParts);
+  } as unknown as NodeApiBackendDeps);
   await expect(port.readBarrier(1000)).rejects.toMatchObject({ reason, mayHaveHappened: false });
   expect(port.isDiskBacklogged).toBe(backlogged === 'logDisk');
 });

@@ -1,7 +1,7 @@
 /** The node as the client API (api/) sees it. Requests wait here until they are answered. */
 import {
   type ClientCall,
-  type NodePort,
+  type ClientApiBackend,
   NodeUnavailableError,
   type Requester,
   type SnapshotSource,
@@ -12,47 +12,47 @@ import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/no
 import type { MemberCall } from '../../shared/contract/calls/member-call.ts';
 import type { RequestId } from '../../shared/contract/cluster/peer.ts';
 import { encodeCommand, type KvOperation } from '../../kv/command.ts';
-import type { OperationResult } from '../../kv/execute.ts';
+import type { KvOperationResult } from '../../kv/execute.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
-import { hasPut } from '../../kv/transaction.ts';
+import { txnHasPut } from '../../kv/transaction.ts';
 import { WatchRegistry } from '../../kv/watches.ts';
 import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
-import type { Storage } from '../../storage/storage.ts';
-import type { LoadedConfig } from '../startup/load-config.ts';
-import type { Alarms } from '../events/alarms.ts';
-import { PeriodicWork } from '../process/periodic-work.ts';
+import type { NodeStorage } from '../../storage/storage.ts';
+import type { LoadedNodeConfig } from '../startup/load-config.ts';
+import type { AlarmRegistry } from '../events/alarms.ts';
+import { PeriodicTasks } from '../process/periodic-work.ts';
 import type { CoreLoop } from '../loop/core-loop.ts';
-import type { LogDisk } from '../loop/log-disk.ts';
+import type { LogDiskMonitor } from '../loop/log-disk.ts';
 import type { PeerLinks } from '../loop/peer-links.ts';
-import type { Handover } from '../members/handover.ts';
+import type { LeaderHandover } from '../members/handover.ts';
 import type { LeaderPlacement } from '../members/leader-placement.ts';
-import type { MemberChanges } from '../members/member-changes.ts';
+import type { MemberChangeForwarder } from '../members/member-changes.ts';
 import type { NodeMembership } from '../members/membership.ts';
 import { AutoCompactor } from './auto-compactor.ts';
 import { CaughtUpMonitor } from './caught-up.ts';
 import { LeaseGrantorExchange } from './grantor-exchange.ts';
 import { LeaseExpirer } from './lease-expirer.ts';
-import { LocalReaders } from './local-readers.ts';
-import { type MetricSources, nodeMetrics } from '../telemetry/node-metrics.ts';
-import { ThreadedPasswords } from './passwords.ts';
-import type { PendingCalls } from './pending.ts';
+import { LocalReaderReporter } from './local-readers.ts';
+import { type NodeMetricSources, renderNodeMetrics } from '../telemetry/node-metrics.ts';
+import { ThreadedPasswordHasher } from './passwords.ts';
+import type { PendingClientCalls } from './pending.ts';
 import type { MemoryMonitor } from '../telemetry/memory-monitor.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
-import type { RevisionAges } from './revision-ages.ts';
+import type { RevisionAgeStore } from './revision-ages.ts';
 import type { ServingGate } from './serving-gate.ts';
 import { snapshotSource } from './snapshot-source.ts';
 import { RevisionStamper } from './stamper.ts';
-import type { LargeWrites } from '../state/large-writes.ts';
-import type { ReplicaCheck } from '../state/replica-check.ts';
+import type { LargeWriteMarker } from '../state/large-writes.ts';
+import type { DivergenceMonitor } from '../state/replica-check.ts';
 import type { StateManager } from '../state/state-manager.ts';
-import { isOnlyGeneration, mayProposeHousekeeping } from './own-proposals.ts';
+import { isOnlyServingGeneration, mayProposeHousekeeping } from './own-proposals.ts';
 
 /** Maximum number of client requests that may wait at this node; further requests must retry later. */
 const MAX_PENDING_CALLS = 20_000;
 /** The wait for a leader ends this long before the deadline, so that the client learns that nothing has happened. */
 const TIME_TO_ANSWER_MS = 250;
 
-export const activatedAlarm = {
+export const clientActivatedAlarm = {
   kind: 'activated',
   text: 'puts are refused because a client has activated an alarm; etcdctl alarm disarm clears it',
 } as const;
@@ -62,7 +62,7 @@ const formerQuorumAlarm = {
   text: 'requests are refused because former members are back and may have newer writes; abandon the recovery to keep them',
 } as const;
 
-export interface ClientPortParts {
+export interface NodeApiBackendDeps {
   readonly config: Pick<
     NodeConfig,
     'clusterId' | 'generation' | 'seed' | 'electionTimeoutMs' | 'autoCompaction' | 'recordChanges'
@@ -70,67 +70,69 @@ export interface ClientPortParts {
   readonly self: MemberAddress;
   readonly boot: number;
   readonly meters: NodeMeters;
-  readonly pending: PendingCalls;
+  readonly pending: PendingClientCalls;
   readonly membership: Pick<NodeMembership, 'configuration' | 'members' | 'slots'>;
   /** Its machine is replaced when a snapshot comes from a peer. */
   readonly state: Pick<StateManager, 'machine'>;
-  readonly check: Pick<ReplicaCheck, 'isOdd'>;
+  readonly check: Pick<DivergenceMonitor, 'isOdd'>;
   readonly gate: Pick<ServingGate, 'isShut' | 'admission'>;
   readonly loop: Pick<CoreLoop, 'status' | 'leaderBallot' | 'submit' | 'reserve' | 'isBacklogged'>;
-  readonly storage: Pick<Storage, 'dataBytes'>;
-  readonly logDisk: Pick<LogDisk, 'isFull' | 'isBacklogged'>;
+  readonly storage: Pick<NodeStorage, 'dataBytes'>;
+  readonly logDisk: Pick<LogDiskMonitor, 'isFull' | 'isBacklogged'>;
   readonly memory: Pick<MemoryMonitor, 'isShort' | 'quotaBytes'>;
-  readonly handover: Pick<Handover, 'to'>;
+  readonly handover: Pick<LeaderHandover, 'to'>;
   readonly placement: Pick<LeaderPlacement, 'choose'>;
   readonly links: Pick<PeerLinks, 'releaseOf' | 'isConnected' | 'expectAt' | 'isOvertaken' | 'sendCall'>;
-  readonly largeWrites: Pick<LargeWrites, 'wereMade'>;
-  readonly alarms: Pick<Alarms, 'raise' | 'clear'>;
-  readonly memberChanges: Pick<MemberChanges, 'request'>;
+  readonly largeWrites: Pick<LargeWriteMarker, 'wereMade'>;
+  readonly alarms: Pick<AlarmRegistry, 'raise' | 'clear'>;
+  readonly memberChanges: Pick<MemberChangeForwarder, 'request'>;
   /** Without the saved ages, periodic compaction starts over at each restart. */
-  readonly revisionAges?: RevisionAges;
+  readonly revisionAges?: RevisionAgeStore;
   /** What only the metrics need. */
-  readonly metricSources: () => Pick<MetricSources, 'host' | 'probes'> & { loaded: Pick<LoadedConfig, 'certificates'> };
+  readonly metricSources: () => Pick<NodeMetricSources, 'host' | 'probes'> & {
+    loaded: Pick<LoadedNodeConfig, 'certificates'>;
+  };
 }
 
-export class ClientPort implements NodePort {
+export class NodeClientApiBackend implements ClientApiBackend {
   readonly watches: WatchRegistry;
-  readonly passwords = new ThreadedPasswords();
+  readonly passwords = new ThreadedPasswordHasher();
   readonly leases: LeaseExpirer;
   readonly stamper: RevisionStamper;
-  readonly grantors = new LeaseGrantorExchange(this, (to, grantors) => this.#parts.links.sendCall(to, { grantors }));
+  readonly grantors = new LeaseGrantorExchange(this, (to, grantors) => this.#deps.links.sendCall(to, { grantors }));
   isStopping = false;
-  readonly #parts: ClientPortParts;
-  readonly #periodic = new PeriodicWork();
+  readonly #deps: NodeApiBackendDeps;
+  readonly #periodic = new PeriodicTasks();
   readonly #caughtUp: CaughtUpMonitor;
   readonly #compactor: AutoCompactor | undefined;
-  readonly #localReaders = new LocalReaders({
+  readonly #localReaders = new LocalReaderReporter({
     hasWatchers: () => this.watches.size > 0,
     report: (hasLocalReaders) => this.#tellPeers({ hasLocalReaders }),
   });
-  readonly #leads = () => mayProposeHousekeeping(this.#parts.loop.status(), this.#parts.config);
+  readonly #leads = () => mayProposeHousekeeping(this.#deps.loop.status(), this.#deps.config);
 
-  constructor(parts: ClientPortParts) {
-    this.#parts = parts;
+  constructor(deps: NodeApiBackendDeps) {
+    this.#deps = deps;
     this.leases = new LeaseExpirer(this, {
-      ballot: () => (isOnlyGeneration(this.machine.appliedUpTo, parts.config) ? this.leaderBallot : 0),
+      ballot: () => (isOnlyServingGeneration(this.machine.appliedUpTo, deps.config) ? this.leaderBallot : 0),
       leads: this.#leads,
       tellPeers: (call) => this.#tellPeers(call),
     });
     this.stamper = new RevisionStamper(this, {
-      isWanted: parts.config.recordChanges ?? false,
+      isWanted: deps.config.recordChanges ?? false,
       nowMs: () => performance.now(),
       nowUnixMs: () => Date.now(),
       leads: this.#leads,
-      tell: (member, unixMs) => parts.links.sendCall(member, { unixMs }),
+      tell: (member, unixMs) => deps.links.sendCall(member, { unixMs }),
     });
     this.#caughtUp = new CaughtUpMonitor({
-      read: (timeoutMs) => parts.pending.ownRead(timeoutMs),
-      hasLeader: () => this.#refusal() === null && parts.loop.status().believedLeader !== 0,
+      read: (timeoutMs) => deps.pending.ownRead(timeoutMs),
+      hasLeader: () => this.#refusal() === null && deps.loop.status().believedLeader !== 0,
       nowMs: () => performance.now(),
       nowUnixMs: () => Date.now(),
     });
-    const { autoCompaction } = parts.config;
-    this.#compactor = autoCompaction && new AutoCompactor(this, autoCompaction, parts.revisionAges);
+    const { autoCompaction } = deps.config;
+    this.#compactor = autoCompaction && new AutoCompactor(this, autoCompaction, deps.revisionAges);
     this.watches = new WatchRegistry({
       history: () => this.machine.history,
       nowMs: () => performance.now(),
@@ -138,7 +140,7 @@ export class ClientPort implements NodePort {
       later: (delayMs, run) => void (delayMs < 1 ? setImmediate(run) : setTimeout(run, delayMs)),
     });
     this.#periodic.add({
-      expireRequests: () => parts.pending.expire(),
+      expireRequests: () => deps.pending.expire(),
       expireLeases: (nowMs) => this.leases.tick(nowMs),
       exchangeClocks: (nowMs) => this.stamper.tick(nowMs),
       fetchGrantors: (nowMs) => this.grantors.tick(nowMs),
@@ -151,9 +153,9 @@ export class ClientPort implements NodePort {
 
   /** The machine has applied everything up to this slot. */
   onApplied(slot: Slot): void {
-    this.#parts.pending.appliedUpTo(slot);
+    this.#deps.pending.appliedUpTo(slot);
     this.watches.onApplied();
-    this.#parts.links.expectAt(this.machine.admin.places);
+    this.#deps.links.expectAt(this.machine.admin.places);
   }
 
   /** Call this often; `nowMs` is monotonic. */
@@ -162,23 +164,23 @@ export class ClientPort implements NodePort {
   }
 
   #checkAlarms(): void {
-    const { alarms } = this.#parts;
+    const { alarms } = this.#deps;
     if (this.machine.admin.alarms.length === 0)
       alarms.clear({ kind: 'activated', text: "a client's alarm was disarmed" });
-    else alarms.raise(activatedAlarm);
-    if (this.#parts.links.isOvertaken) alarms.raise(formerQuorumAlarm);
+    else alarms.raise(clientActivatedAlarm);
+    if (this.#deps.links.isOvertaken) alarms.raise(formerQuorumAlarm);
     else alarms.clear({ kind: 'formerQuorum', text: 'former members no longer hold the recovery back' });
   }
 
   /** For one sample of the flight record. */
   takeFigures() {
     return {
-      pendingRequests: this.#parts.pending.size + this.meter.queuedRequests(),
+      pendingRequests: this.#deps.pending.size + this.meter.queuedRequests(),
       watchers: this.watches.size,
       generation: this.generation,
       caughtUpAtUnixMs: this.#caughtUp.take(),
       storeBytes: this.machine.held.totalBytes,
-      quotaBytes: this.#parts.memory.quotaBytes,
+      quotaBytes: this.#deps.memory.quotaBytes,
       keys: this.machine.keyCount,
       leases: this.machine.leases.size,
       revision: this.machine.revision,
@@ -186,36 +188,36 @@ export class ClientPort implements NodePort {
   }
 
   get clusterId(): string {
-    return this.#parts.config.clusterId;
+    return this.#deps.config.clusterId;
   }
 
   get generation(): number {
-    return this.#parts.config.generation?.number ?? 1;
+    return this.#deps.config.generation?.number ?? 1;
   }
 
   get takenBackTo(): Slot {
-    return this.#parts.config.generation?.takenBackTo ?? 0;
+    return this.#deps.config.generation?.takenBackTo ?? 0;
   }
 
   get self(): MemberAddress {
-    return this.#parts.self;
+    return this.#deps.self;
   }
 
   get members(): readonly Member[] {
-    return this.#parts.membership.members;
+    return this.#deps.membership.members;
   }
 
   get machine(): KeyValueMachine {
-    return this.#parts.state.machine;
+    return this.#deps.state.machine;
   }
 
   get quotaBytes(): number | null {
-    return this.#parts.memory.quotaBytes;
+    return this.#deps.memory.quotaBytes;
   }
 
   /** As in etcd: no lease may expire just because of a failover. */
   get minLeaseSeconds(): number {
-    return Math.ceil((1.5 * this.#parts.config.electionTimeoutMs) / 1000);
+    return Math.ceil((1.5 * this.#deps.config.electionTimeoutMs) / 1000);
   }
 
   leaseSecondsLeft(id: bigint): number | null {
@@ -223,42 +225,42 @@ export class ClientPort implements NodePort {
   }
 
   get leaderBallot(): Ballot {
-    return this.#parts.loop.leaderBallot;
+    return this.#deps.loop.leaderBallot;
   }
 
   get nextMemberSlot(): MemberSlot {
-    return this.#parts.membership.configuration.nextMemberSlot;
+    return this.#deps.membership.configuration.nextMemberSlot;
   }
 
   changeMembers(change: ConfigurationChange, timeoutMs: number, call?: ClientCall) {
-    return this.#parts.memberChanges.request(change, timeoutMs, call);
+    return this.#deps.memberChanges.request(change, timeoutMs, call);
   }
 
   isConnected(member: MemberSlot): boolean {
-    return this.#parts.links.isConnected(member);
+    return this.#deps.links.isConnected(member);
   }
 
   releaseOf(member: MemberSlot) {
-    return this.#parts.links.releaseOf(member);
+    return this.#deps.links.releaseOf(member);
   }
 
   get hasLargeWrites(): boolean {
-    return this.#parts.largeWrites.wereMade;
+    return this.#deps.largeWrites.wereMade;
   }
 
   get isShut(): boolean {
-    return this.#parts.gate.isShut;
+    return this.#deps.gate.isShut;
   }
 
   get isDiskBacklogged(): boolean {
-    return this.#parts.logDisk.isBacklogged;
+    return this.#deps.logDisk.isBacklogged;
   }
 
   admission(): Promise<void> | null {
-    return this.#parts.gate.admission();
+    return this.#deps.gate.admission();
   }
 
-  propose(operation: KvOperation, timeoutMs: number, by?: Requester): Promise<OperationResult> {
+  propose(operation: KvOperation, timeoutMs: number, by?: Requester): Promise<KvOperationResult> {
     if (!this.stamper.isUnchecked) return this.#propose(operation, timeoutMs, by);
     // Wait for a read barrier, by which time the peers have reported their clocks. The request needs a leader anyway.
     const deadlineMs = performance.now() + timeoutMs;
@@ -271,8 +273,8 @@ export class ClientPort implements NodePort {
     );
   }
 
-  #propose(operation: KvOperation, timeoutMs: number, by?: Requester): Promise<OperationResult> {
-    const { pending, loop, meters } = this.#parts;
+  #propose(operation: KvOperation, timeoutMs: number, by?: Requester): Promise<KvOperationResult> {
+    const { pending, loop, meters } = this.#deps;
     const refusal = this.#refusal(operation.kind === 'leaseRenew') ?? this.#refusalOfChange(operation);
     if (refusal) {
       this.onWriteFailed(refusal.reason);
@@ -296,7 +298,7 @@ export class ClientPort implements NodePort {
 
   readBarrier(timeoutMs: number, by?: Pick<Requester, 'isPatient'>): Promise<void> {
     const refusal = this.#refusal();
-    return refusal ? Promise.reject(refusal) : this.#parts.pending.read(timeoutMs, leaderWaitMs(timeoutMs, by));
+    return refusal ? Promise.reject(refusal) : this.#deps.pending.read(timeoutMs, leaderWaitMs(timeoutMs, by));
   }
 
   onLocalRead(): void {
@@ -308,17 +310,17 @@ export class ClientPort implements NodePort {
   }
 
   status() {
-    const { believedLeader, decidedUpTo, appliedUpTo } = this.#parts.loop.status();
+    const { believedLeader, decidedUpTo, appliedUpTo } = this.#deps.loop.status();
     return { believedLeader, decidedUpTo, appliedUpTo };
   }
 
   async handOver(to: MemberSlot, timeoutMs: number) {
-    this.#parts.placement.choose(to);
-    return (await this.#parts.handover.to(to, timeoutMs)).outcome;
+    this.#deps.placement.choose(to);
+    return (await this.#deps.handover.to(to, timeoutMs)).outcome;
   }
 
   troubles() {
-    const { loop, logDisk, memory, check } = this.#parts;
+    const { loop, logDisk, memory, check } = this.#deps;
     const { peers } = loop.status();
     return this.members.map(({ nodeId, memberSlot }) => {
       const isFull = peers.some((peer) => peer.member === memberSlot && peer.isDiskFull);
@@ -328,15 +330,15 @@ export class ClientPort implements NodePort {
   }
 
   snapshot(): SnapshotSource {
-    const { membership, state } = this.#parts;
+    const { membership, state } = this.#deps;
     const { configuration } = membership;
     return snapshotSource(state.machine, { clusterId: this.clusterId, configuration });
   }
 
   metrics(): string {
-    const { self, state, meters, pending, loop, storage, logDisk } = this.#parts;
-    const { host, probes, loaded } = this.#parts.metricSources();
-    return nodeMetrics({
+    const { self, state, meters, pending, loop, storage, logDisk } = this.#deps;
+    const { host, probes, loaded } = this.#deps.metricSources();
+    return renderNodeMetrics({
       clusterId: this.clusterId,
       self,
       meters,
@@ -345,7 +347,7 @@ export class ClientPort implements NodePort {
       pendingCalls: pending.size,
       watchers: this.watches.size,
       dataBytes: storage.dataBytes,
-      quotaBytes: this.#parts.memory.quotaBytes,
+      quotaBytes: this.#deps.memory.quotaBytes,
       isDiskFull: logDisk.isFull,
       host,
       probes,
@@ -354,46 +356,46 @@ export class ClientPort implements NodePort {
   }
 
   get meter(): ClientMeter {
-    return this.#parts.meters.tally.clients;
+    return this.#deps.meters.tally.clients;
   }
 
   observe(kind: 'write' | 'read', latencyMs: number): void {
-    this.#parts.meters.observe(kind, latencyMs);
+    this.#deps.meters.observe(kind, latencyMs);
   }
 
   onWriteFailed(reason: NodeUnavailableError['reason']): void {
-    this.#parts.meters.tally.onWriteFailed(reason);
+    this.#deps.meters.tally.onWriteFailed(reason);
   }
 
   requestId(sequence: number): RequestId {
-    const { self, boot } = this.#parts;
+    const { self, boot } = this.#deps;
     return { origin: self.memberSlot, boot, sequence };
   }
 
   /** Renewals are few, because they are batched, so a backlog does not refuse them. */
   #refusal(isRenewal = false): NodeUnavailableError | null {
     // A removed member could still forward requests for a while, but its clients should move to the remaining members.
-    if (this.isStopping || this.isShut || !this.#isMember() || this.#parts.links.isOvertaken)
+    if (this.isStopping || this.isShut || !this.#isMember() || this.#deps.links.isOvertaken)
       return new NodeUnavailableError('stopping', false);
-    const { pending, logDisk, loop } = this.#parts;
+    const { pending, logDisk, loop } = this.#deps;
     if (isRenewal) return null;
     if (logDisk.isBacklogged) return new NodeUnavailableError('slowDisk', false);
     return pending.size >= MAX_PENDING_CALLS || loop.isBacklogged ? new NodeUnavailableError('busy', false) : null;
   }
 
   #tellPeers(call: MemberCall): void {
-    const { membership, self, links } = this.#parts;
+    const { membership, self, links } = this.#deps;
     for (const member of membership.slots) if (member !== self.memberSlot) links.sendCall(member, call);
   }
 
   #isMember(): boolean {
-    const { self, membership } = this.#parts;
+    const { self, membership } = this.#deps;
     return membership.slots.includes(self.memberSlot);
   }
 
   #refusalOfChange({ kind, request }: KvOperation): NodeUnavailableError | null {
-    const { logDisk, memory, state, loop } = this.#parts;
-    const isPut = kind === 'put' || (kind === 'txn' && hasPut(request));
+    const { logDisk, memory, state, loop } = this.#deps;
+    const isPut = kind === 'put' || (kind === 'txn' && txnHasPut(request));
     // Requests that free space are admitted. So is one put after a full compaction: the next compaction needs a newer revision.
     const isTooMuch = memory.isShort && (kind === 'leaseGrant' || (isPut && !state.machine.isCompactedWhole));
     const isRefused = isTooMuch || (logDisk.isFull && loop.status().role === 'leader');

@@ -1,12 +1,12 @@
 /** A write whose client has gone, through the real pending calls, loop and core. */
 import { expect, test } from 'vitest';
-import { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
-import { MethodMeter } from '../../monitoring/metrics/clients/method-meter.ts';
-import type { OperationResult } from '../../kv/execute.ts';
+import { MeteredCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import { GrpcMethodMeter } from '../../monitoring/metrics/clients/method-meter.ts';
+import type { KvOperationResult } from '../../kv/execute.ts';
 import { establishedLeader, HIGH, LOW, LoneCore, requestId } from '../../programs/simulator/under-test/lone-core.ts';
 import type { Ballot } from '../../shared/contract/cluster/ballot.ts';
 import { CoreLoop } from '../loop/core-loop.ts';
-import { PendingCalls } from './pending.ts';
+import { PendingClientCalls } from './pending.ts';
 
 const nothing = () => {};
 const round = () => new Promise((resolve) => setImmediate(resolve));
@@ -17,7 +17,7 @@ function nodeOver(lone = new LoneCore()) {
   const sent: string[] = [];
   const failures: string[] = [];
   const nowMs = () => lone.nowMs;
-  const pending: PendingCalls = new PendingCalls({
+  const pending: PendingClientCalls = new PendingClientCalls({
     nowMs,
     abandon: (sequence) => loop.submit({ kind: 'abandon', request: requestId(sequence) }),
     startRead: nothing,
@@ -53,9 +53,9 @@ function nodeOver(lone = new LoneCore()) {
     onDraining: () => pending.expire(),
   });
   const call = () =>
-    new CountedCall(
+    new MeteredCall(
       { onEvent: () => {}, nowMs, count: nothing },
-      new MethodMeter('/etcdserverpb.KV/Put', { type: 'unary', isTimed: true }),
+      new GrpcMethodMeter('/etcdserverpb.KV/Put', { type: 'unary', isTimed: true }),
       who,
     );
   const write = (text: string, client = call(), how: 'propose' | 'reserve' = 'propose') => {
@@ -113,7 +113,7 @@ test('a write that was sent is not sent to the next leader, and still gets its r
   expect(node.sent).toEqual(['gone', 'kept', 'kept']);
   // The state machine skips a copy that comes after this node's next write.
   expect(node.pending.next().acknowledgedBelow).toBe(kept.sequence);
-  const result = { kind: 'put' } as OperationResult;
+  const result = { kind: 'put' } as KvOperationResult;
   node.pending.applied(gone.sequence, result);
   expect([await gone.outcome, node.failures]).toEqual([result, []]);
 });

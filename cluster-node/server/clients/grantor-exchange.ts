@@ -3,13 +3,13 @@ import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import type { LeaseGrantorCall } from '../../shared/contract/cluster/lease-grantors.ts';
 import { supportsFeature } from '../../shared/contract/cluster/peer-release.ts';
 import { applyGrantorPage, grantorPageOf, leasePages } from '../../kv/grantor-pages.ts';
-import type { NodePort } from '../api/port.ts';
+import type { ClientApiBackend } from '../api/port.ts';
 
 const PAGE_INTERVAL_MS = 100;
 /** The pause between two passes doubles, because nobody may know the grantor of a lease from before an upgrade. */
 const PAUSE_MS = { first: 1000, longest: 600_000 };
 
-type Port = Pick<NodePort, 'machine' | 'self' | 'members' | 'releaseOf' | 'isConnected'>;
+type Port = Pick<ClientApiBackend, 'machine' | 'self' | 'members' | 'releaseOf' | 'isConnected'>;
 type Send = (to: MemberSlot, call: LeaseGrantorCall) => void;
 
 export class LeaseGrantorExchange {

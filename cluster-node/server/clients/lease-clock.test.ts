@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { Leases } from '../../kv/leases.ts';
+import { LeaseTable } from '../../kv/leases.ts';
 import { LeaseClock } from './lease-clock.ts';
 
 const FIRST_BALLOT = 1;
 
 /** Checks four times a second, as a node does, and returns the times at which a lease expired. */
-function ends(clock: LeaseClock, leases: Leases, times: { from: number; to: number; ballot?: number }) {
+function ends(clock: LeaseClock, leases: LeaseTable, times: { from: number; to: number; ballot?: number }) {
   const found: [number, bigint][] = [];
   for (let nowMs = times.from; nowMs <= times.to; nowMs += 250)
     for (const { id } of clock.poll(leases, times.ballot ?? FIRST_BALLOT, nowMs)) {
@@ -16,7 +16,7 @@ function ends(clock: LeaseClock, leases: Leases, times: { from: number; to: numb
 }
 
 test('a lease is over when its time has passed since the last renewal that was seen', () => {
-  const leases = new Leases();
+  const leases = new LeaseTable();
   const clock = new LeaseClock();
   leases.grant({ id: 1n, ttl: 2, renewedAt: 10 });
   leases.grant({ id: -2n, ttl: 5, renewedAt: 11 });
@@ -31,8 +31,8 @@ test('a lease is over when its time has passed since the last renewal that was s
   ]);
 });
 
-function leasesOf(...ttls: number[]): Leases {
-  const leases = new Leases();
+function leasesOf(...ttls: number[]): LeaseTable {
+  const leases = new LeaseTable();
   for (const ttl of ttls) leases.grant({ id: BigInt(ttl), ttl, renewedAt: 10 });
   return leases;
 }
@@ -65,7 +65,7 @@ test('time without a leader does not count', () => {
 
 test("another node's ages count from the look after they arrive, and only for their slots", () => {
   const [teller, clock, leases] = [new LeaseClock(), new LeaseClock(), leasesOf(20)];
-  ends(teller, new Leases(), { from: 0, to: 750 });
+  ends(teller, new LeaseTable(), { from: 0, to: 750 });
   ends(teller, leasesOf(20), { from: 1000, to: 4000 });
   expect(teller.ages()).toEqual([[10, 3000]]);
   leases.grant({ id: 1n, ttl: 20, renewedAt: 11 });
@@ -78,7 +78,7 @@ test("another node's ages count from the look after they arrive, and only for th
 });
 
 test('a restarted node learns the time used from few figures, nearly all of it and never more', () => {
-  const [clock, leases, restarted, copies] = [new LeaseClock(), new Leases(), new LeaseClock(), new Leases()];
+  const [clock, leases, restarted, copies] = [new LeaseClock(), new LeaseTable(), new LeaseClock(), new LeaseTable()];
   for (let at = 1; at <= 900; at++) {
     for (const table of [leases, copies]) table.grant({ id: BigInt(at), ttl: 1000, renewedAt: at });
     clock.poll(leases, FIRST_BALLOT, at * 500);
@@ -95,7 +95,7 @@ test('a restarted node learns the time used from few figures, nearly all of it a
 });
 
 test('time in which the node stood still does not count: nobody could renew them meanwhile', () => {
-  const leases = new Leases();
+  const leases = new LeaseTable();
   const clock = new LeaseClock();
   leases.grant({ id: 1n, ttl: 3, renewedAt: 10 });
   expect(ends(clock, leases, { from: 0, to: 2000 })).toEqual([]);
@@ -103,7 +103,7 @@ test('time in which the node stood still does not count: nobody could renew them
 });
 
 test('many leases are looked at bit by bit, and each of them in its turn', () => {
-  const leases = new Leases();
+  const leases = new LeaseTable();
   const clock = new LeaseClock();
   for (let id = 1; id <= 5000; id++) leases.grant({ id: BigInt(id), ttl: 1, renewedAt: id });
   const found: number[] = [];

@@ -5,10 +5,10 @@
  * leases.
  */
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { SlotAges } from '../../shared/contract/calls/member-call.ts';
+import type { LeaseRenewalAges } from '../../shared/contract/calls/member-call.ts';
 import type { LeaseExpiry } from '../../kv/lease-request.ts';
-import type { HeldLease, Leases } from '../../kv/leases.ts';
-import { SlotTimes } from './slot-times.ts';
+import type { LeaseTableEntry, LeaseTable } from '../../kv/leases.ts';
+import { SlotApplyTimes } from './slot-times.ts';
 
 const LEASE_TIMES = {
   /** From the start of one pass over all leases to the start of the next. */
@@ -18,7 +18,7 @@ const LEASE_TIMES = {
   /** All grace periods together extend a lease by at most its own time, within these bounds. */
   extensionMs: { min: 3000, max: 10_000 },
 };
-export type LeaseTimes = typeof LEASE_TIMES;
+export type LeaseClockTimings = typeof LEASE_TIMES;
 
 /** Leases checked in one call. With a million leases a pass takes ten seconds, and leases end that much later. */
 const LEASES_AT_ONCE = 1000;
@@ -26,18 +26,18 @@ const LEASES_AT_ONCE = 1000;
 const MAX_STEP_MS = 500;
 
 export class LeaseClock {
-  readonly #times: LeaseTimes;
-  readonly #slots = new SlotTimes();
-  #heard: SlotAges = [];
+  readonly #times: LeaseClockTimings;
+  readonly #slots = new SlotApplyTimes();
+  #heard: LeaseRenewalAges = [];
   #calledAtMs = 0;
   /** Time that leases are measured by. */
   #timeMs = 0;
   #ballot: Ballot = 0;
   #graceBeganMs = 0;
   #passBeganMs = Number.NEGATIVE_INFINITY;
-  #leases: Pick<Leases, 'all'> | null = null;
+  #leases: Pick<LeaseTable, 'all'> | null = null;
   /** Leases still to be checked in this pass. */
-  #rest: Iterator<HeldLease, unknown> | null = null;
+  #rest: Iterator<LeaseTableEntry, unknown> | null = null;
   #oldestInPass: Slot = 0;
 
   constructor(times = LEASE_TIMES) {
@@ -49,7 +49,7 @@ export class LeaseClock {
   }
 
   /** Returns some of the leases that have expired. Call this often. `ballot` is the leader's, or 0; `nowMs` is monotonic. */
-  poll(leases: Pick<Leases, 'all'>, ballot: Ballot, nowMs: number): LeaseExpiry[] {
+  poll(leases: Pick<LeaseTable, 'all'>, ballot: Ballot, nowMs: number): LeaseExpiry[] {
     if (ballot !== 0 && this.#ballot !== 0) this.#timeMs += Math.min(nowMs - this.#calledAtMs, MAX_STEP_MS);
     this.#calledAtMs = nowMs;
     if (ballot !== this.#ballot) this.beginGrace();
@@ -70,7 +70,7 @@ export class LeaseClock {
   }
 
   /** For the other nodes. Empty if there are no leases. */
-  ages(): SlotAges {
+  ages(): LeaseRenewalAges {
     return this.#slots.marks.map(({ slot, atMs }) => [slot, Math.floor(this.#timeMs - atMs)]);
   }
 
@@ -78,12 +78,12 @@ export class LeaseClock {
    * Accepts another node's `ages`. They take effect at the next poll; otherwise the time since the last poll would
    * count twice.
    */
-  hear(ages: SlotAges): void {
+  hear(ages: LeaseRenewalAges): void {
     this.#heard = this.#heard.concat(ages);
   }
 
   /** Whole seconds left; null: not checked since its renewal. When another node leads, the lease may end sooner. */
-  secondsLeft({ reckoning, renewedAt, ttl }: Readonly<HeldLease>): number | null {
+  secondsLeft({ reckoning, renewedAt, ttl }: Readonly<LeaseTableEntry>): number | null {
     if (reckoning?.renewedAt !== renewedAt) return null;
     return Math.max(0, Math.floor((this.#endOf(reckoning.sinceMs, ttl) - this.#timeMs) / 1000));
   }
@@ -107,12 +107,12 @@ export class LeaseClock {
     return ended;
   }
 
-  #mark(ages: SlotAges): void {
+  #mark(ages: LeaseRenewalAges): void {
     const marks = ages.map(([slot, ageMs]) => ({ slot, atMs: this.#timeMs - ageMs }));
     this.#slots.add(marks, this.#timeMs);
   }
 
-  #isOver(lease: HeldLease): boolean {
+  #isOver(lease: LeaseTableEntry): boolean {
     const { renewedAt, ttl } = lease;
     const sinceMs = Math.min(this.#timeMs, this.#slots.of(renewedAt));
     if (lease.reckoning?.renewedAt !== renewedAt || sinceMs < lease.reckoning.sinceMs)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Leases } from '../../kv/leases.ts';
+import type { LeaseTable } from '../../kv/leases.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
 import { parseMemberCall } from '../../shared/contract/calls/member-call.ts';
@@ -8,7 +8,7 @@ import { LeaseExpirer } from './lease-expirer.ts';
 /** When the leader proposes to end a lease of 15 s that is never renewed, and how many overloads were announced. */
 function expiry(overloaded: 'leader' | 'follower', untilMs: number) {
   const machine = new KeyValueMachine();
-  (machine.leases as Leases).grant({ id: 1n, ttl: 15, renewedAt: 1 });
+  (machine.leases as LeaseTable).grant({ id: 1n, ttl: 15, renewedAt: 1 });
   const seen = { atMs: 0, announcements: 0 };
   let nowMs = 0;
   const port = { machine, meter: new ClientMeter(), propose: () => new Promise<never>(() => (seen.atMs = nowMs)) };

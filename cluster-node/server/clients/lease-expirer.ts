@@ -1,31 +1,31 @@
 /** Ends expired leases: the leader proposes their end. */
-import { prepareExpiryEvent } from '../api/conflicts.ts';
-import type { NodePort } from '../api/port.ts';
+import { prepareLeaseExpiryEvent } from '../api/conflicts.ts';
+import type { ClientApiBackend } from '../api/port.ts';
 import type { Ballot } from '../../shared/contract/cluster/ballot.ts';
-import type { LeaseCall } from '../../shared/contract/calls/member-call.ts';
+import type { LeaseTimingCall } from '../../shared/contract/calls/member-call.ts';
 import { REPEAT_MS } from '../process/periodic-work.ts';
 import { LeaseClock } from './lease-clock.ts';
 
 const PROPOSAL_MS = 5000;
 
-interface LeaseExpirerParts {
+interface LeaseExpirerDeps {
   /** The leader's ballot; 0 while the time of leases must not pass. */
   readonly ballot: () => Ballot;
   readonly leads: () => boolean;
-  readonly tellPeers: (call: LeaseCall) => void;
+  readonly tellPeers: (call: LeaseTimingCall) => void;
 }
 
 export class LeaseExpirer {
   readonly clock = new LeaseClock();
-  readonly #port: Pick<NodePort, 'machine' | 'meter' | 'propose'>;
-  readonly #parts: LeaseExpirerParts;
+  readonly #port: Pick<ClientApiBackend, 'machine' | 'meter' | 'propose'>;
+  readonly #deps: LeaseExpirerDeps;
   #isProposing = false;
   #reportedAtMs = Number.NEGATIVE_INFINITY;
   #isOverloaded = false;
   #announcedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(port: Pick<NodePort, 'machine' | 'meter' | 'propose'>, parts: LeaseExpirerParts) {
-    this.#parts = parts;
+  constructor(port: Pick<ClientApiBackend, 'machine' | 'meter' | 'propose'>, deps: LeaseExpirerDeps) {
+    this.#deps = deps;
     this.#port = port;
   }
 
@@ -35,14 +35,14 @@ export class LeaseExpirer {
     this.clock.beginGrace();
   }
 
-  hear(call: LeaseCall): void {
+  hear(call: LeaseTimingCall): void {
     if ('leaseAges' in call) this.clock.hear(call.leaseAges);
     else this.clock.beginGrace();
   }
 
   /** Call this often; `nowMs` is monotonic. */
   tick(nowMs: number): void {
-    const { ballot, leads, tellPeers } = this.#parts;
+    const { ballot, leads, tellPeers } = this.#deps;
     const { leases } = this.#port.machine;
     const ended = this.clock.poll(leases, ballot(), nowMs);
     if (leases.size > 0 && nowMs - this.#reportedAtMs >= REPEAT_MS.leaseAges) {
@@ -56,7 +56,7 @@ export class LeaseExpirer {
     }
     if (ended.length === 0 || this.#isProposing || !leads()) return;
     this.#isProposing = true;
-    const notes = ended.map(({ id }) => prepareExpiryEvent(this.#port, id));
+    const notes = ended.map(({ id }) => prepareLeaseExpiryEvent(this.#port, id));
     // A failed proposal is repeated after the next check.
     void this.#port
       .propose({ kind: 'leaseEnd', request: ended }, PROPOSAL_MS)

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { LocalReaders } from './local-readers.ts';
+import { LocalReaderReporter } from './local-readers.ts';
 
 function observe(hasWatchers: boolean) {
   const reports: boolean[] = [];
-  const readers = new LocalReaders({ hasWatchers: () => hasWatchers, report: (value) => reports.push(value) });
+  const readers = new LocalReaderReporter({ hasWatchers: () => hasWatchers, report: (value) => reports.push(value) });
   return { readers, reports };
 }
 

@@ -6,19 +6,19 @@
 /** How long a read counts. This also limits how often the report changes. */
 const READ_COUNTS_MS = 5000;
 
-interface Parts {
+interface Deps {
   readonly hasWatchers: () => boolean;
   readonly report: (hasLocalReaders: boolean) => void;
 }
 
-export class LocalReaders {
-  readonly #parts: Parts;
+export class LocalReaderReporter {
+  readonly #deps: Deps;
   #hasNewRead = false;
   #lastReport = false;
   #readAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
   /** Call this for a serializable read or a new watcher. */
@@ -29,13 +29,13 @@ export class LocalReaders {
 
   /** Repeats the report, because it can be lost, and a peer forgets it when it reconnects. `nowMs` is monotonic. */
   repeat(nowMs: number): void {
-    if (this.#hasNewRead || this.#parts.hasWatchers()) this.#readAtMs = nowMs;
+    if (this.#hasNewRead || this.#deps.hasWatchers()) this.#readAtMs = nowMs;
     this.#hasNewRead = false;
     this.#report(nowMs - this.#readAtMs < READ_COUNTS_MS);
   }
 
   #report(hasLocalReaders: boolean): void {
     this.#lastReport = hasLocalReaders;
-    this.#parts.report(hasLocalReaders);
+    this.#deps.report(hasLocalReaders);
   }
 }

@@ -1,7 +1,7 @@
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import { generationHasServed } from '../../shared/contract/cluster/generation.ts';
 import type { NodeConfig } from '../../shared/contract/cluster/node-config.ts';
-import type { CoreStatus } from '../../paxos/interface.ts';
+import type { PaxosCoreStatus } from '../../paxos/interface.ts';
 
 /**
  * Whether this node may propose lease expiries and compactions. It leaves a new generation's first slot to a client,
@@ -9,13 +9,16 @@ import type { CoreStatus } from '../../paxos/interface.ts';
  * returned.
  */
 export function mayProposeHousekeeping(
-  { role, decidedUpTo }: Pick<CoreStatus, 'role' | 'decidedUpTo'>,
+  { role, decidedUpTo }: Pick<PaxosCoreStatus, 'role' | 'decidedUpTo'>,
   config: Pick<NodeConfig, 'generation' | 'seed'>,
 ): boolean {
-  return role === 'leader' && isOnlyGeneration(decidedUpTo, config);
+  return role === 'leader' && isOnlyServingGeneration(decidedUpTo, config);
 }
 
 /** Until this generation has served, an earlier generation may still serve, and renew its leases. */
-export function isOnlyGeneration(upTo: Slot, { generation, seed }: Pick<NodeConfig, 'generation' | 'seed'>): boolean {
+export function isOnlyServingGeneration(
+  upTo: Slot,
+  { generation, seed }: Pick<NodeConfig, 'generation' | 'seed'>,
+): boolean {
   return generation === undefined || generationHasServed(upTo, seed);
 }

@@ -1,4 +1,4 @@
 /** Stands in for the node's program, which the thread for passwords runs. */
-import { servePasswords } from './password-thread.ts';
+import { runPasswordHashWorker } from './password-thread.ts';
 
-await servePasswords();
+await runPasswordHashWorker();

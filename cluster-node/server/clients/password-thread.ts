@@ -7,15 +7,15 @@ import { compareSync, genSaltSync, hashSync } from 'bcryptjs';
 const COST = 10;
 
 /** Without a hash, the answer is a new hash. With one, the answer says whether the password matches. */
-export interface PasswordJob {
+export interface PasswordHashJob {
   readonly password: string;
   readonly hash?: string;
 }
 
-export async function servePasswords(): Promise<number> {
+export async function runPasswordHashWorker(): Promise<number> {
   const parent = parentPort;
   if (parent === null) throw new Error('this command runs only as a thread of a node');
-  parent.on('message', ({ password, hash }: PasswordJob) =>
+  parent.on('message', ({ password, hash }: PasswordHashJob) =>
     parent.postMessage(hash === undefined ? hashSync(password, genSaltSync(COST)) : matches(password, hash)),
   );
   await once(parent, 'close');

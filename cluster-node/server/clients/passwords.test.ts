@@ -1,13 +1,13 @@
 import { fileURLToPath } from 'node:url';
 import { hashSync } from 'bcryptjs';
 import { expect, onTestFinished, test } from 'vitest';
-import { ThreadedPasswords } from './passwords.ts';
+import { ThreadedPasswordHasher } from './passwords.ts';
 
 test('a password matches only its own hash, also when an earlier check is remembered', async () => {
   const { argv } = process;
   process.argv = argv.with(1, fileURLToPath(new URL('./password-thread-under-test.ts', import.meta.url)));
   onTestFinished(() => void (process.argv = argv));
-  const passwords = new ThreadedPasswords();
+  const passwords = new ThreadedPasswordHasher();
   const [own, other] = [hashSync('secret', 4), hashSync('other', 4)];
   const checks = [
     ['secret', own],

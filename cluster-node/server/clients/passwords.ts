@@ -4,7 +4,7 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
 import { NodeUnavailableError, type PasswordHasher } from '../api/port.ts';
-import type { PasswordJob } from './password-thread.ts';
+import type { PasswordHashJob } from './password-thread.ts';
 import { FairQueue, NO_CLIENT } from '../api/fair-queue.ts';
 
 /** A longer queue would not finish before its calls time out. */
@@ -15,9 +15,9 @@ const REMEMBERED_CHECKS = 1024;
 /** Passwords are cut to this length. That changes no result: bcrypt reads only 72 bytes, and a character takes at least one. */
 const READ_CHARACTERS = 73;
 
-type Task = PromiseWithResolvers<unknown> & { readonly job: PasswordJob };
+type Task = PromiseWithResolvers<unknown> & { readonly job: PasswordHashJob };
 
-export class ThreadedPasswords implements PasswordHasher {
+export class ThreadedPasswordHasher implements PasswordHasher {
   readonly #waiting = new FairQueue<Task>();
   #running: Task | undefined;
   /** Running and successful checks by a keyed digest, so that a thousand clients of one user cost one hash. */
@@ -42,7 +42,7 @@ export class ThreadedPasswords implements PasswordHasher {
     return check;
   }
 
-  async #ask(job: PasswordJob, owner = NO_CLIENT): Promise<unknown> {
+  async #ask(job: PasswordHashJob, owner = NO_CLIENT): Promise<unknown> {
     const maxWaiting = this.#waiting.has(owner) ? MAX_WAITING : MAX_WAITING_CLIENTS;
     if (this.#waiting.size >= maxWaiting) throw new NodeUnavailableError('busy', false);
     const task = { ...Promise.withResolvers<unknown>(), job };

@@ -1,14 +1,14 @@
 /** When a waiting call may be answered, and what it may be told. */
 import { expect, test } from 'vitest';
-import type { OperationResult } from '../../kv/execute.ts';
+import type { KvOperationResult } from '../../kv/execute.ts';
 import type { ClientCall, NodeUnavailableError } from '../api/port.ts';
-import { PendingCalls } from './pending.ts';
+import { PendingClientCalls } from './pending.ts';
 
-const result = { kind: 'put' } as OperationResult;
+const result = { kind: 'put' } as KvOperationResult;
 
 function started() {
   const node = { nowMs: 0, mayAnswer: true, asked: [] as number[], abandoned: [] as number[] };
-  const pending = new PendingCalls({
+  const pending = new PendingClientCalls({
     nowMs: () => node.nowMs,
     mayAnswer: () => node.mayAnswer,
     onWriteFailed: () => undefined,

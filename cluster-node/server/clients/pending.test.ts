@@ -1,18 +1,18 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { OperationResult } from '../../kv/execute.ts';
-import { PendingCalls } from './pending.ts';
+import type { KvOperationResult } from '../../kv/execute.ts';
+import { PendingClientCalls } from './pending.ts';
 
-const result = { kind: 'error' } as OperationResult;
+const result = { kind: 'error' } as KvOperationResult;
 let abandoned: number[] = [];
 let started: number[] = [];
 let nowMs = 0;
-let pending: PendingCalls;
+let pending: PendingClientCalls;
 
 beforeEach(() => {
   nowMs = 0;
   abandoned = [];
   started = [];
-  pending = new PendingCalls({
+  pending = new PendingClientCalls({
     mayAnswer: () => true,
     onWriteFailed: () => undefined,
     nowMs: () => nowMs,

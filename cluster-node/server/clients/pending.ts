@@ -2,7 +2,7 @@
 import { type ClientCall, NodeUnavailableError } from '../api/port.ts';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import { NumberMap } from '../../shared/basics/number-map.ts';
-import type { OperationResult } from '../../kv/execute.ts';
+import type { KvOperationResult } from '../../kv/execute.ts';
 
 /** No client waits longer than this for a read. */
 const READ_LIFE_MS = 10_000;
@@ -144,7 +144,7 @@ interface SharedRead {
   readonly deadlineMs: number;
 }
 
-export interface PendingParts {
+export interface PendingClientCallsDeps {
   /** Monotonic milliseconds. */
   nowMs(): number;
   /** The core must not send the request any more. */
@@ -155,12 +155,12 @@ export interface PendingParts {
   mayAnswer(): boolean;
 }
 
-export class PendingCalls {
-  readonly #parts: PendingParts;
-  readonly #proposals = new WaitingCalls<OperationResult>();
+export class PendingClientCalls {
+  readonly #deps: PendingClientCallsDeps;
+  readonly #proposals = new WaitingCalls<KvOperationResult>();
   readonly #reads = new WaitingCalls<void>();
   /** Results that may not be returned yet. */
-  readonly #withheld = new Map<number, OperationResult>();
+  readonly #withheld = new Map<number, KvOperationResult>();
   #nextSequence = 1;
   /** Shared reads by the sequence number of the request to the leader. */
   readonly #sharedReads = new Dated<SharedRead>();
@@ -174,8 +174,8 @@ export class PendingCalls {
   /** The sequence number of the last `ownRead`. */
   #ownRead = 0;
 
-  constructor(parts: PendingParts) {
-    this.#parts = parts;
+  constructor(deps: PendingClientCallsDeps) {
+    this.#deps = deps;
   }
 
   get size(): number {
@@ -193,8 +193,8 @@ export class PendingCalls {
    * still waits for its result: the caller may have to undo the write, and holds the client's budget while the cluster
    * works on it.
    */
-  proposal(sequence: number, timeoutMs: number, client?: ClientCall): Promise<OperationResult> {
-    const nowMs = this.#parts.nowMs();
+  proposal(sequence: number, timeoutMs: number, client?: ClientCall): Promise<KvOperationResult> {
+    const nowMs = this.#deps.nowMs();
     const waitsUntilMs = nowMs + timeoutMs;
     const deadlineMs = Math.min(waitsUntilMs, client?.deadlineMs ?? Infinity);
     const result = this.#proposals.add(sequence, { deadlineMs, waitsUntilMs }, client);
@@ -213,7 +213,7 @@ export class PendingCalls {
   /** One request to the leader serves every read that starts before the core takes it (`readTaken`). */
   read(timeoutMs: number, leaderWaitMs = 0): Promise<void> {
     const sequence = this.#nextSequence++;
-    const nowMs = this.#parts.nowMs();
+    const nowMs = this.#deps.nowMs();
     this.#joinRead(sequence, sequence);
     return this.#reads.add(sequence, { deadlineMs: nowMs + timeoutMs, waitsUntilMs: nowMs + leaderWaitMs });
   }
@@ -226,25 +226,25 @@ export class PendingCalls {
 
   /** Ends overdue calls. The interval between calls to this is the precision of the deadlines. */
   expire(): void {
-    const nowMs = this.#parts.nowMs();
+    const nowMs = this.#deps.nowMs();
     for (const sequence of this.#proposals.overdue(nowMs)) {
       this.#abandon(sequence);
       if (nowMs < (this.#proposals.get(sequence)?.waitsUntilMs ?? Infinity)) continue;
       this.#proposals.reject(sequence, 'timeout', true);
       this.#withheld.delete(sequence);
-      this.#parts.onWriteFailed('timeout');
+      this.#deps.onWriteFailed('timeout');
     }
     for (const sequence of this.#reads.overdue(nowMs))
       this.#reads.reject(sequence, this.#reads.get(sequence)?.obstacle ?? 'timeout', false);
     for (const sequence of this.#sharedReads.overdue(nowMs)) {
       this.#takeReaders(sequence);
-      this.#parts.abandon(sequence);
+      this.#deps.abandon(sequence);
     }
   }
 
   /** An operation of this node was applied. */
-  applied(sequence: number, result: OperationResult): void {
-    if (this.#parts.mayAnswer()) this.#proposals.resolve(sequence, result);
+  applied(sequence: number, result: KvOperationResult): void {
+    if (this.#deps.mayAnswer()) this.#proposals.resolve(sequence, result);
     else if (this.#proposals.has(sequence)) this.#withheld.set(sequence, result);
   }
 
@@ -269,7 +269,7 @@ export class PendingCalls {
   refused(sequence: number, reason: 'busy' | 'noLeader'): void {
     this.#refuseProposal(sequence, reason);
     for (const reader of this.#takeReaders(sequence)) {
-      const isKept = reason === 'noLeader' && this.#reads.keepWaiting(reader, this.#parts.nowMs());
+      const isKept = reason === 'noLeader' && this.#reads.keepWaiting(reader, this.#deps.nowMs());
       if (isKept) this.#joinRead(reader, this.#nextSequence++);
       else this.#reads.reject(reader, reason, false);
     }
@@ -282,7 +282,7 @@ export class PendingCalls {
 
   /** Answers the reads that waited for slots up to this one. */
   appliedUpTo(slot: Slot): void {
-    if (!this.#awaited.some((read) => read.slot <= slot) || !this.#parts.mayAnswer()) return;
+    if (!this.#awaited.some((read) => read.slot <= slot) || !this.#deps.mayAnswer()) return;
     const awaited = this.#awaited;
     this.#awaited = awaited.filter((read) => read.slot > slot);
     for (const read of awaited)
@@ -297,7 +297,7 @@ export class PendingCalls {
   }
 
   readonly #abandon = (sequence: number): void => {
-    if (this.#proposals.abandon(sequence)) this.#parts.abandon(sequence);
+    if (this.#proposals.abandon(sequence)) this.#deps.abandon(sequence);
   };
 
   #refuseProposal(sequence: number, obstacle: 'busy' | 'noLeader'): void {
@@ -305,7 +305,7 @@ export class PendingCalls {
     if (proposal === undefined) return;
     const reason = proposal.isAbandoned && obstacle === 'busy' ? 'timeout' : obstacle;
     // A write that its client cancelled before the deadline does not count as failed, unless there was no leader.
-    if (reason !== 'timeout' || proposal.client?.departure !== 'cancelled') this.#parts.onWriteFailed(reason);
+    if (reason !== 'timeout' || proposal.client?.departure !== 'cancelled') this.#deps.onWriteFailed(reason);
     this.#proposals.reject(sequence, reason, false);
   }
 
@@ -317,8 +317,8 @@ export class PendingCalls {
       return;
     }
     this.#sharedRead = sequence;
-    this.#sharedReads.set(sequence, { readers: [reader], deadlineMs: this.#parts.nowMs() + READ_LIFE_MS });
-    this.#parts.startRead(sequence);
+    this.#sharedReads.set(sequence, { readers: [reader], deadlineMs: this.#deps.nowMs() + READ_LIFE_MS });
+    this.#deps.startRead(sequence);
   }
 
   #takeReaders(sequence: number): readonly number[] {

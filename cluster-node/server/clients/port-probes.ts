@@ -3,17 +3,17 @@ import net from 'node:net';
 import { join } from 'node:path';
 import tls from 'node:tls';
 import * as z from 'zod';
-import { Prober, type ProberParts, type ProbeTarget } from '../../shared/contract/clients/prober.ts';
+import { Prober, type ProberDeps, type ProbeTarget } from '../../shared/contract/clients/prober.ts';
 import { PROBE_SERVER_NAME, probeTimeoutMs } from '../../shared/contract/clients/probes.ts';
-import { PROBE_CURVE, probeOverSocket } from '../../shared/formats/probe-call.ts';
+import { PROBE_TLS_CURVE, probeOverSocket } from '../../shared/formats/probe-call.ts';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
-import { WATCHED_PORTS_FILE } from '../../storage/notes.ts';
-import type { LoadedConfig } from '../startup/load-config.ts';
+import { REACHED_CLIENT_PORTS_FILE } from '../../storage/notes.ts';
+import type { LoadedNodeConfig } from '../startup/load-config.ts';
 
-export type ProbingConfig = Pick<LoadedConfig, 'config' | 'dataDir' | 'peerTls' | 'clientTls'>;
+export type PortProbeConfig = Pick<LoadedNodeConfig, 'config' | 'dataDir' | 'peerTls' | 'clientTls'>;
 
-export function createProber(loaded: ProbingConfig, onChange: NonNullable<ProberParts['onChange']>): Prober {
-  const file = new StateFile(join(loaded.dataDir, WATCHED_PORTS_FILE), jsonCodec(z.array(z.string())));
+export function createProber(loaded: PortProbeConfig, onChange: NonNullable<ProberDeps['onChange']>): Prober {
+  const file = new StateFile(join(loaded.dataDir, REACHED_CLIENT_PORTS_FILE), jsonCodec(z.array(z.string())));
   const connect = probeConnector(loaded, 'h2');
   const options = { isTls: loaded.clientTls !== null, timeoutMs: probeTimeoutMs(loaded.config.electionTimeoutMs) };
   return new Prober({
@@ -27,7 +27,7 @@ export function createProber(loaded: ProbingConfig, onChange: NonNullable<Prober
 
 /** The node presents its peer certificate, which is signed by the clients' CA and names no user. */
 export function probeConnector(
-  { peerTls, clientTls }: ProbingConfig,
+  { peerTls, clientTls }: PortProbeConfig,
   protocol: string,
 ): (target: Pick<ProbeTarget, 'address' | 'clientPort'>) => net.Socket {
   if (clientTls === null) return ({ address, clientPort }) => net.connect({ host: address, port: clientPort }).unref();
@@ -39,7 +39,7 @@ export function probeConnector(
       ca: [clientTls.ca, ...(clientTls.trust?.roots ?? [])],
       cert: peerTls.cert,
       key: peerTls.key,
-      ecdhCurve: PROBE_CURVE,
+      ecdhCurve: PROBE_TLS_CURVE,
     });
     return tls
       .connect({

@@ -1,6 +1,6 @@
 /** A cluster of one real node without sockets or files: port, pending calls, loop, core and machine. The test controls its disk. */
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
-import { OWN_RELEASE } from '../../shared/contract/cluster/peer-release.ts';
+import { OWN_PEER_RELEASE } from '../../shared/contract/cluster/peer-release.ts';
 import type { KvOperation } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { bytes } from '../../kv/machine-under-test.ts';
@@ -8,11 +8,11 @@ import { PutRequest, RangeRequest } from '../../shared/contract/etcd/rpc.ts';
 import { PaxosCore } from '../../paxos/core.ts';
 import type { GrpcCall } from '../api/grpc-server.ts';
 import type { ClientCall } from '../api/port.ts';
-import { CORE_LIMITS } from '../startup/create-core.ts';
+import { PAXOS_CORE_LIMITS } from '../startup/create-core.ts';
 import { CoreLoop } from '../loop/core-loop.ts';
 import { NodeMeters } from '../telemetry/sample.ts';
-import { ClientPort, type ClientPortParts } from './client-port.ts';
-import { PendingCalls } from './pending.ts';
+import { NodeClientApiBackend, type NodeApiBackendDeps } from './client-port.ts';
+import { PendingClientCalls } from './pending.ts';
 
 const self = { memberSlot: 1, nodeId: 'n-aaaaaaaa', name: 'node-1', address: '127.0.0.1', peerPort: 1, clientPort: 2 };
 const nothing = () => undefined;
@@ -37,18 +37,18 @@ export async function settle(): Promise<void> {
 
 export class LoneNode {
   readonly machine = new KeyValueMachine();
-  readonly port: ClientPort;
+  readonly port: NodeClientApiBackend;
   readonly loop: CoreLoop;
-  readonly pending: PendingCalls;
+  readonly pending: PendingClientCalls;
   /** The values that were applied, by slot. */
   readonly values: Uint8Array[] = [];
   nowMs = 0;
   #written = 0;
   #isDiskHeld = false;
 
-  /** The node is the leader. `parts` replace those of its port. */
-  static async start(parts: Partial<Record<keyof ClientPortParts, unknown>> = {}): Promise<LoneNode> {
-    const node = new LoneNode(parts);
+  /** The node is the leader. `deps` replace those of its port. */
+  static async start(deps: Partial<Record<keyof NodeApiBackendDeps, unknown>> = {}): Promise<LoneNode> {
+    const node = new LoneNode(deps);
     while (node.loop.status().role !== 'leader') {
       node.nowMs += 100;
       node.loop.submit({ kind: 'tick' });
@@ -63,7 +63,7 @@ export class LoneNode {
     const configuration = firstConfiguration([self]);
     const timing = { heartbeatMs: 50, electionTimeoutMs: 500 };
     const nowMs = () => this.nowMs;
-    const pending = new PendingCalls({
+    const pending = new PendingClientCalls({
       nowMs,
       abandon: (sequence) => this.loop.submit({ kind: 'abandon', request: this.port.requestId(sequence) }),
       startRead: (sequence) => this.loop.submit({ kind: 'read', request: this.port.requestId(sequence) }),
@@ -71,36 +71,39 @@ export class LoneNode {
       mayAnswer: () => true,
     });
     this.pending = pending;
-    this.loop = new CoreLoop(new PaxosCore({ ...CORE_LIMITS, ...timing, self: 1, configuration, seed: 1 }, null), {
-      nowMs,
-      log: {
-        append: (records) => (this.#written = records.at(-1)?.sequence ?? this.#written),
-        flush: () => this.#isDiskHeld || this.releaseDisk(),
-        attend: nothing,
-        readEntries: () => Promise.resolve([]),
+    this.loop = new CoreLoop(
+      new PaxosCore({ ...PAXOS_CORE_LIMITS, ...timing, self: 1, configuration, seed: 1 }, null),
+      {
+        nowMs,
+        log: {
+          append: (records) => (this.#written = records.at(-1)?.sequence ?? this.#written),
+          flush: () => this.#isDiskHeld || this.releaseDisk(),
+          attend: nothing,
+          readEntries: () => Promise.resolve([]),
+        },
+        apply: (slot, value) => machine.apply(slot, (this.values[slot] = value)),
+        peers: { send: nothing, flush: nothing },
+        decidesAlone: () => true,
+        onApplied: ({ request, result }) => pending.applied(request.sequence, result),
+        onAppliedUpTo: (slot) => this.port.onApplied(slot),
+        onReadTaken: () => pending.readTaken(),
+        onReadReady: ({ sequence }, slot) => {
+          pending.readReady(sequence, slot);
+          pending.appliedUpTo(machine.appliedUpTo);
+        },
+        onRefused: ({ sequence }, reason) => pending.refused(sequence, reason),
+        onLost: ({ sequence }) => pending.lost(sequence),
+        onEvent: nothing,
+        onLogUnreadable: nothing,
+        onEntryDamaged: nothing,
+        snapshotSlot: () => 0,
+        offersSnapshot: () => false,
+        onFetchSnapshot: nothing,
+        onInstall: nothing,
+        onTicked: nothing,
       },
-      apply: (slot, value) => machine.apply(slot, (this.values[slot] = value)),
-      peers: { send: nothing, flush: nothing },
-      decidesAlone: () => true,
-      onApplied: ({ request, result }) => pending.applied(request.sequence, result),
-      onAppliedUpTo: (slot) => this.port.onApplied(slot),
-      onReadTaken: () => pending.readTaken(),
-      onReadReady: ({ sequence }, slot) => {
-        pending.readReady(sequence, slot);
-        pending.appliedUpTo(machine.appliedUpTo);
-      },
-      onRefused: ({ sequence }, reason) => pending.refused(sequence, reason),
-      onLost: ({ sequence }) => pending.lost(sequence),
-      onEvent: nothing,
-      onLogUnreadable: nothing,
-      onEntryDamaged: nothing,
-      snapshotSlot: () => 0,
-      offersSnapshot: () => false,
-      onFetchSnapshot: nothing,
-      onInstall: nothing,
-      onTicked: nothing,
-    });
-    this.port = new ClientPort({
+    );
+    this.port = new NodeClientApiBackend({
       config: { clusterId: 'c-aaaaaaaa', ...timing },
       self,
       boot: 7,
@@ -112,11 +115,11 @@ export class LoneNode {
       loop: this.loop,
       logDisk: {},
       memory: {},
-      links: { releaseOf: () => OWN_RELEASE, isConnected: () => true, expectAt: nothing, sendCall: nothing },
+      links: { releaseOf: () => OWN_PEER_RELEASE, isConnected: () => true, expectAt: nothing, sendCall: nothing },
       largeWrites: {},
       alarms: { raise: nothing, clear: nothing },
       ...parts,
-    } as unknown as ClientPortParts);
+    } as unknown as NodeApiBackendDeps);
   }
 
   /** Nothing more is decided until `releaseDisk`. */

@@ -3,9 +3,9 @@ import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import { type ClientsSample, clientKey } from '../../shared/contract/clients/client-calls.ts';
 import { authErrors, type EtcdError, etcdErrors } from '../../kv/errors.ts';
 import { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
-import { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
-import { MethodMeter } from '../../monitoring/metrics/clients/method-meter.ts';
-import { mainRefusalIn } from './refusal.ts';
+import { MeteredCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import { GrpcMethodMeter } from '../../monitoring/metrics/clients/method-meter.ts';
+import { mainClientRefusalIn } from './refusal.ts';
 
 type Row = ClientsSample['top'][number];
 
@@ -27,7 +27,10 @@ const timedOut = { lastFailure: { method: 'KV/Put', outcome: 'timedOut' } } as c
 
 function among(rows: readonly Partial<Row>[], calls: Row['calls'] = {}, unchangedMs = 0) {
   const top = rows.map((row) => ({ ...denied, ...row }));
-  return mainRefusalIn({ top, recent: { calls, refusedHandshakes: {} }, failedMsAgo: 100, series: [] }, unchangedMs);
+  return mainClientRefusalIn(
+    { top, recent: { calls, refusedHandshakes: {} }, failedMsAgo: 100, series: [] },
+    unchangedMs,
+  );
 }
 
 test.each<[string, Partial<Row>, string | undefined]>([
@@ -64,11 +67,11 @@ test('a client that may only read counts while nobody writes', () => {
 });
 
 describe('as the meter counts them', () => {
-  const put = new MethodMeter('/etcdserverpb.KV/Put', { type: 'unary', isTimed: true });
+  const put = new GrpcMethodMeter('/etcdserverpb.KV/Put', { type: 'unary', isTimed: true });
 
   function call(meter: ClientMeter, host: number, error: EtcdError | null): void {
     const client = { address: `10.0.0.${host}`, certificate: 'api', user: null };
-    const counted = new CountedCall(meter, put, { key: clientKey(client), client });
+    const counted = new MeteredCall(meter, put, { key: clientKey(client), client });
     if (error === null) counted.succeeded();
     else counted.failed(error);
   }
@@ -81,7 +84,7 @@ describe('as the meter counts them', () => {
       act(meter, second);
       nowMs += 1000;
       meter.endSecond();
-      return mainRefusalIn({ ...meter.sample(0), series: meter.failureSeries() }, 0);
+      return mainClientRefusalIn({ ...meter.sample(0), series: meter.failureSeries() }, 0);
     });
   }
 

@@ -1,22 +1,22 @@
 /** Finds the clients that keep failing at this node. Whether that matters is judged for the cluster as a whole. */
 import {
   type ClientsSample,
-  countFailures,
+  countFailedCalls,
   isConsoleClient,
-  RECENT_CALLS_MS,
-  totalOf,
+  RECENT_CALLS_WINDOW_MS,
+  sumCounts,
 } from '../../shared/contract/clients/client-calls.ts';
 import type { ClientRefusal, ClientRefusalReason } from '../../shared/contract/clients/serving.ts';
 import {
-  type FailureKind,
+  type ClientFailureKind,
   MIN_REPORTED_FAILURES,
   keepsFailing,
-  type FailureRun,
+  type ClientFailureRun,
   WRITE_METHODS,
 } from '../../monitoring/metrics/clients/failure-series.ts';
 
 type CountedClients = Pick<ClientsSample, 'top' | 'recent' | 'failedMsAgo'> & {
-  readonly series: readonly FailureRun[];
+  readonly series: readonly ClientFailureRun[];
 };
 type CountedClient = ClientsSample['top'][number];
 
@@ -24,7 +24,7 @@ type CountedClient = ClientsSample['top'][number];
 const JUST_NOW_MS = 2000;
 
 /** The failures to report. Others are explained by the quorum or by alarms, and a silent connection may be only a port check. */
-const reasons: Partial<Record<FailureKind, ClientRefusalReason>> = {
+const reasons: Partial<Record<ClientFailureKind, ClientRefusalReason>> = {
   expired: 'handshake',
   untrusted: 'handshake',
   noCertificate: 'handshake',
@@ -43,27 +43,27 @@ const reasons: Partial<Record<FailureKind, ClientRefusalReason>> = {
  * Prefers a client that was served before to a client that never was, and a recent refusal to an old refusal.
  * `unchangedMs`: how long no key of the cluster has changed.
  */
-export function mainRefusalIn(counted: CountedClients, unchangedMs: number): ClientRefusal | null {
+export function mainClientRefusalIn(counted: CountedClients, unchangedMs: number): ClientRefusal | null {
   const lasting = [
     ...counted.top.flatMap((client) => (isConsoleClient(client) ? [] : (refusalOf(client) ?? []))),
     ...counted.series.flatMap((series) => refusalOfAll(series) ?? []),
   ].sort((a, b) => Number(b.wasServed) - Number(a.wasServed) || a.forMs - b.forMs);
   const own = ownFault(counted);
   if (own !== null) return lasting.find(({ reason }) => reason === own.reason) ?? own;
-  return lasting[0] ?? (unchangedMs >= RECENT_CALLS_MS ? deniedWrites(counted) : null);
+  return lasting[0] ?? (unchangedMs >= RECENT_CALLS_WINDOW_MS ? deniedWrites(counted) : null);
 }
 
 function refusalOf(client: CountedClient): ClientRefusal | null {
   const { failingForMs, failedMsAgo, servedMsAgo } = client;
   const reason = reasonOf(client);
   if (reason === undefined || failingForMs === null || failedMsAgo === null) return null;
-  const failures = countFailures(client.calls) + totalOf(client.refusedHandshakes);
+  const failures = countFailedCalls(client.calls) + sumCounts(client.refusedHandshakes);
   const lastedMs = failingForMs - failedMsAgo;
   if (!isLasting(reason, { failures, failedMsAgo, lastedMs, longestPauseMs: 0 })) return null;
   return { reason, forMs: failingForMs, wasServed: servedMsAgo !== null };
 }
 
-function refusalOfAll(series: FailureRun): ClientRefusal | null {
+function refusalOfAll(series: ClientFailureRun): ClientRefusal | null {
   const { kind, forMs, wasServed } = series;
   const reason = reasons[kind];
   return reason !== undefined && isLasting(reason, series) ? { reason, forMs, wasServed } : null;
@@ -72,7 +72,7 @@ function refusalOfAll(series: FailureRun): ClientRefusal | null {
 function reasonOf({ lastFailure, refusedHandshakes }: CountedClient): ClientRefusalReason | undefined {
   if (lastFailure !== null) return reasons[lastFailure.outcome];
   if (refusedHandshakes.overLimit) return 'connectionLimit';
-  return totalOf(refusedHandshakes) > (refusedHandshakes.slow ?? 0) ? 'handshake' : undefined;
+  return sumCounts(refusedHandshakes) > (refusedHandshakes.slow ?? 0) ? 'handshake' : undefined;
 }
 
 function isLasting(reason: ClientRefusalReason, failures: Parameters<typeof keepsFailing>[0]): boolean {
@@ -91,7 +91,7 @@ function deniedWrites({ top, recent }: CountedClients): ClientRefusal | null {
   const isReadOnly = ({ lastFailure, servedMsAgo, failedMsAgo }: CountedClient) =>
     lastFailure?.outcome === 'denied' &&
     WRITE_METHODS.has(lastFailure.method) &&
-    (servedMsAgo ?? Infinity) <= RECENT_CALLS_MS &&
+    (servedMsAgo ?? Infinity) <= RECENT_CALLS_WINDOW_MS &&
     (failedMsAgo ?? Infinity) <= JUST_NOW_MS;
   const isDenied = (recent.calls.denied ?? 0) >= MIN_REPORTED_FAILURES && top.some(isReadOnly);
   return isDenied ? { reason: 'denied', forMs: 0, wasServed: false } : null;

@@ -14,7 +14,7 @@ const fileSchema = z.object({
   ages: agesSchema,
 });
 
-export interface RevisionAges {
+export interface RevisionAgeStore {
   /** Adds the time since the ages were saved, up to `maxElapsedMs`. Without a usable file, the list is empty. */
   load(maxElapsedMs: number): Ages;
   /** Never rejects. */
@@ -29,7 +29,7 @@ interface RevisionAgesOptions {
   readonly logger: Pick<Logger, 'warn'>;
 }
 
-export function revisionAgesFile({ path, generationId, nowUnixMs, logger }: RevisionAgesOptions): RevisionAges {
+export function openRevisionAgeStore({ path, generationId, nowUnixMs, logger }: RevisionAgesOptions): RevisionAgeStore {
   const file = new StateFile(path, jsonCodec(fileSchema), logger);
   const stored = file.readSync();
   return {

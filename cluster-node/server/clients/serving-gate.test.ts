@@ -1,13 +1,13 @@
 import { expect, it, vi } from 'vitest';
-import type { OperationResult } from '../../kv/execute.ts';
+import type { KvOperationResult } from '../../kv/execute.ts';
 import type { LogAgreement } from '../state/log-comparison.ts';
-import { PendingCalls } from './pending.ts';
+import { PendingClientCalls } from './pending.ts';
 import { ServingGate } from './serving-gate.ts';
 
 function started() {
   const comparison = { standing: 'unconfirmed' as LogAgreement, follow: () => undefined };
   const nothing = () => undefined;
-  const pending: PendingCalls = new PendingCalls({
+  const pending: PendingClientCalls = new PendingClientCalls({
     nowMs: () => 0,
     abandon: nothing,
     startRead: nothing,
@@ -22,7 +22,7 @@ function started() {
   });
   gate.tick(0);
   const write = pending.proposal(pending.next().sequence, 1000);
-  pending.applied(1, { kind: 'put' } as OperationResult);
+  pending.applied(1, { kind: 'put' } as KvOperationResult);
   const read = pending.read(1000);
   pending.readReady(2, 5);
   pending.appliedUpTo(5);

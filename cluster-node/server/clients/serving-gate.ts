@@ -6,7 +6,7 @@ import type { LogComparison } from '../state/log-comparison.ts';
 /** A node that finds nobody to compare with answers serializable reads after this long, as a cluster without quorum does. */
 const ALONE_MS = 1500;
 
-export interface ServingGateParts {
+export interface ServingGateDeps {
   readonly comparison: Pick<LogComparison, 'standing' | 'follow'>;
   readonly leaderBallot: () => Ballot;
   /** Answers that were held back may leave now. */
@@ -16,24 +16,24 @@ export interface ServingGateParts {
 }
 
 export class ServingGate {
-  readonly #parts: ServingGateParts;
+  readonly #deps: ServingGateDeps;
   #isStarting = true;
   #startedAtMs: number | null = null;
   #entry: PromiseWithResolvers<void> | null = null;
 
-  constructor(parts: ServingGateParts) {
-    this.#parts = parts;
+  constructor(deps: ServingGateDeps) {
+    this.#deps = deps;
   }
 
   /** Calls are refused. */
   get isShut(): boolean {
-    const { standing } = this.#parts.comparison;
+    const { standing } = this.#deps.comparison;
     return standing === 'odd' || standing === 'split';
   }
 
   /** Whether a write may be acknowledged, or a linearizable read answered. Call `poll` when that may have changed. */
   mayAnswer(): boolean {
-    const { comparison, leaderBallot } = this.#parts;
+    const { comparison, leaderBallot } = this.#deps;
     comparison.follow(leaderBallot());
     return comparison.standing === 'agreed';
   }
@@ -53,10 +53,10 @@ export class ServingGate {
   poll(): void {
     if (this.mayAnswer()) {
       this.#isStarting = false;
-      this.#parts.onOpen();
+      this.#deps.onOpen();
     }
     if (this.isShut) {
-      this.#parts.onShut();
+      this.#deps.onShut();
       this.#entry?.reject(new NodeUnavailableError('stopping', false));
     } else if (this.#mustWait()) return;
     this.#entry?.resolve();
@@ -64,7 +64,7 @@ export class ServingGate {
   }
 
   #mustWait(): boolean {
-    const { standing } = this.#parts.comparison;
+    const { standing } = this.#deps.comparison;
     return standing === 'inDoubt' || (standing === 'unconfirmed' && this.#isStarting);
   }
 }

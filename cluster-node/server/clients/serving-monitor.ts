@@ -5,51 +5,51 @@ import { clientAddressOf } from '../../shared/contract/cluster/node-addresses.ts
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
 import type { Prober, ProbeTarget } from '../../shared/contract/clients/prober.ts';
 import { isProbeFailure, type ProbePathState, PROBE_INTERVAL_MS } from '../../shared/contract/clients/probes.ts';
-import type { ServingReport } from '../../shared/contract/clients/serving.ts';
-import { silenceLimitMs } from '../../shared/judgement/evidence.ts';
-import { mayBeUnknownClients } from '../../shared/judgement/client-service.ts';
-import type { CoreStatus } from '../../paxos/interface.ts';
+import type { ClientServiceReport } from '../../shared/contract/clients/serving.ts';
+import { peerSilenceLimitMs } from '../../shared/judgement/evidence.ts';
+import { mayBeClientMisconfiguration } from '../../shared/judgement/client-service.ts';
+import type { PaxosCoreStatus } from '../../paxos/interface.ts';
 import type { FlightRecorder } from '../../monitoring/recorder/recorder.ts';
-import type { LoadedConfig } from '../startup/load-config.ts';
-import type { Alarms } from '../events/alarms.ts';
+import type { LoadedNodeConfig } from '../startup/load-config.ts';
+import type { AlarmRegistry } from '../events/alarms.ts';
 import type { NodeMembership } from '../members/membership.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import { createProber } from './port-probes.ts';
-import { mainRefusalIn } from './refusal.ts';
-import { StallDetector } from './stall.ts';
+import { mainClientRefusalIn } from './refusal.ts';
+import { CommitStallDetector } from './stall.ts';
 import type { ClientLimits } from '../api/client-limits.ts';
 import { type ClientResourceUse, topResourceUsers } from '../../shared/contract/clients/resource-use.ts';
 
 const REPORTED_HOLDERS = 10;
 const REPORTED_API_SERVERS = 50;
 
-export interface ServingParts {
-  readonly loaded: LoadedConfig;
+export interface ServingMonitorDeps {
+  readonly loaded: LoadedNodeConfig;
   readonly membership: Pick<NodeMembership, 'members' | 'nameOf'>;
-  readonly alarms: Pick<Alarms, 'list'>;
+  readonly alarms: Pick<AlarmRegistry, 'list'>;
   readonly recorder: Pick<FlightRecorder, 'event'>;
   readonly logger: Logger;
-  readonly status: () => CoreStatus;
+  readonly status: () => PaxosCoreStatus;
   readonly limits: Pick<ClientLimits, 'report'>;
   readonly meters: Pick<NodeMeters, 'tally'>;
 }
 
 export class ServingMonitor {
-  readonly #parts: ServingParts;
+  readonly #deps: ServingMonitorDeps;
   readonly #prober: Prober;
   /** Spreads the probes of several clusters on one host. */
   readonly #phaseMs: number;
-  readonly #stall = new StallDetector();
+  readonly #stall = new CommitStallDetector();
   #checkedAtMs = -Infinity;
   #round = 0;
   #largeHolders: ClientResourceUse[] = [];
   #apiServers: Client[] = [];
   #changed = { revision: -1, atMs: 0 };
 
-  constructor(parts: ServingParts) {
-    this.#parts = parts;
-    this.#prober = createProber(parts.loaded, (...change) => this.#tell(...change));
-    this.#phaseMs = Number.parseInt(parts.loaded.config.clusterId.slice(2), 36) % PROBE_INTERVAL_MS;
+  constructor(deps: ServingMonitorDeps) {
+    this.#deps = deps;
+    this.#prober = createProber(deps.loaded, (...change) => this.#tell(...change));
+    this.#phaseMs = Number.parseInt(deps.loaded.config.clusterId.slice(2), 36) % PROBE_INTERVAL_MS;
   }
 
   /** `nowMs` is monotonic. */
@@ -57,14 +57,14 @@ export class ServingMonitor {
     const passedMs = nowMs - this.#checkedAtMs;
     this.#checkedAtMs = nowMs;
     if (revision !== this.#changed.revision) this.#changed = { revision, atMs: nowMs };
-    const holdings = this.#parts.meters.tally.clients.holdings();
+    const holdings = this.#deps.meters.tally.clients.holdings();
     this.#apiServers = holdings
       .filter(({ isKubernetes }) => isKubernetes)
       .slice(0, REPORTED_API_SERVERS)
       .map(({ address, certificate, user }) => ({ address, certificate, user }));
     const holders = holdings.filter(({ excessive }) => excessive);
     this.#largeHolders = topResourceUsers(holders, REPORTED_HOLDERS);
-    const core = this.#parts.status();
+    const core = this.#deps.status();
     this.#stall.poll(core, passedMs);
     // Each node cycles through its peers, beginning after itself. So every port is called in every round, at a cost
     // that does not grow with the cluster.
@@ -75,26 +75,26 @@ export class ServingMonitor {
     this.#prober.poll(targets, (target) => target === due);
   }
 
-  report(): ServingReport {
-    const { clients } = this.#parts.meters.tally;
+  report(): ClientServiceReport {
+    const { clients } = this.#deps.meters.tally;
     const counted = { ...clients.sample(0), series: clients.failureSeries() };
     const lockedOut = clients.lockouts.read(clients.nowMs());
     const expiringCertificates = clients.certificates.expiring();
-    const refusal = mainRefusalIn(counted, this.#checkedAtMs - this.#changed.atMs);
+    const refusal = mainClientRefusalIn(counted, this.#checkedAtMs - this.#changed.atMs);
     // A node that has just started knows no clients, so only an empty store proves that no client was ever served.
     const isUnused = counted.servedMsAgo === null && this.#changed.revision <= 1;
     const isOfStrangers =
-      refusal !== null && mayBeUnknownClients(refusal) && (isUnused || clients.lockouts.refusesOnlyStrangers);
+      refusal !== null && mayBeClientMisconfiguration(refusal) && (isUnused || clients.lockouts.refusesOnlyStrangers);
     return {
       probes: this.#prober.paths,
       servedMsAgo: counted.servedMsAgo,
       refusal: isOfStrangers ? null : refusal,
-      refusesPuts: isStoppedByAlarm(this.#parts.alarms.list(), 'puts'),
+      refusesPuts: isStoppedByAlarm(this.#deps.alarms.list(), 'puts'),
       stalledMs: this.#stall.stalledMs,
       ...(lockedOut.length > 0 && { lockedOut }),
       ...(expiringCertificates.length > 0 && { expiringCertificates }),
       ...(this.#largeHolders.length > 0 && { largeHolders: this.#largeHolders }),
-      limits: this.#parts.limits.report(),
+      limits: this.#deps.limits.report(),
       apiServers: this.#apiServers,
       ...clients.writes.read(clients.nowMs()),
     };
@@ -104,14 +104,14 @@ export class ServingMonitor {
     return this.#prober.unwatchBroken();
   }
 
-  #targets({ believedLeader, peers }: CoreStatus): ProbeTarget[] {
-    const { self, config } = this.#parts.loaded;
-    const voters = this.#parts.membership.members.filter(({ role }) => role === 'voter');
+  #targets({ believedLeader, peers }: PaxosCoreStatus): ProbeTarget[] {
+    const { self, config } = this.#deps.loaded;
+    const voters = this.#deps.membership.members.filter(({ role }) => role === 'voter');
     const after = voters.filter(({ memberSlot }) => memberSlot > self.memberSlot);
     const others = [...after, ...voters.filter(({ memberSlot }) => memberSlot < self.memberSlot)];
     const isUp = (slot: number) => {
       const heardMsAgo = slot === self.memberSlot ? 0 : peers.find(({ member }) => member === slot)?.heardMsAgo;
-      return (heardMsAgo ?? Infinity) <= silenceLimitMs(config.electionTimeoutMs);
+      return (heardMsAgo ?? Infinity) <= peerSilenceLimitMs(config.electionTimeoutMs);
     };
     return (others.length > 0 ? others : [self]).map((member) => ({
       ...member,
@@ -122,7 +122,7 @@ export class ServingMonitor {
 
   #tell({ memberSlot, address, clientPort }: ProbeTarget, state: ProbePathState, before: ProbePathState): void {
     if (!isProbeFailure(state) && !isProbeFailure(before)) return;
-    const { membership, recorder, logger } = this.#parts;
+    const { membership, recorder, logger } = this.#deps;
     const port = `the client port of ${membership.nameOf(memberSlot)} (${address}:${clientPort})`;
     const text = state === 'ok' ? `reaches ${port} again` : `gets no response from ${port}: ${state}`;
     recorder.event({ kind: 'pathChanged', memberSlot, text });

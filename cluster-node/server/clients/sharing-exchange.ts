@@ -6,9 +6,9 @@
 import * as z from 'zod';
 import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import {
-  type ActiveLimit,
-  agedLimitRequestsSchema,
-  type LimitRequest,
+  type ActiveClientLimit,
+  agedClientLimitsSchema,
+  type ClientLimitRequest,
   type FairSharingReport,
 } from '../../shared/contract/clients/client-limits.ts';
 import type { FairSharing } from '../api/fair-sharing.ts';
@@ -22,9 +22,9 @@ const REPEAT_MS = 5000;
 const MEASUREMENTS = 240;
 const BUSY_RATIO = 0.25;
 
-const fileSchema = z.object({ atUnixMs: z.number(), orders: agedLimitRequestsSchema });
+const fileSchema = z.object({ atUnixMs: z.number(), orders: agedClientLimitsSchema });
 
-export interface FairSharingExchangeParts {
+export interface FairSharingExchangeDeps {
   readonly sharing: Pick<FairSharing, 'limits' | 'report' | 'onPeerReport' | 'idleLatencyMs'>;
   /** The connected peers. */
   readonly peers: () => readonly { readonly member: number; readonly roundTripMs: number | null }[];
@@ -38,7 +38,7 @@ export interface FairSharingExchangeParts {
 }
 
 export class FairSharingExchange {
-  readonly #parts: FairSharingExchangeParts;
+  readonly #deps: FairSharingExchangeDeps;
   /** When each connected peer was last sent the limits. */
   #sentAtMs = new Map<number, number>();
   #fastestSyncMs = Infinity;
@@ -46,26 +46,28 @@ export class FairSharingExchange {
   #activeLimits = 0;
   #written = Promise.resolve(true);
 
-  constructor(parts: FairSharingExchangeParts) {
-    this.#parts = parts;
+  constructor(deps: FairSharingExchangeDeps) {
+    this.#deps = deps;
     // A node whose file is damaged learns the limits from its peers.
-    const file = tryParseJson(fileSchema, parts.stored);
+    const file = tryParseJson(fileSchema, deps.stored);
     if (file === null) return;
     // The clock may have been set back since.
-    const passedMs = Math.max(0, parts.unixMs() - file.atUnixMs);
-    parts.sharing.limits.merge(file.orders.map((order) => ({ ...order, ageMs: order.ageMs + passedMs })));
+    const passedMs = Math.max(0, deps.unixMs() - file.atUnixMs);
+    deps.sharing.limits.merge(file.orders.map((order) => ({ ...order, ageMs: order.ageMs + passedMs })));
   }
 
   /** The limit is in effect at once, also if it cannot be stored. */
-  async limit(order: LimitRequest): Promise<{ limits: ActiveLimit[]; isStored: boolean; replaced?: ActiveLimit }> {
-    const { limits } = this.#parts.sharing;
+  async limit(
+    order: ClientLimitRequest,
+  ): Promise<{ limits: ActiveClientLimit[]; isStored: boolean; replaced?: ActiveClientLimit }> {
+    const { limits } = this.#deps.sharing;
     const replaced = limits.active().find(({ client }) => client === order.client);
     limits.set(order);
     return { limits: limits.active(), isStored: await this.#onChanged(), ...(replaced && { replaced }) };
   }
 
   onReport(member: number, report: FairSharingReport): void {
-    const { sharing } = this.#parts;
+    const { sharing } = this.#deps;
     if (sharing.limits.merge(report.orders)) void this.#onChanged();
     sharing.onPeerReport(member, report);
   }
@@ -76,12 +78,12 @@ export class FairSharingExchange {
 
   /** `nowMs` is monotonic. */
   report(nowMs: number): void {
-    const { sharing, send } = this.#parts;
+    const { sharing, send } = this.#deps;
     // An expiry is stored too. Otherwise a restart with a clock that is behind would bring the limit back.
     const activeLimits = sharing.limits.active().length;
     if (activeLimits < this.#activeLimits) void this.#onChanged();
     this.#activeLimits = activeLimits;
-    const peers = this.#parts.peers();
+    const peers = this.#deps.peers();
     this.#estimate(Math.max(0, ...peers.map(({ roundTripMs }) => roundTripMs ?? 0)));
     const { active, isWriting, inUse } = sharing.report();
     const before = this.#sentAtMs;
@@ -97,16 +99,16 @@ export class FairSharingExchange {
 
   /** A write through a follower takes two round trips, and may wait for one sync before its own. */
   #estimate(roundTripMs: number): void {
-    const earlier = this.#parts.takeBusyRatio() < BUSY_RATIO ? [] : this.#measured.slice(-MEASUREMENTS);
+    const earlier = this.#deps.takeBusyRatio() < BUSY_RATIO ? [] : this.#measured.slice(-MEASUREMENTS);
     this.#measured = [...earlier, { roundTripMs, syncMs: this.#fastestSyncMs }];
     this.#fastestSyncMs = Infinity;
     const fastest = (figure: 'roundTripMs' | 'syncMs') => Math.min(...this.#measured.map((one) => one[figure]));
     const syncMs = Number.isFinite(fastest('syncMs')) ? fastest('syncMs') : 0;
-    this.#parts.sharing.idleLatencyMs = 2 * (fastest('roundTripMs') + syncMs);
+    this.#deps.sharing.idleLatencyMs = 2 * (fastest('roundTripMs') + syncMs);
   }
 
   #onChanged(): Promise<boolean> {
-    const { sharing, write, unixMs } = this.#parts;
+    const { sharing, write, unixMs } = this.#deps;
     this.#sentAtMs.clear();
     this.#written = this.#written
       .then(() => write(JSON.stringify({ atUnixMs: unixMs(), orders: sharing.limits.orders() })))

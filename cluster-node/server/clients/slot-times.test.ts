@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { Random } from '../../shared/basics/random.ts';
-import { type SlotTime, SlotTimes } from './slot-times.ts';
+import { type SlotApplyTime, SlotApplyTimes } from './slot-times.ts';
 
 test.for([1, 2, 3])('the time of a slot is never too early, and late by little (seed %i)', (seed) => {
   const random = new Random(seed);
-  const times = new SlotTimes();
-  const given: SlotTime[] = [];
+  const times = new SlotApplyTimes();
+  const given: SlotApplyTime[] = [];
   const nowMs = 10_000;
   for (let round = 0; round < 40; round++) {
     const slots = [random.integer(1, 100), random.integer(1, 100)];

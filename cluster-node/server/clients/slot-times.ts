@@ -4,29 +4,29 @@ import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 /** Old marks are thinned out, which makes a slot look younger by at most this share of its age. */
 const PRECISION = 1 / 16;
 
-export interface SlotTime {
+export interface SlotApplyTime {
   readonly slot: Slot;
   /** This slot and all before it were applied by then. */
   readonly atMs: number;
 }
 
-export class SlotTimes {
+export class SlotApplyTimes {
   /** Invariant: slots and times both ascend. */
-  marks: readonly SlotTime[] = [];
+  marks: readonly SlotApplyTime[] = [];
 
   /** Infinity: unknown. */
   of(slot: Slot): number {
     let [low, high] = [0, this.marks.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if ((this.marks[middle] as SlotTime).slot < slot) low = middle + 1;
+      if ((this.marks[middle] as SlotApplyTime).slot < slot) low = middle + 1;
       else high = middle;
     }
     return this.marks[low]?.atMs ?? Number.POSITIVE_INFINITY;
   }
 
-  add(more: readonly SlotTime[], nowMs: number): void {
-    const kept: SlotTime[] = [];
+  add(more: readonly SlotApplyTime[], nowMs: number): void {
+    const kept: SlotApplyTime[] = [];
     for (const mark of [...this.marks, ...more].sort((a, b) => a.atMs - b.atMs || b.slot - a.slot)) {
       if (mark.slot <= (kept.at(-1)?.slot ?? -1)) continue;
       const before = kept.at(-2);

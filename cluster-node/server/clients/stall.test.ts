@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { StallDetector } from './stall.ts';
+import { CommitStallDetector } from './stall.ts';
 
 // One character a second: w a proposal waits, c a commit, f the node follows, . nothing.
 it.each([
@@ -8,7 +8,7 @@ it.each([
   ['wwwcwwwcwwc', '12301233330'],
   ['wwwcwwwc....', '123012333300'],
 ])('%s is a stall of %s seconds', (story, wanted) => {
-  const stall = new StallDetector();
+  const stall = new CommitStallDetector();
   let decidedUpTo = 0;
   const seconds = story.split('').map((sign) => {
     if (sign === 'c') decidedUpTo += 1;

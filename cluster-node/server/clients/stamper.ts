@@ -1,9 +1,9 @@
 /** Gives this node's commands their time and author, once the cluster records them and all members can read them. */
-import type { NodePort } from '../api/port.ts';
+import type { ClientApiBackend } from '../api/port.ts';
 import { membersBeforeRelease } from '../api/upgrading.ts';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { supportsFeature } from '../../shared/contract/cluster/peer-release.ts';
-import { type AuthorText, NODE_AUTHOR } from '../../shared/contract/clients/stamp.ts';
+import { type EncodedAuthor, LEASE_EXPIRY_AUTHOR } from '../../shared/contract/clients/stamp.ts';
 import type { StoredStamp } from '../../kv/stamps.ts';
 import { REPEAT_MS } from '../process/periodic-work.ts';
 import { MajorityClock } from './majority-clock.ts';
@@ -12,9 +12,9 @@ const PROPOSAL_MS = 5000;
 /** Stamp times are corrected once the majority's clock has been `byMs` behind the last stamp for `forMs`. */
 const WRONG = { byMs: 60_000, forMs: 600_000 };
 
-type Port = Pick<NodePort, 'machine' | 'propose' | 'self' | 'members' | 'releaseOf' | 'isConnected'>;
+type Port = Pick<ClientApiBackend, 'machine' | 'propose' | 'self' | 'members' | 'releaseOf' | 'isConnected'>;
 
-interface RevisionStamperParts {
+interface RevisionStamperDeps {
   /** The setting `recordChanges`. */
   readonly isWanted: boolean;
   readonly nowMs: () => number;
@@ -26,20 +26,20 @@ interface RevisionStamperParts {
 export class RevisionStamper {
   readonly #clock = new MajorityClock();
   readonly #port: Port;
-  readonly #parts: RevisionStamperParts;
+  readonly #deps: RevisionStamperDeps;
   /** When this node last reported its clock to each connected member. */
   readonly #reportedAtMs = new Map<MemberSlot, number>();
   #adjustedAtMs = Number.NEGATIVE_INFINITY;
   #behindSinceMs: number | null = null;
   #isProposing = false;
 
-  constructor(port: Port, parts: RevisionStamperParts) {
+  constructor(port: Port, deps: RevisionStamperDeps) {
     this.#port = port;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   /** undefined: the command gets no stamp. */
-  stamp(author: AuthorText = NODE_AUTHOR): StoredStamp | undefined {
+  stamp(author: EncodedAuthor = LEASE_EXPIRY_AUTHOR): StoredStamp | undefined {
     return this.#isRecording ? { atUnixMs: this.unixMs(), author } : undefined;
   }
 
@@ -51,7 +51,7 @@ export class RevisionStamper {
   }
 
   hear(from: MemberSlot, unixMs: number): void {
-    this.#clock.hear(from, unixMs, this.#parts.nowMs());
+    this.#clock.hear(from, unixMs, this.#deps.nowMs());
     this.#adjustedAtMs = Number.NEGATIVE_INFINITY;
   }
 
@@ -66,7 +66,7 @@ export class RevisionStamper {
     // Propose a stamp if the current revision has none. Otherwise no time before the first recorded write could be looked
     // up.
     const lacksTime = revision > Math.max(1, stamps.lastRevision);
-    if (!(isWrong || lacksTime) || this.#isProposing || !this.#parts.leads()) return;
+    if (!(isWrong || lacksTime) || this.#isProposing || !this.#deps.leads()) return;
     this.#isProposing = true;
     // A failed proposal is repeated at the next tick.
     void this.#port
@@ -79,17 +79,17 @@ export class RevisionStamper {
 
   get #isRecording(): boolean {
     const port = this.#port;
-    return this.#parts.isWanted && (port.machine.stamps.isUsed || membersBeforeRelease(port, 'stamps').length === 0);
+    return this.#deps.isWanted && (port.machine.stamps.isUsed || membersBeforeRelease(port, 'stamps').length === 0);
   }
 
   /** The time that a stamp would get now. */
   unixMs(): number {
-    const nowMs = this.#parts.nowMs();
+    const nowMs = this.#deps.nowMs();
     if (nowMs - this.#adjustedAtMs >= 1000) {
       this.#adjustedAtMs = nowMs;
       const { self, members } = this.#port;
       const voters = members.filter(({ role }) => role === 'voter').map(({ memberSlot }) => memberSlot);
-      this.#clock.adjust({ member: self.memberSlot, unixMs: this.#parts.nowUnixMs() }, voters, nowMs);
+      this.#clock.adjust({ member: self.memberSlot, unixMs: this.#deps.nowUnixMs() }, voters, nowMs);
     }
     return this.#clock.unixMsAt(nowMs);
   }
@@ -102,7 +102,7 @@ export class RevisionStamper {
       if (!listens || memberSlot === port.self.memberSlot) this.#reportedAtMs.delete(memberSlot);
       else if (nowMs - (this.#reportedAtMs.get(memberSlot) ?? Number.NEGATIVE_INFINITY) >= REPEAT_MS.clock) {
         this.#reportedAtMs.set(memberSlot, nowMs);
-        this.#parts.tell(memberSlot, this.#parts.nowUnixMs());
+        this.#deps.tell(memberSlot, this.#deps.nowUnixMs());
       }
     }
   }

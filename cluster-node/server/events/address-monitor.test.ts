@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { AddressMonitor, hostHasAddress } from './address-monitor.ts';
+import { HostAddressMonitor, hostHasAddress } from './address-monitor.ts';
 
 function alarmsAfter(polls: readonly (boolean | null)[]): boolean[] {
   let isRaised = false;
-  const watch = new AddressMonitor([], { raise: () => (isRaised = true), clear: () => (isRaised = false) });
+  const watch = new HostAddressMonitor([], { raise: () => (isRaised = true), clear: () => (isRaised = false) });
   return polls.map((isOwn) => {
     watch.take('10.0.0.1', isOwn);
     // The address on its other card stays.

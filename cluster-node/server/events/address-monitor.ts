@@ -5,7 +5,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
-import type { Alarms } from './alarms.ts';
+import type { AlarmRegistry } from './alarms.ts';
 
 const kind = 'addressLost';
 
@@ -23,14 +23,14 @@ export async function hostHasAddress(address: string): Promise<boolean | null> {
   }
 }
 
-export class AddressMonitor {
+export class HostAddressMonitor {
   readonly #addresses: readonly string[];
-  readonly #alarms: Pick<Alarms, 'raise' | 'clear'>;
+  readonly #alarms: Pick<AlarmRegistry, 'raise' | 'clear'>;
   /** The addresses that the host has had. An address that NAT translates was never the host's own. */
   readonly #wereOwn = new Set<string>();
   readonly #lost = new Set<string>();
 
-  constructor(addresses: readonly string[], alarms: Pick<Alarms, 'raise' | 'clear'>) {
+  constructor(addresses: readonly string[], alarms: Pick<AlarmRegistry, 'raise' | 'clear'>) {
     this.#addresses = [...new Set(addresses)];
     this.#alarms = alarms;
   }

@@ -1,15 +1,15 @@
 import { pino } from 'pino';
 import { expect, it } from 'vitest';
 import { parseAlarmKind } from '../../shared/contract/calls/earlier-releases.ts';
-import { activatedAlarm } from '../clients/client-port.ts';
-import { LogDisk } from '../loop/log-disk.ts';
+import { clientActivatedAlarm } from '../clients/client-port.ts';
+import { LogDiskMonitor } from '../loop/log-disk.ts';
 import { MemoryMonitor } from '../telemetry/memory-monitor.ts';
-import { Alarms } from './alarms.ts';
+import { AlarmRegistry } from './alarms.ts';
 import { alarmEvent, logMessageOf } from './event-text.ts';
 
 function watched() {
   const events: object[] = [];
-  return { events, alarms: new Alarms({ record: (event) => void events.push(event) }) };
+  return { events, alarms: new AlarmRegistry({ record: (event) => void events.push(event) }) };
 }
 
 it('tells an alarm once for each kind and member, and its end', () => {
@@ -42,13 +42,13 @@ it('ends an alarm that is not raised again in time', () => {
 it('keeps the words by which consoles of earlier releases know that votes or puts have stopped', () => {
   const { alarms } = watched();
   const logger = pino({ enabled: false });
-  new LogDisk({ dataDir: '/d', storage: { unsyncedBytes: 0 }, alarms, logger }).onStalled(true, null);
+  new LogDiskMonitor({ dataDir: '/d', storage: { unsyncedBytes: 0 }, alarms, logger }).onStalled(true, null);
   const memory = new MemoryMonitor({
     quotaBytes: 1,
     onChange: (_, text) => alarms.raise({ kind: 'memoryShort', text }),
   });
   memory.poll({ keys: 1, versions: 1, heapBytes: 1, totalBytes: 2 }, 0);
-  alarms.raise(activatedAlarm);
+  alarms.raise(clientActivatedAlarm);
   expect(alarms.list().map(({ text }) => parseAlarmKind(text))).toEqual(['diskFull', 'memoryShort', 'activated']);
 });
 

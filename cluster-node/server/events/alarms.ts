@@ -1,14 +1,14 @@
 /** Current problems of this node. An alarm is reported once, stays until it is cleared, and says what to do. */
 import type { Alarm } from '../../shared/contract/common/alarms.ts';
-import type { EventLog } from './event-log.ts';
+import type { NodeEventLog } from './event-log.ts';
 import { alarmEvent } from './event-text.ts';
 
-export class Alarms {
+export class AlarmRegistry {
   readonly #active = new Map<string, Alarm>();
   readonly #ends = new Map<string, { readonly atMs: number; readonly over: Alarm }>();
-  readonly #eventLog: Pick<EventLog, 'record'>;
+  readonly #eventLog: Pick<NodeEventLog, 'record'>;
 
-  constructor(eventLog: Pick<EventLog, 'record'>) {
+  constructor(eventLog: Pick<NodeEventLog, 'record'>) {
     this.#eventLog = eventLog;
   }
 

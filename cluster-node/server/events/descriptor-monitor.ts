@@ -4,8 +4,8 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Server } from 'node:net';
-import { isOutOfDescriptors } from '../../storage/errors.ts';
-import type { Alarms } from './alarms.ts';
+import { isOutOfDescriptorsError } from '../../storage/errors.ts';
+import type { AlarmRegistry } from './alarms.ts';
 
 const RESERVE = 24;
 /**
@@ -14,7 +14,7 @@ const RESERVE = 24;
  */
 const AMPLE = 512;
 /** Always allow a few connections: a node that refuses every client is not worth protecting. */
-const LEAST_CONNECTIONS = 4;
+const MIN_CONNECTIONS = 4;
 /** Longer than the time between two checks. */
 const EXHAUSTED_ALARM_MS = 2000;
 /** Also check after this many new connections, because a flood could use up the reserve between two polls. */
@@ -22,15 +22,15 @@ const POLL_EVERY_CONNECTIONS = 16;
 /** The alarm ends this long after the last refused connection. */
 const QUIET_MS = 5000;
 
-export class DescriptorMonitor {
+export class FileDescriptorMonitor {
   readonly #clients: Server;
-  readonly #alarms: Alarms;
+  readonly #alarms: AlarmRegistry;
   readonly #mostConnections: number;
   #connections = 0;
   #accepted = 0;
 
   /** The server's present limit on connections is never exceeded. */
-  constructor(clients: Server, alarms: Alarms) {
+  constructor(clients: Server, alarms: AlarmRegistry) {
     this.#clients = clients;
     this.#alarms = alarms;
     this.#mostConnections = clients.maxConnections;
@@ -63,7 +63,7 @@ export class DescriptorMonitor {
       );
     }
     const room = this.#connections + free - RESERVE;
-    this.#clients.maxConnections = Math.min(this.#mostConnections, Math.max(LEAST_CONNECTIONS, room));
+    this.#clients.maxConnections = Math.min(this.#mostConnections, Math.max(MIN_CONNECTIONS, room));
   }
 
   /** Infinity: there are plenty, or this system does not say. */
@@ -72,7 +72,7 @@ export class DescriptorMonitor {
       const limit = Number(/^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1]);
       if (limit < this.#mostConnections + AMPLE) return limit - readdirSync('/proc/self/fd').length;
     } catch (error) {
-      if (isOutOfDescriptors(error)) return 0;
+      if (isOutOfDescriptorsError(error)) return 0;
     }
     return Number.POSITIVE_INFINITY;
   }

@@ -1,13 +1,13 @@
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { SampleCounters } from '../../monitoring/recorder/tally.ts';
-import { EventLog } from './event-log.ts';
+import { RecorderSampleCounters } from '../../monitoring/recorder/tally.ts';
+import { NodeEventLog } from './event-log.ts';
 
 test('what another node does wrong a thousand times is told a few times, and everything else always', () => {
   const lines: string[] = [];
-  const eventLog = new EventLog({
+  const eventLog = new NodeEventLog({
     logger: pino({}, { write: (line: string) => void lines.push(line) }),
-    meters: { leaderChanges: 0, tally: new SampleCounters() },
+    meters: { leaderChanges: 0, tally: new RecorderSampleCounters() },
     nameOf: (member) => `node-${member}`,
   });
   for (let slot = 1; slot <= 1000; slot++) eventLog.onCoreEvent({ kind: 'digestMismatch', from: 2, slot });
@@ -18,8 +18,8 @@ test('what another node does wrong a thousand times is told a few times, and eve
 });
 
 test('a leader that steps down after it stood still says how late that is, before and after its first tick', () => {
-  const tally = new SampleCounters();
-  const eventLog = new EventLog({
+  const tally = new RecorderSampleCounters();
+  const eventLog = new NodeEventLog({
     logger: pino({ level: 'silent' }),
     meters: { leaderChanges: 0, tally },
     nameOf: String,

@@ -1,9 +1,9 @@
 /** Events of this node: each is written to its log, kept for the admin socket, and passed to listeners. */
 import type { Logger } from 'pino';
-import type { CoreEvent } from '../../paxos/interface.ts';
+import type { PaxosCoreEvent } from '../../paxos/interface.ts';
 import type { NodeEvent } from '../../shared/contract/calls/admin.ts';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
-import { type LogDamage, damageAlarms } from '../../storage/log/damage.ts';
+import { type LogDamage, logDamageAlarms } from '../../storage/log/damage.ts';
 import { LogRateLimiter } from '../net/line-limit.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import { alarmEvent, logMessageOf, nodeEventOf } from './event-text.ts';
@@ -12,9 +12,9 @@ import { alarmEvent, logMessageOf, nodeEventOf } from './event-text.ts';
 const COMPLAINTS = { atMost: 20, perMs: 10_000 };
 const KEPT_EVENTS = 500;
 
-export class EventLog {
+export class NodeEventLog {
   readonly #events = new EventRing();
-  readonly #listeners = new Set<(event: CoreEvent) => void>();
+  readonly #listeners = new Set<(event: PaxosCoreEvent) => void>();
   readonly #complaints = new LogRateLimiter(COMPLAINTS);
   readonly #logger: Logger;
   readonly #nameOf: (member: MemberSlot) => string;
@@ -45,7 +45,7 @@ export class EventLog {
   }
 
   /** Records another node's misbehaviour. Only some of these events are logged and the rest are counted, so that they cannot fill the log. */
-  complain(event: Parameters<EventLog['record']>[0]): void {
+  complain(event: Parameters<NodeEventLog['record']>[0]): void {
     const leftOut = this.#complaints.next();
     if (leftOut === null) return;
     this.record(
@@ -58,13 +58,13 @@ export class EventLog {
    * they raise no alarm.
    */
   onDamages(damages: readonly LogDamage[], isDataMissing: boolean): void {
-    for (const alarm of damageAlarms(damages))
+    for (const alarm of logDamageAlarms(damages))
       if (isDataMissing) this.record(alarmEvent(alarm));
       else this.#logger.warn(`nothing to repair, no data is missing; ${alarm.text}`);
   }
 
   /** A protocol event. */
-  onCoreEvent(event: CoreEvent): void {
+  onCoreEvent(event: PaxosCoreEvent): void {
     if (event.kind === 'becameLeader' || event.kind === 'leaderChanged') this.#meters.leaderChanges += 1;
     const lateMs = event.kind === 'steppedDown' ? this.#meters.tally.sinceStandstillMs(performance.now()) : 0;
     const content = { ...nodeEventOf(event, this.#nameOf), ...(lateMs > 0 && { lateMs: Math.round(lateMs) }) };
@@ -74,7 +74,7 @@ export class EventLog {
   }
 
   /** Calls back at every protocol event until the returned function is called. */
-  listen(listener: (event: CoreEvent) => void): () => void {
+  listen(listener: (event: PaxosCoreEvent) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }

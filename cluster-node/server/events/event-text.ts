@@ -2,7 +2,7 @@
 import type { NodeEvent } from '../../shared/contract/calls/admin.ts';
 import type { Alarm } from '../../shared/contract/common/alarms.ts';
 import { ballotMemberSlot, formatBallot, type MemberSlot } from '../../shared/contract/cluster/ballot.ts';
-import type { CoreEvent } from '../../paxos/interface.ts';
+import type { PaxosCoreEvent } from '../../paxos/interface.ts';
 
 type EventContent = Omit<NodeEvent, 'sequence' | 'atUnixMs'>;
 
@@ -36,7 +36,7 @@ const healthTexts = {
 };
 
 /** `nameOf` returns a member's display name. */
-export function nodeEventOf(event: CoreEvent, nameOf: (member: MemberSlot) => string): EventContent {
+export function nodeEventOf(event: PaxosCoreEvent, nameOf: (member: MemberSlot) => string): EventContent {
   switch (event.kind) {
     case 'electionStarted': {
       const why = electionReasons[event.reason];
@@ -112,6 +112,6 @@ export function logMessageOf({ alarm, text }: EventContent): string {
   return alarm?.isOver ? `alarm cleared: ${text.slice(CLEARED_PREFIX.length)}` : text;
 }
 
-function about<K extends CoreEvent['kind']>({ kind, ballot }: { readonly kind: K; readonly ballot: number }) {
+function about<K extends PaxosCoreEvent['kind']>({ kind, ballot }: { readonly kind: K; readonly ballot: number }) {
   return { kind, ballot, memberSlot: ballotMemberSlot(ballot) };
 }

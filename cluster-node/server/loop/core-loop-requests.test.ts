@@ -1,20 +1,20 @@
 /** What the loop owes to clients: reads, reserved slots, results and refusals. */
 import { expect, test } from 'vitest';
-import { handleViolations } from '../../shared/basics/invariant.ts';
+import { setInvariantHandler } from '../../shared/basics/invariant.ts';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import type { AppliedEntry } from '../../kv/machine.ts';
-import type { CoreEffect } from '../../paxos/interface.ts';
+import type { PaxosCoreEffect } from '../../paxos/interface.ts';
 import { entryOf, log, persist, scripted, send, turn } from './loop-under-test.ts';
 
 const request = (sequence: number) => ({ origin: 1, boot: 1, sequence });
-const deliver = (slot: number): CoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
+const deliver = (slot: number): PaxosCoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
 const link = { kind: 'link', member: 2, up: true } as const;
 
 /** The invariants that the loop reports as violated while `work` runs. */
 async function violationsOf(work: () => Promise<unknown>): Promise<string[]> {
   const invariants: string[] = [];
-  const previous = handleViolations(({ invariant }) => void invariants.push(invariant));
-  await work().finally(() => handleViolations(previous));
+  const previous = setInvariantHandler(({ invariant }) => void invariants.push(invariant));
+  await work().finally(() => setInvariantHandler(previous));
   return invariants;
 }
 
@@ -34,7 +34,7 @@ test('a read index is closed to further reads before the core takes it, and not 
 });
 
 test('the value of a reservation is made when its slot is offered, and fills it in the same turn', async () => {
-  const offer = (sequence: number): CoreEffect => ({ kind: 'slotReserved', request: request(sequence), slot: 8 });
+  const offer = (sequence: number): PaxosCoreEffect => ({ kind: 'slotReserved', request: request(sequence), slot: 8 });
   const { loop, inputs, done } = scripted([[], [], [deliver(7)], [offer(2)]]);
   for (const sequence of [1, 2])
     loop.reserve(request(sequence), () => {
@@ -51,7 +51,7 @@ test('the value of a reservation is made when its slot is offered, and fills it 
   expect(inputs.at(-1)).toEqual({ kind: 'fill', request: request(2), value: Uint8Array.of(2) });
 });
 
-test.for<[string, CoreEffect]>([
+test.for<[string, PaxosCoreEffect]>([
   ['filled', { kind: 'slotReserved', request: request(1), slot: 7 }],
   ['refused', { kind: 'refuse', request: request(1), reason: 'noLeader' }],
 ])('a reservation that was %s gets no further slot', async ([, first]) => {
@@ -83,7 +83,7 @@ test('the core hears of a departure once, and not after a stop', async () => {
 
 test('a refused request is told apart from one whose outcome is unknown', async () => {
   const reported: string[] = [];
-  const effects: CoreEffect[] = [
+  const effects: PaxosCoreEffect[] = [
     { kind: 'refuse', request: request(1), reason: 'busy' },
     { kind: 'lost', request: request(2) },
     { kind: 'fetchSnapshot', from: 3, slot: 40 },
@@ -165,7 +165,7 @@ test('a snapshot waits for all decided entries, however long they take', async (
 
 test('a snapshot waits for the entries behind a long one that has just ended', async () => {
   let [nowMs, isLong] = [0, true];
-  const event: CoreEffect = { kind: 'event', event: { kind: 'leaderChanged', leader: 2, ballot: 1026 } };
+  const event: PaxosCoreEffect = { kind: 'event', event: { kind: 'leaderChanged', leader: 2, ballot: 1026 } };
   const { loop, done } = scripted([[deliver(1), deliver(2)], [event]], {
     nowMs: () => (nowMs += 10),
     apply: () => (isLong ? 'unfinished' : null),

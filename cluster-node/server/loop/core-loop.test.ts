@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import type { PaxosEntry, PeerMessage } from '../../shared/contract/cluster/peer.ts';
-import type { CoreEffect, CoreInput } from '../../paxos/interface.ts';
+import type { PaxosCoreEffect, PaxosCoreInput } from '../../paxos/interface.ts';
 import { EntryDamagedError } from '../../storage/errors.ts';
 import { entryOf, log, persist, scripted, send, turn } from './loop-under-test.ts';
 
@@ -22,7 +22,7 @@ test('a message that reports a vote leaves only when that is on disk', async () 
 test('the core gathers a proposal only if another one follows at once', async () => {
   const { loop, gathering } = scripted([]);
   const own = { kind: 'propose', request: { origin: 1, boot: 1, sequence: 1 }, value: Uint8Array.of(1) } as const;
-  const forwarded: CoreInput = { kind: 'message', from: 2, message: { ...own, kind: 'forward', hops: 0 } };
+  const forwarded: PaxosCoreInput = { kind: 'message', from: 2, message: { ...own, kind: 'forward', hops: 0 } };
   for (const input of [own, forwarded, own, { kind: 'durable', upTo: 1 } as const, own]) loop.submit(input);
   await turn();
   expect(gathering).toEqual([true, true, false, false, false]);
@@ -40,7 +40,7 @@ test('what goes to others leaves before the disk is woken', async () => {
 });
 
 test('what was decided is executed while others, and the disk, are busy with what comes next', async () => {
-  const deliver = (slot: number): CoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
+  const deliver = (slot: number): PaxosCoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
   const { loop, done, inputs } = scripted([[deliver(7), deliver(8), persist(1), send(2, 0)]]);
   loop.submit({ kind: 'link', member: 2, up: true });
   await turn();
@@ -50,7 +50,7 @@ test('what was decided is executed while others, and the disk, are busy with wha
 
 test('whoever hears of an event finds executed what was decided before it', async () => {
   const configuration = firstConfiguration([]);
-  const event: CoreEffect = { kind: 'event', event: { kind: 'configurationChanged', configuration, slot: 7 } };
+  const event: PaxosCoreEffect = { kind: 'event', event: { kind: 'configurationChanged', configuration, slot: 7 } };
   const { loop, done } = scripted([[{ kind: 'deliver', entry: entryOf(7) }, event]], {
     onEvent: ({ kind }) => done.push(kind),
   });
@@ -116,7 +116,7 @@ test('a tick is taken after what came in the same turn, and once', async () => {
 });
 
 test('knowledge alone waits for a record that must be written, unless a message waits for it', async () => {
-  const decided: CoreEffect = { kind: 'persist', sequence: 1, record: { kind: 'decided', upTo: 1 } };
+  const decided: PaxosCoreEffect = { kind: 'persist', sequence: 1, record: { kind: 'decided', upTo: 1 } };
   const { loop, done, records } = scripted([[decided], [send(2, 1)]]);
   loop.submit({ kind: 'tick' });
   await turn();
@@ -130,7 +130,7 @@ test('knowledge alone waits for a record that must be written, unless a message 
 });
 
 test('knowledge that still waits when the node stops is given to the log', async () => {
-  const decided: CoreEffect = { kind: 'persist', sequence: 1, record: { kind: 'decided', upTo: 1 } };
+  const decided: PaxosCoreEffect = { kind: 'persist', sequence: 1, record: { kind: 'decided', upTo: 1 } };
   const { loop, records } = scripted([[decided]]);
   loop.submit({ kind: 'tick' });
   await turn();
@@ -140,7 +140,7 @@ test('knowledge that still waits when the node stops is given to the log', async
 });
 
 test('what is delivered is executed in order and reported in the same turn', async () => {
-  const deliver = (slot: number): CoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
+  const deliver = (slot: number): PaxosCoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
   const { loop, done, inputs } = scripted([[deliver(1), deliver(2)]]);
   loop.submit({ kind: 'tick' });
   await turn();
@@ -149,13 +149,13 @@ test('what is delivered is executed in order and reported in the same turn', asy
 });
 
 test('of repeated prepares and promises one a member and page is held, of the highest ballot', async () => {
-  const vote = (ballot: number, page: number): CoreEffect => ({
+  const vote = (ballot: number, page: number): PaxosCoreEffect => ({
     kind: 'send',
     to: 2,
     message: { kind: 'promise', ballot, fromSlot: 1, page, last: page === 1, entries: [], faulty: [], decidedUpTo: 0 },
     afterDurable: 1,
   });
-  const ask = (to: number, ballot: number): CoreEffect => ({
+  const ask = (to: number, ballot: number): PaxosCoreEffect => ({
     kind: 'send',
     to,
     message: { kind: 'prepare', ballot, configId: 1, fromSlot: 1 },
@@ -176,7 +176,7 @@ test('of repeated prepares and promises one a member and page is held, of the hi
 });
 
 test('an unreadable log answers a peer with nothing and is told', async () => {
-  const readLog: CoreEffect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
+  const readLog: PaxosCoreEffect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
   const readEntries = () => Promise.reject(new Error('damaged'));
   const { loop, done, inputs } = scripted([[readLog]], { log: { ...log, readEntries } });
   loop.submit({ kind: 'tick' });
@@ -189,7 +189,7 @@ test('an unreadable log answers a peer with nothing and is told', async () => {
 test('a damaged entry ends the node unless a snapshot has it', async () => {
   let newest = 4;
   const readEntries = () => Promise.reject(new EntryDamagedError(5, 'log, offset 8'));
-  const readLog: CoreEffect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
+  const readLog: PaxosCoreEffect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
   const { loop, done, inputs } = scripted([[readLog], [readLog]], {
     log: { ...log, readEntries },
     snapshotSlot: () => newest,
@@ -209,7 +209,7 @@ test('a damaged entry ends the node unless a snapshot has it', async () => {
 test('a log that cannot give an entry answers with the slot of the snapshot, one that can does not', async () => {
   let entries = [entryOf(5)];
   const readEntries = () => Promise.resolve(entries);
-  const readLog: CoreEffect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
+  const readLog: PaxosCoreEffect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
   const { loop, inputs } = scripted([[readLog], [], [readLog]], {
     log: { ...log, readEntries },
     snapshotSlot: () => 60,
@@ -225,7 +225,7 @@ test('a log that cannot give an entry answers with the slot of the snapshot, one
 });
 
 test('a member that is offered the snapshot gets no entries', async () => {
-  const readLog: CoreEffect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
+  const readLog: PaxosCoreEffect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
   const { loop, inputs } = scripted([[readLog]], {
     log: { ...log, readEntries: () => Promise.resolve([entryOf(5)]) },
     snapshotSlot: () => 60,
@@ -237,10 +237,10 @@ test('a member that is offered the snapshot gets no entries', async () => {
 });
 
 test('ticks and messages pass a long entry, and a new configuration waits for it', async () => {
-  const deliver = (slot: number): CoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
+  const deliver = (slot: number): PaxosCoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
   const member = { memberSlot: 1, nodeId: 'n-test0001', name: 'a', address: 'a', peerPort: 1, clientPort: 2 };
   const configuration = firstConfiguration([member]);
-  const changed: CoreEffect = { kind: 'event', event: { kind: 'configurationChanged', configuration, slot: 3 } };
+  const changed: PaxosCoreEffect = { kind: 'event', event: { kind: 'configurationChanged', configuration, slot: 3 } };
   let nowMs = 0;
   let isLong = true;
   const { loop, done } = scripted([[deliver(1), deliver(2), deliver(3), changed], [send(2, 0)]], {
@@ -271,7 +271,7 @@ function slowlyApplying(entries: readonly PaxosEntry[]) {
     else machine.nowMs += 10;
     return machine.isSettled ? null : ('unfinished' as const);
   };
-  const effects = entries.map((entry): CoreEffect => ({ kind: 'deliver', entry }));
+  const effects = entries.map((entry): PaxosCoreEffect => ({ kind: 'deliver', entry }));
   const { loop } = scripted([effects], { nowMs: () => machine.nowMs, apply });
   loop.submit({ kind: 'tick' });
   return { loop, machine };

@@ -3,27 +3,27 @@
  * that contains a promise or an acceptance waits here until that is on disk.
  */
 import { crc32 } from 'node:zlib';
-import { reportViolation } from '../../shared/basics/invariant.ts';
+import { reportInvariantViolation } from '../../shared/basics/invariant.ts';
 import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { PaxosEntry, PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
 import type { AppliedEntry, ApplyProgress } from '../../kv/machine.ts';
-import type { CoreEvent, CoreStatus, CoreEffect, CoreInput } from '../../paxos/interface.ts';
+import type { PaxosCoreEvent, PaxosCoreStatus, PaxosCoreEffect, PaxosCoreInput } from '../../paxos/interface.ts';
 import { EntryDamagedError, LogTrimmedError } from '../../storage/errors.ts';
-import type { AppendedRecord } from '../../storage/log/planner.ts';
+import type { AppendedLogRecord } from '../../storage/log/planner.ts';
 import { DeferredMessages } from './held-messages.ts';
 
 /** The interface that the loop needs from the core. PaxosCore implements it. */
-export interface Core {
-  step(input: CoreInput, nowMs: number, isGathering?: boolean): CoreEffect[];
-  status(nowMs: number): CoreStatus;
+export interface PaxosCoreInterface {
+  step(input: PaxosCoreInput, nowMs: number, isGathering?: boolean): PaxosCoreEffect[];
+  status(nowMs: number): PaxosCoreStatus;
   readonly leaderBallot: Ballot;
 }
 
-export interface CoreParts {
+export interface CoreLoopDeps {
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
   readonly log: {
-    append(records: readonly AppendedRecord[]): void;
+    append(records: readonly AppendedLogRecord[]): void;
     /** See Storage.flush and Storage.attend. */
     flush(isAwaited: boolean): void;
     attend(): void;
@@ -47,7 +47,7 @@ export interface CoreParts {
   readonly onRefused: (request: RequestId, reason: 'busy' | 'noLeader') => void;
   /** This node will never know whether the request was applied. */
   readonly onLost: (request: RequestId) => void;
-  readonly onEvent: (event: CoreEvent) => void;
+  readonly onEvent: (event: PaxosCoreEvent) => void;
   readonly onLogUnreadable: (error: Error) => void;
   /** A peer needs a decided entry that is damaged and in no snapshot. Only a restart can repair it. */
   readonly onEntryDamaged: (error: EntryDamagedError) => void;
@@ -85,14 +85,14 @@ const ITERATIONS_AFTER_STALL = 2;
 /** Fills a reserved slot whose request was abandoned. */
 const NO_OP = new Uint8Array(0);
 
-function isProposal(input: CoreInput | undefined): boolean {
+function isProposal(input: PaxosCoreInput | undefined): boolean {
   return input?.kind === 'propose' || (input?.kind === 'message' && input.message.kind === 'forward');
 }
 
 export class CoreLoop {
-  readonly #core: Core;
-  readonly #parts: CoreParts;
-  #inputs: CoreInput[] = [];
+  readonly #core: PaxosCoreInterface;
+  readonly #deps: CoreLoopDeps;
+  #inputs: PaxosCoreInput[] = [];
   /** Decided entries that are not applied yet. */
   #decided: PaxosEntry[] = [];
   /** The first entry of `#decided` is partly applied. */
@@ -101,7 +101,7 @@ export class CoreLoop {
   /** An entry that took several iterations has ended. Its waiters run before the next entry begins. */
   #isResting = false;
   /** Events that wait for the stop entry of a new configuration to be applied. */
-  readonly #events: CoreEvent[] = [];
+  readonly #events: PaxosCoreEvent[] = [];
   /** Makes the values of reservations, by the sequence of their request. */
   readonly #reserved = new Map<number, () => Uint8Array>();
   /** Requests that were abandoned in this iteration, by their sequence. */
@@ -111,14 +111,14 @@ export class CoreLoop {
   #isTickDue = false;
   #durableUpTo = 0;
   readonly #held = new DeferredMessages();
-  #records: AppendedRecord[] = [];
+  #records: AppendedLogRecord[] = [];
   #mustFlush = false;
   #lazyFlush: NodeJS.Timeout | null = null;
   #isStopped = false;
 
-  constructor(core: Core, parts: CoreParts) {
+  constructor(core: PaxosCoreInterface, deps: CoreLoopDeps) {
     this.#core = core;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   /**
@@ -126,13 +126,13 @@ export class CoreLoop {
    * was late reads the messages that have arrived meanwhile before it decides that the others are silent. An `abandon`
    * comes first, because any other input may make the core send the request.
    */
-  submit(input: CoreInput): void {
+  submit(input: PaxosCoreInput): void {
     if (this.#isStopped) return;
     if (input.kind === 'tick') this.#isTickDue = true;
     else if (input.kind === 'abandon') this.#abandoned.set(input.request.sequence, input.request);
     else this.#inputs.push(input);
     this.#drainSoon();
-    if (input.kind === 'message' && input.message.kind === 'heartbeat') this.#parts.onHeartbeat?.(input.from);
+    if (input.kind === 'message' && input.message.kind === 'heartbeat') this.#deps.onHeartbeat?.(input.from);
   }
 
   /** Proposes a value that is made when the machine is in the state that it will be applied to. Only for the leader. */
@@ -141,8 +141,8 @@ export class CoreLoop {
     this.submit({ kind: 'reserve', request });
   }
 
-  status(): CoreStatus {
-    return this.#core.status(this.#parts.nowMs());
+  status(): PaxosCoreStatus {
+    return this.#core.status(this.#deps.nowMs());
   }
 
   /** The same value as in `status`, without computing the rest. */
@@ -157,7 +157,7 @@ export class CoreLoop {
 
   /** Takes no more inputs; messages that wait for the disk are not sent. Finishes an entry that is partly applied. */
   stop(): void {
-    if (!this.#isStopped && !this.#mustFlush) this.#parts.log.append(this.#records);
+    if (!this.#isStopped && !this.#mustFlush) this.#deps.log.append(this.#records);
     this.#isStopped = true;
     this.#inputs = [];
     this.#held.clear();
@@ -168,7 +168,7 @@ export class CoreLoop {
   #drainSoon(): void {
     if (this.#isDrainDue) return;
     this.#isDrainDue = true;
-    this.#parts.log.attend();
+    this.#deps.log.attend();
     setImmediate(() => this.#onIteration(ITERATIONS_AFTER_STALL));
   }
 
@@ -177,14 +177,14 @@ export class CoreLoop {
    * been read.
    */
   #onIteration(spareIterations: number): void {
-    const nowMs = this.#parts.nowMs();
+    const nowMs = this.#deps.nowMs();
     if (spareIterations > 0 && nowMs - this.#drainedAtMs > STALL_MS)
       return void setImmediate(() => this.#onIteration(spareIterations - 1));
     this.#drainedAtMs = nowMs;
-    this.#parts.onDraining?.();
+    this.#deps.onDraining?.();
     this.#isDrainDue = false;
     this.#drain();
-    this.#parts.onDrained?.();
+    this.#deps.onDrained?.();
   }
 
   #drain(): void {
@@ -192,14 +192,14 @@ export class CoreLoop {
     this.#takeInputs();
     if (this.#isTickDue && !this.#isStopped) {
       this.#isTickDue = false;
-      this.#obeyAll(this.#core.step({ kind: 'tick' }, this.#parts.nowMs()));
+      this.#obeyAll(this.#core.step({ kind: 'tick' }, this.#deps.nowMs()));
       this.#takeInputs();
-      this.#parts.onTicked();
+      this.#deps.onTicked();
     }
     for (let hasTime = true; !this.#isStopped; ) {
       // Send messages before writing, so that the other nodes' disks work in parallel: waking the disk thread may preempt
       // this thread.
-      this.#parts.peers.flush();
+      this.#deps.peers.flush();
       this.#write();
       if (this.#decided.length === 0) return;
       if (!hasTime) return this.#drainSoon();
@@ -211,7 +211,7 @@ export class CoreLoop {
 
   /** Applies the decided entries in slot order, for about this long. Returns whether all are applied. */
   #execute(forMs: number): boolean {
-    const { nowMs } = this.#parts;
+    const { nowMs } = this.#deps;
     const untilMs = nowMs() + forMs;
     const decided = this.#decided;
     let done = 0;
@@ -229,7 +229,7 @@ export class CoreLoop {
       this.#inputs.push({ kind: 'applied', upTo });
     }
     // An unfinished entry may have ended some of its leases, and watchers must hear of each revision at once.
-    if (done > 0 || this.#isBegun) this.#parts.onAppliedUpTo(upTo);
+    if (done > 0 || this.#isBegun) this.#deps.onAppliedUpTo(upTo);
     this.#tellEvents();
     return this.#decided.length === 0;
   }
@@ -239,7 +239,7 @@ export class CoreLoop {
     for (let event = this.#events[0]; event !== undefined; event = this.#events[0]) {
       if (event.kind === 'configurationChanged' && event.slot >= unapplied) return;
       this.#events.shift();
-      this.#parts.onEvent(event);
+      this.#deps.onEvent(event);
     }
   }
 
@@ -250,15 +250,15 @@ export class CoreLoop {
     this.#inputs = [];
     for (const input of inputs) {
       if (input.kind === 'propose' && abandoned.has(input.request.sequence))
-        this.#parts.onRefused(input.request, 'busy');
+        this.#deps.onRefused(input.request, 'busy');
       else this.#inputs.push(input);
     }
     for (const [sequence, request] of abandoned) {
       if (this.#reserved.has(sequence)) {
         // Fill the reserved slot with a no-op, because the leader's queue is blocked until the slot has a value.
         this.#reserved.set(sequence, () => NO_OP);
-        this.#parts.onRefused(request, 'busy');
-      } else this.#obeyAll(this.#core.step({ kind: 'abandon', request }, this.#parts.nowMs()));
+        this.#deps.onRefused(request, 'busy');
+      } else this.#obeyAll(this.#core.step({ kind: 'abandon', request }, this.#deps.nowMs()));
     }
   }
 
@@ -266,35 +266,35 @@ export class CoreLoop {
     if (this.#abandoned.size > 0 && !this.#isStopped) this.#takeAbandoned();
     // Carrying out an effect may add inputs; they are processed in the same iteration.
     for (let at = 0; at < this.#inputs.length && !this.#isStopped; at++) {
-      const input = this.#inputs[at] as CoreInput;
+      const input = this.#inputs[at] as PaxosCoreInput;
       if (input.kind === 'durable') this.#release(input.upTo);
-      if (input.kind === 'read') this.#parts.onReadTaken();
+      if (input.kind === 'read') this.#deps.onReadTaken();
       if (input.kind === 'snapshotInstalled') {
         this.#isResting = false;
         this.#execute(Number.POSITIVE_INFINITY);
         if (this.#isStopped) return;
-        this.#parts.onInstall(input.slot);
+        this.#deps.onInstall(input.slot);
       }
       // Batch consecutive proposals. Otherwise an idle leader would send the first alone, and the rest would wait for its
       // sync.
       const isGathering = isProposal(input) && isProposal(this.#inputs[at + 1]);
-      this.#obeyAll(this.#core.step(input, this.#parts.nowMs(), isGathering));
+      this.#obeyAll(this.#core.step(input, this.#deps.nowMs(), isGathering));
     }
     this.#inputs = [];
   }
 
-  #obeyAll(effects: readonly CoreEffect[]): void {
+  #obeyAll(effects: readonly PaxosCoreEffect[]): void {
     for (const effect of effects) this.#obey(effect);
   }
 
-  #obey(effect: CoreEffect): void {
+  #obey(effect: PaxosCoreEffect): void {
     switch (effect.kind) {
       case 'deliver':
         this.#decided.push(effect.entry);
         this.#decidedBytes += effect.entry.value.length;
         return;
       case 'send':
-        if (effect.afterDurable <= this.#durableUpTo) return this.#parts.peers.send(effect.to, effect.message);
+        if (effect.afterDurable <= this.#durableUpTo) return this.#deps.peers.send(effect.to, effect.message);
         this.#mustFlush = true;
         return this.#held.hold(effect);
       case 'persist':
@@ -302,18 +302,18 @@ export class CoreLoop {
         if (effect.record.kind !== 'decided') this.#mustFlush = true;
         return;
       case 'readReady':
-        return this.#parts.onReadReady(effect.request, effect.readSlot);
+        return this.#deps.onReadReady(effect.request, effect.readSlot);
       case 'slotReserved':
         return this.#fill(effect);
       case 'refuse':
         this.#reserved.delete(effect.request.sequence);
-        return this.#parts.onRefused(effect.request, effect.reason);
+        return this.#deps.onRefused(effect.request, effect.reason);
       case 'lost':
-        return this.#parts.onLost(effect.request);
+        return this.#deps.onLost(effect.request);
       case 'readLog':
         return this.#readLog(effect);
       case 'fetchSnapshot':
-        return this.#parts.onFetchSnapshot(effect.from, effect.slot);
+        return this.#deps.onFetchSnapshot(effect.from, effect.slot);
       case 'event':
         // Apply first, so that a new configuration is in force when listeners hear of it.
         this.#events.push(effect.event);
@@ -328,19 +328,19 @@ export class CoreLoop {
    */
   #apply({ slot, value, digest }: PaxosEntry): boolean {
     if (!this.#isBegun && crc32(value) !== digest)
-      reportViolation('a chosen value in memory matches its checksum', { slot });
+      reportInvariantViolation('a chosen value in memory matches its checksum', { slot });
     // Clear the flag first, because the entry's last step may call `stop`, which finishes any partly applied entry.
     this.#isBegun = false;
-    const progress = this.#parts.apply(slot, value);
+    const progress = this.#deps.apply(slot, value);
     this.#isBegun = progress === 'unfinished';
     if (!this.#isBegun) this.#decidedBytes -= value.length;
-    if (progress !== null && progress !== 'unfinished') this.#parts.onApplied(progress);
+    if (progress !== null && progress !== 'unfinished') this.#deps.onApplied(progress);
     return !this.#isBegun;
   }
 
-  #fill({ request, slot }: Extract<CoreEffect, { kind: 'slotReserved' }>): void {
+  #fill({ request, slot }: Extract<PaxosCoreEffect, { kind: 'slotReserved' }>): void {
     const makeValue = this.#reserved.get(request.sequence);
-    if (makeValue === undefined) return reportViolation('a reservation is offered one slot', { slot });
+    if (makeValue === undefined) return reportInvariantViolation('a reservation is offered one slot', { slot });
     this.#reserved.delete(request.sequence);
     this.#inputs.push({ kind: 'fill', request, value: makeValue() });
   }
@@ -349,8 +349,9 @@ export class CoreLoop {
     this.#durableUpTo = Math.max(this.#durableUpTo, durableUpTo);
     const durableRecord = this.#durableUpTo;
     for (const { to, message, afterDurable: record } of this.#held.release(durableRecord)) {
-      if (record > durableRecord) reportViolation('a vote is durable before it is sent', { record, durableRecord });
-      this.#parts.peers.send(to, message);
+      if (record > durableRecord)
+        reportInvariantViolation('a vote is durable before it is sent', { record, durableRecord });
+      this.#deps.peers.send(to, message);
     }
   }
 
@@ -363,29 +364,29 @@ export class CoreLoop {
     if (this.#lazyFlush) clearTimeout(this.#lazyFlush);
     this.#lazyFlush = null;
     this.#mustFlush = false;
-    if (this.#records.length > 0) this.#parts.log.append(this.#records);
+    if (this.#records.length > 0) this.#deps.log.append(this.#records);
     this.#records = [];
     // Await the write only if a message or a decision depends on it alone. A leader's proposals also need the peers'
     // answers, and the wake-up for those is soon enough to notice this node's own write.
-    this.#parts.log.flush(this.#held.count > 0 || this.#parts.decidesAlone());
+    this.#deps.log.flush(this.#held.count > 0 || this.#deps.decidesAlone());
   }
 
-  #readLog({ to, fromSlot, maxBytes }: Extract<CoreEffect, { kind: 'readLog' }>): void {
+  #readLog({ to, fromSlot, maxBytes }: Extract<PaxosCoreEffect, { kind: 'readLog' }>): void {
     const answer = (entries: readonly PaxosEntry[], snapshotSlot: Slot) =>
       this.submit({ kind: 'logRead', to, fromSlot, entries, snapshotSlot });
-    if (this.#parts.offersSnapshot(to, fromSlot)) return answer([], this.#parts.snapshotSlot());
-    this.#parts.log.readEntries(fromSlot, maxBytes).then(
+    if (this.#deps.offersSnapshot(to, fromSlot)) return answer([], this.#deps.snapshotSlot());
+    this.#deps.log.readEntries(fromSlot, maxBytes).then(
       // If there are no entries, offer the snapshot: after a restart it may cover slots that the log does not record as
       // decided.
-      (entries) => answer(entries, entries.length > 0 ? 0 : this.#parts.snapshotSlot()),
+      (entries) => answer(entries, entries.length > 0 ? 0 : this.#deps.snapshotSlot()),
       (error: Error) => {
-        const newest = this.#parts.snapshotSlot();
+        const newest = this.#deps.snapshotSlot();
         // No snapshot covers the damaged entry. Peers may hold its value without knowing that it is chosen, and this may be
         // the only node that knows.
-        if (error instanceof EntryDamagedError && error.slot > newest) return this.#parts.onEntryDamaged(error);
+        if (error instanceof EntryDamagedError && error.slot > newest) return this.#deps.onEntryDamaged(error);
         // These entries are only in a snapshot.
         answer([], newest);
-        if (!(error instanceof LogTrimmedError)) this.#parts.onLogUnreadable(error);
+        if (!(error instanceof LogTrimmedError)) this.#deps.onLogUnreadable(error);
       },
     );
   }

@@ -1,12 +1,12 @@
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { Alarms } from '../events/alarms.ts';
-import { LogDisk } from './log-disk.ts';
+import { AlarmRegistry } from '../events/alarms.ts';
+import { LogDiskMonitor } from './log-disk.ts';
 
 function started(unsyncedBytes = 0) {
-  const alarms = new Alarms({ record: () => undefined });
+  const alarms = new AlarmRegistry({ record: () => undefined });
   const logger = pino({ level: 'silent' });
-  return { alarms, disk: new LogDisk({ dataDir: '/data', storage: { unsyncedBytes }, alarms, logger }) };
+  return { alarms, disk: new LogDiskMonitor({ dataDir: '/data', storage: { unsyncedBytes }, alarms, logger }) };
 }
 
 test.for([

@@ -1,8 +1,8 @@
 /** Whether the disk under the log keeps up: a full or slow disk limits what this node may accept. */
 import type { Logger } from 'pino';
-import { isOutOfDescriptors } from '../../storage/errors.ts';
-import type { Storage } from '../../storage/storage.ts';
-import type { Alarms } from '../events/alarms.ts';
+import { isOutOfDescriptorsError } from '../../storage/errors.ts';
+import type { NodeStorage } from '../../storage/storage.ts';
+import type { AlarmRegistry } from '../events/alarms.ts';
 
 /** Byte limit on records that wait for the disk. Above it the node admits nothing that would add to them. */
 const MAX_UNSYNCED_BYTES = 64 * 1024 * 1024;
@@ -14,29 +14,29 @@ const outOfDescriptors = {
     'the limit on open files (LimitNOFILE, ulimit -n, fs.file-max)',
 } as const;
 
-interface LogDiskParts {
+interface LogDiskDeps {
   readonly dataDir: string;
-  readonly storage: Pick<Storage, 'unsyncedBytes'>;
-  readonly alarms: Alarms;
+  readonly storage: Pick<NodeStorage, 'unsyncedBytes'>;
+  readonly alarms: AlarmRegistry;
   readonly logger: Logger;
 }
 
-export class LogDisk {
+export class LogDiskMonitor {
   /** Nothing becomes durable until there is space again. */
   isFull = false;
-  readonly #parts: LogDiskParts;
+  readonly #deps: LogDiskDeps;
 
-  constructor(parts: LogDiskParts) {
-    this.#parts = parts;
+  constructor(deps: LogDiskDeps) {
+    this.#deps = deps;
   }
 
   get isBacklogged(): boolean {
-    return this.#parts.storage.unsyncedBytes > MAX_UNSYNCED_BYTES;
+    return this.#deps.storage.unsyncedBytes > MAX_UNSYNCED_BYTES;
   }
 
   onStalled(isStalled: boolean, error: unknown): void {
-    const { dataDir, alarms, logger } = this.#parts;
-    this.isFull = isStalled && !isOutOfDescriptors(error);
+    const { dataDir, alarms, logger } = this.#deps;
+    this.isFull = isStalled && !isOutOfDescriptorsError(error);
     if (!isStalled) {
       alarms.clear({ kind: 'outOfDescriptors', text: 'a file descriptor is available for the log again' });
       return alarms.clear({ kind: 'diskFull', text: `there is free space for the log in ${dataDir} again` });

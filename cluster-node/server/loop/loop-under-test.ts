@@ -1,9 +1,9 @@
 /** The real loop around a core whose effects the test dictates. */
 import { crc32 } from 'node:zlib';
 import type { PaxosEntry, PeerMessage } from '../../shared/contract/cluster/peer.ts';
-import type { CoreEffect, CoreInput } from '../../paxos/interface.ts';
-import type { AppendedRecord } from '../../storage/log/planner.ts';
-import { CoreLoop, type CoreParts } from './core-loop.ts';
+import type { PaxosCoreEffect, PaxosCoreInput } from '../../paxos/interface.ts';
+import type { AppendedLogRecord } from '../../storage/log/planner.ts';
+import { CoreLoop, type CoreLoopDeps } from './core-loop.ts';
 
 export const log = {
   append: () => {},
@@ -13,13 +13,13 @@ export const log = {
 };
 
 /** A core that answers each input with the next of the given lists of effects. */
-export function scripted(script: CoreEffect[][], parts: Partial<CoreParts> = {}) {
-  const inputs: CoreInput[] = [];
+export function scripted(script: PaxosCoreEffect[][], deps: Partial<CoreLoopDeps> = {}) {
+  const inputs: PaxosCoreInput[] = [];
   const gathering: boolean[] = [];
   const done: string[] = [];
-  const records: AppendedRecord[] = [];
+  const records: AppendedLogRecord[] = [];
   const core = {
-    step: (input: CoreInput, _nowMs: number, isGathering = false) => {
+    step: (input: PaxosCoreInput, _nowMs: number, isGathering = false) => {
       gathering.push(isGathering);
       inputs.push(input);
       return input.kind === 'applied' ? [] : (script.shift() ?? []);
@@ -52,20 +52,20 @@ export function scripted(script: CoreEffect[][], parts: Partial<CoreParts> = {})
     onTicked: () => {},
     onLogUnreadable: (error) => done.push(`unreadable: ${error.message}`),
     onEntryDamaged: (error) => done.push(`damaged: slot ${error.slot}`),
-    ...parts,
+    ...deps,
   });
   return { loop, inputs, gathering, done, records };
 }
 
 export const turn = () => new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
 const nack: PeerMessage = { kind: 'nack', ballot: 1, promised: 2, configId: 1 };
-export const send = (to: number, afterDurable: number): CoreEffect => ({
+export const send = (to: number, afterDurable: number): PaxosCoreEffect => ({
   kind: 'send',
   to,
   message: nack,
   afterDurable,
 });
-export const persist = (sequence: number): CoreEffect => ({
+export const persist = (sequence: number): PaxosCoreEffect => ({
   kind: 'persist',
   sequence,
   record: { kind: 'promised', ballot: 1025 },

@@ -3,17 +3,17 @@ import { expect, test, vi } from 'vitest';
 import type { MemberCall } from '../../shared/contract/calls/member-call.ts';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
-import { OWN_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import { OWN_PEER_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { exampleMember } from '../../programs/simulator/example-member.ts';
-import { Alarms } from '../events/alarms.ts';
+import { AlarmRegistry } from '../events/alarms.ts';
 import { NodeMembership } from '../members/membership.ts';
-import type { DigestFrame, HelloFrame } from '../peer/codec.ts';
+import type { StateDigestFrame, HelloFrame } from '../peer/codec.ts';
 import type { PeerTransport, PeerTransportOptions } from '../peer/transport.ts';
-import { PeerLinks, type PeerLinksParts } from './peer-links.ts';
+import { PeerLinks, type PeerLinksDeps } from './peer-links.ts';
 
 const STRANGER = 9;
 const accept: PeerMessage = { kind: 'accept', ballot: 1026, entries: [], decidedUpTo: 0 };
-const digest = { kind: 'stateDigest' } as DigestFrame;
+const digest = { kind: 'stateDigest' } as StateDigestFrame;
 const frameOf = (call: object) => ({ kind: 'memberCall', json: JSON.stringify(call) }) as const;
 const revoked = frameOf({ revoked: [] });
 
@@ -38,7 +38,7 @@ function started() {
     logDisk: { isBacklogged: false },
     isLoopBacklogged: vi.fn(() => false),
     eventLog,
-    alarms: new Alarms(eventLog),
+    alarms: new AlarmRegistry(eventLog),
     meters: { tally: {} },
     machine: () => machine,
     hasServed: vi.fn(() => false),
@@ -49,12 +49,12 @@ function started() {
   };
   const transport = { send: vi.fn(), reach: vi.fn(), isConnected: (member: number) => member === 2 };
   let peers!: PeerTransportOptions;
-  const links = new PeerLinks(parts as unknown as PeerLinksParts, (options) => {
+  const links = new PeerLinks(parts as unknown as PeerLinksDeps, (options) => {
     peers = options;
     return transport as unknown as PeerTransport;
   });
   /** Returns why the member is refused. */
-  const meet = (memberSlot: number, release = OWN_RELEASE) => peers.flawOf({ memberSlot } as HelloFrame, release);
+  const meet = (memberSlot: number, release = OWN_PEER_RELEASE) => peers.flawOf({ memberSlot } as HelloFrame, release);
   return { ...parts, logs, machine, transport, links, peers, meet };
 }
 
@@ -102,7 +102,7 @@ test('the release of a member is unknown until it has connected', () => {
   const { links, meet } = started();
   expect(links.hasOlderMember).toBe(false);
   meet(2, 'largeRequests');
-  expect([1, 2, 3].map((member) => links.releaseOf(member))).toEqual([OWN_RELEASE, 'largeRequests', null]);
+  expect([1, 2, 3].map((member) => links.releaseOf(member))).toEqual([OWN_PEER_RELEASE, 'largeRequests', null]);
   expect([1, 2, 3].map((member) => links.isConnected(member))).toEqual([true, true, false]);
   expect(links.hasOlderMember).toBe(true);
 });

@@ -5,7 +5,7 @@ import type { Logger } from 'pino';
 import type { MemberEndpoint } from '../../kv/admin/admin-change.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import type { FlightRecorder } from '../../monitoring/recorder/recorder.ts';
-import type { CoreInput } from '../../paxos/interface.ts';
+import type { PaxosCoreInput } from '../../paxos/interface.ts';
 import {
   type MemberGossip,
   type MemberCall,
@@ -14,28 +14,28 @@ import {
 } from '../../shared/contract/calls/member-call.ts';
 import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { Configuration } from '../../shared/contract/cluster/configuration.ts';
-import { RecentPathProblems } from '../../shared/contract/cluster/link-problems.ts';
+import { RecentNetworkPathProblems } from '../../shared/contract/cluster/link-problems.ts';
 import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
-import { supportsFeature, OWN_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import { supportsFeature, OWN_PEER_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { type SystemError, describeSystemError } from '../../shared/contract/common/system-error.ts';
-import type { Alarms } from '../events/alarms.ts';
-import type { EventLog } from '../events/event-log.ts';
-import { diskChecks } from '../members/disk-checks.ts';
+import type { AlarmRegistry } from '../events/alarms.ts';
+import type { NodeEventLog } from '../events/event-log.ts';
+import { createPeerDiskChecks } from '../members/disk-checks.ts';
 import { PeerMessageFilter } from '../members/peer-message-filter.ts';
-import { FormerQuorum } from '../members/former-quorum.ts';
-import type { KnownDisks } from '../members/known-disks.ts';
+import { FormerQuorumDetector } from '../members/former-quorum.ts';
+import type { KnownPeerDisks } from '../members/known-disks.ts';
 import type { NodeMembership } from '../members/membership.ts';
 import type { CertificateRevocations } from '../members/revocations.ts';
-import type { DigestFrame, HelloFrame } from '../peer/codec.ts';
+import type { StateDigestFrame, HelloFrame } from '../peer/codec.ts';
 import type { PeerTls } from '../peer/identity.ts';
-import type { LinkFilter } from '../peer/link-filter.ts';
+import type { LinkFaultFilter } from '../peer/link-filter.ts';
 import type { LocalLogLength } from '../peer/reported-log-length.ts';
 import { PeerTransport, type PeerTransportOptions } from '../peer/transport.ts';
-import type { ReplicaCheck } from '../state/replica-check.ts';
+import type { DivergenceMonitor } from '../state/replica-check.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
-import type { LogDisk } from './log-disk.ts';
+import type { LogDiskMonitor } from './log-disk.ts';
 
-export interface PeerLinksParts {
+export interface PeerLinksDeps {
   readonly hello: HelloFrame;
   readonly storage: LocalLogLength;
   readonly self: MemberAddress;
@@ -43,19 +43,19 @@ export interface PeerLinksParts {
   /** The highest ballot that this node had promised when it started. */
   readonly promised: Ballot;
   readonly membership: NodeMembership;
-  readonly disks: KnownDisks;
+  readonly disks: KnownPeerDisks;
   readonly revocations: CertificateRevocations;
-  readonly filter: LinkFilter;
-  readonly check: Pick<ReplicaCheck, 'logs' | 'onDigest' | 'onReport' | 'onConnected'>;
-  readonly logDisk: LogDisk;
+  readonly filter: LinkFaultFilter;
+  readonly check: Pick<DivergenceMonitor, 'logs' | 'onDigest' | 'onReport' | 'onConnected'>;
+  readonly logDisk: LogDiskMonitor;
   readonly isLoopBacklogged: () => boolean;
   readonly isAbandoned: NonNullable<PeerTransportOptions['isAbandoned']>;
-  readonly eventLog: EventLog;
-  readonly alarms: Alarms;
+  readonly eventLog: NodeEventLog;
+  readonly alarms: AlarmRegistry;
   readonly recorder: Pick<FlightRecorder, 'event'>;
   readonly meters: Pick<NodeMeters, 'tally'>;
   readonly logger: Logger;
-  readonly submit: (input: CoreInput) => void;
+  readonly submit: (input: PaxosCoreInput) => void;
   readonly onMemberCall: (
     from: MemberSlot,
     call: Exclude<MemberCall, { log: unknown } | { hasLocalReaders: boolean }>,
@@ -71,30 +71,30 @@ export interface PeerLinksParts {
 }
 
 export class PeerLinks {
-  readonly #pathFlaws = new RecentPathProblems();
+  readonly #pathFlaws = new RecentNetworkPathProblems();
   readonly transport: PeerTransport;
-  readonly #parts: PeerLinksParts;
+  readonly #deps: PeerLinksDeps;
   readonly #releases = new Map<MemberSlot, PeerRelease>();
-  readonly #former: FormerQuorum;
+  readonly #former: FormerQuorumDetector;
   #places: readonly MemberEndpoint[] = [];
 
-  constructor(parts: PeerLinksParts, createTransport = (options: PeerTransportOptions) => new PeerTransport(options)) {
-    const { membership, logDisk, eventLog, alarms, submit, check } = parts;
-    this.#parts = parts;
-    this.#former = new FormerQuorum(parts.loaded.config.generation);
+  constructor(deps: PeerLinksDeps, createTransport = (options: PeerTransportOptions) => new PeerTransport(options)) {
+    const { membership, logDisk, eventLog, alarms, submit, check } = deps;
+    this.#deps = deps;
+    this.#former = new FormerQuorumDetector(deps.loaded.config.generation);
     const nameOf = (member: MemberSlot) => membership.nameOf(member);
-    const isBacklogged = () => logDisk.isBacklogged || parts.isLoopBacklogged();
-    const door = new PeerMessageFilter({ promised: parts.promised, nameOf, eventLog, alarms, isBacklogged });
-    const checks = diskChecks(parts);
+    const isBacklogged = () => logDisk.isBacklogged || deps.isLoopBacklogged();
+    const door = new PeerMessageFilter({ promised: deps.promised, nameOf, eventLog, alarms, isBacklogged });
+    const checks = createPeerDiskChecks(deps);
     this.transport = createTransport({
-      ...parts,
+      ...deps,
       ...checks,
-      meter: parts.meters.tally.links,
+      meter: deps.meters.tally.links,
       onFormer: (hello) => this.#former.hear(hello, performance.now()),
       flawOf: (hello, release) => checks.flawOf(hello, release) ?? this.#meet(hello.memberSlot, release),
       peers: membership.reachable(performance.now()),
       onMessage: (from, message) => {
-        if (message.kind === 'heartbeat') parts.meters.tally.onHeartbeat(from, message, performance.now());
+        if (message.kind === 'heartbeat') deps.meters.tally.onHeartbeat(from, message, performance.now());
         if (check.logs.admits(from, message) && door.admits(from, message)) submit({ kind: 'message', from, message });
       },
       onArriving: (from) => check.logs.onArriving(from),
@@ -107,16 +107,16 @@ export class PeerLinks {
         // know yet.
         if (call !== null && 'log' in call) return check.onReport(from, call.log);
         if (!membership.slots.includes(from)) return;
-        if (call === null) void parts.revocations.hear(frame);
-        else if ('alerts' in call) parts.onGossip(from, call.alerts);
+        if (call === null) void deps.revocations.hear(frame);
+        else if ('alerts' in call) deps.onGossip(from, call.alerts);
         else if ('hasLocalReaders' in call) submit({ kind: 'localReaders', member: from, ...call });
         else if ('leaseAges' in call)
           // Use only slots at which both logs agree: in a diverged log, the same slots refer to different renewals.
-          parts.onMemberCall(from, { leaseAges: call.leaseAges.filter(([slot]) => check.logs.agreesAt(from, slot)) });
-        else parts.onMemberCall(from, call);
+          deps.onMemberCall(from, { leaseAges: call.leaseAges.filter(([slot]) => check.logs.agreesAt(from, slot)) });
+        else deps.onMemberCall(from, call);
       },
       onSnapshotConnection: (from, socket) =>
-        check.logs.isApart ? socket.destroy() : parts.serveSnapshot(from, socket),
+        check.logs.isApart ? socket.destroy() : deps.serveSnapshot(from, socket),
       onInbound: (member) => this.#compareWith(member),
       onPlace: (nodeId, place) => membership.isAt(nodeId, place) && this.reach(performance.now()),
       onLink: (member, isUp) => this.#onLink(member, isUp),
@@ -124,7 +124,7 @@ export class PeerLinks {
       onFlaw: (memberSlot, flaw, reason) => {
         const text = `cannot connect to ${nameOf(memberSlot)}: ${reason}`;
         this.#pathFlaws.record(memberSlot, flaw, performance.now());
-        parts.recorder.event({ kind: 'linkFlawed', memberSlot, flaw, text });
+        deps.recorder.event({ kind: 'linkFlawed', memberSlot, flaw, text });
       },
     });
   }
@@ -140,22 +140,22 @@ export class PeerLinks {
 
   /** True if the lost majority is back and this generation has not served yet, so its recovery can still be abandoned. */
   get isOvertaken(): boolean {
-    return this.#former.isBack(performance.now()) && !this.#parts.hasServed();
+    return this.#former.isBack(performance.now()) && !this.#deps.hasServed();
   }
 
   /** The release that the member ran when it last connected; null if it never has. */
   releaseOf(member: MemberSlot): PeerRelease | null {
-    return member === this.#parts.self.memberSlot ? OWN_RELEASE : (this.#releases.get(member) ?? null);
+    return member === this.#deps.self.memberSlot ? OWN_PEER_RELEASE : (this.#releases.get(member) ?? null);
   }
 
   get hasOlderMember(): boolean {
-    return this.#parts.membership.slots.some(
-      (member) => !supportsFeature(this.releaseOf(member) ?? OWN_RELEASE, 'snapshotsByBytes'),
+    return this.#deps.membership.slots.some(
+      (member) => !supportsFeature(this.releaseOf(member) ?? OWN_PEER_RELEASE, 'snapshotsByBytes'),
     );
   }
 
   isConnected(member: MemberSlot): boolean {
-    return member === this.#parts.self.memberSlot || this.transport.isConnected(member);
+    return member === this.#deps.self.memberSlot || this.transport.isConnected(member);
   }
 
   sendCall(to: MemberSlot, call: MemberCall | MemberGossip): void {
@@ -169,7 +169,7 @@ export class PeerLinks {
    */
   expectAt(places: readonly MemberEndpoint[]): void {
     if (places === this.#places) return;
-    const { membership } = this.#parts;
+    const { membership } = this.#deps;
     for (const place of places.filter((one) => !this.#places.includes(one))) {
       const member = membership.members.find(({ nodeId }) => nodeId === place.nodeId);
       const isAbsent = member !== undefined && !this.isConnected(member.memberSlot);
@@ -178,13 +178,13 @@ export class PeerLinks {
     this.#places = places;
   }
 
-  sendDigest(to: MemberSlot, frame: DigestFrame): void {
+  sendDigest(to: MemberSlot, frame: StateDigestFrame): void {
     this.transport.send(to, frame);
   }
 
   /** The configuration is in force from this slot on. */
   onConfiguration(configuration: Configuration, fromSlot: Slot): void {
-    const { membership, disks, alarms } = this.#parts;
+    const { membership, disks, alarms } = this.#deps;
     const nowMs = performance.now();
     membership.change({ configuration, fromSlot }, nowMs);
     for (const memberSlot of disks.keep(membership.slots))
@@ -195,7 +195,7 @@ export class PeerLinks {
 
   /** `nowMs` is monotonic. */
   reportRevocations(nowMs: number): void {
-    this.#tellRevoked(this.#parts.membership.slots, this.#parts.revocations.due(nowMs));
+    this.#tellRevoked(this.#deps.membership.slots, this.#deps.revocations.due(nowMs));
   }
 
   #tellRevoked(members: readonly MemberSlot[], frame: MemberCallFrame | null): void {
@@ -205,7 +205,7 @@ export class PeerLinks {
 
   /** Notes the member's release. Returns why it must be refused, or null. */
   #meet(member: MemberSlot, release: PeerRelease): string | null {
-    const { membership, alarms, machine } = this.#parts;
+    const { membership, alarms, machine } = this.#deps;
     const name = membership.nameOf(member);
     this.#releases.set(member, release);
     const unread =
@@ -222,22 +222,22 @@ export class PeerLinks {
 
   /** Connects to the current members, and disconnects those that were removed a while ago. */
   reach(nowMs: number): void {
-    this.transport.reach(this.#parts.membership.reachable(nowMs));
+    this.transport.reach(this.#deps.membership.reachable(nowMs));
   }
 
   #onLink(member: MemberSlot, isUp: boolean): void {
     if (isUp) this.#pathFlaws.onConnected(member);
-    const { membership, eventLog, submit } = this.#parts;
+    const { membership, eventLog, submit } = this.#deps;
     const text = `${isUp ? 'connected to' : 'lost the connection to'} ${membership.nameOf(member)}`;
     eventLog.record({ kind: isUp ? 'peerUp' : 'peerDown', memberSlot: member, text });
     // Send revocations before any Paxos message, so that a returning node has them before it serves new data.
-    if (isUp) this.#tellRevoked([member], this.#parts.revocations.frame());
+    if (isUp) this.#tellRevoked([member], this.#deps.revocations.frame());
     submit({ kind: 'link', member, up: isUp });
     if (isUp) this.#compareWith(member);
   }
 
   #onUnresolved(memberSlot: MemberSlot, systemError: SystemError | null): void {
-    const { membership, alarms } = this.#parts;
+    const { membership, alarms } = this.#deps;
     const about = { kind: 'nameUnresolved', memberSlot } as const;
     const what = `the host name of ${membership.nameOf(memberSlot)}`;
     if (systemError === null || !membership.slots.includes(memberSlot))
@@ -247,6 +247,6 @@ export class PeerLinks {
   }
 
   #compareWith(member: MemberSlot): void {
-    this.#parts.check.onConnected(member, { isEarlier: !supportsFeature(this.releaseOf(member), 'logReports') });
+    this.#deps.check.onConnected(member, { isEarlier: !supportsFeature(this.releaseOf(member), 'logReports') });
   }
 }

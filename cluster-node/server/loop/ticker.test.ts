@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Ticker } from './ticker.ts';
+import { CoreTicker } from './ticker.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -7,7 +7,7 @@ afterEach(() => void vi.useRealTimers());
 /** Beside a core that rests until its next heartbeat. */
 function started(heartbeatMs: number) {
   const node = { planned: [] as number[], hasWork: false, stalledMs: 0 };
-  const ticker: Ticker = new Ticker({
+  const ticker: CoreTicker = new CoreTicker({
     heartbeatMs,
     nowMs: () => performance.now() + node.stalledMs,
     onTick: (nowMs, plannedMs) => {

@@ -9,7 +9,7 @@ const MAX_REST_MS = 110;
 /** Lag is measured only at ticks. After a late tick, this many ticks follow quickly to measure CPU starvation. */
 const TICKS_AFTER_LATE = 10;
 
-export interface TickerParts {
+export interface CoreTickerDeps {
   readonly heartbeatMs: number;
   /** Monotonic. */
   readonly nowMs: () => number;
@@ -17,9 +17,9 @@ export interface TickerParts {
   readonly onTick: (nowMs: number, plannedMs: number) => boolean;
 }
 
-export class Ticker {
+export class CoreTicker {
   readonly shortestMs: number;
-  readonly #parts: TickerParts;
+  readonly #deps: CoreTickerDeps;
   #timer: NodeJS.Timeout | undefined;
   #isRunning = false;
   #tickedAtMs = 0;
@@ -27,14 +27,14 @@ export class Ticker {
   #plannedMs = Number.POSITIVE_INFINITY;
   #quickTicks = 0;
 
-  constructor(parts: TickerParts) {
-    this.#parts = parts;
-    this.shortestMs = Math.max(1, parts.heartbeatMs / TICKS_PER_HEARTBEAT);
+  constructor(deps: CoreTickerDeps) {
+    this.#deps = deps;
+    this.shortestMs = Math.max(1, deps.heartbeatMs / TICKS_PER_HEARTBEAT);
   }
 
   start(): void {
     this.#isRunning = true;
-    this.#tickedAtMs = this.#parts.nowMs();
+    this.#tickedAtMs = this.#deps.nowMs();
     this.wakeBy(0);
   }
 
@@ -48,7 +48,7 @@ export class Ticker {
     const restMs = this.#quickTicks > 0 ? 0 : Math.min(MAX_REST_MS, atMs - this.#tickedAtMs);
     const wantedMs = Math.max(this.shortestMs, restMs);
     if (wantedMs >= this.#plannedMs || !this.#isRunning) return;
-    const passedMs = this.#parts.nowMs() - this.#tickedAtMs;
+    const passedMs = this.#deps.nowMs() - this.#tickedAtMs;
     if (passedMs + 1 >= this.#plannedMs) return;
     // Plan at least the time that has already passed, so that a tick that is brought forward is not measured as late.
     this.#plannedMs = Number.isFinite(this.#plannedMs) ? Math.max(wantedMs, passedMs) : wantedMs;
@@ -60,17 +60,17 @@ export class Ticker {
   tickNow(): void {
     if (!this.#isRunning || !Number.isFinite(this.#plannedMs)) return;
     clearTimeout(this.#timer);
-    this.#plannedMs = Math.min(this.#plannedMs, this.#parts.nowMs() - this.#tickedAtMs);
+    this.#plannedMs = Math.min(this.#plannedMs, this.#deps.nowMs() - this.#tickedAtMs);
     this.#tick();
   }
 
   readonly #tick = (): void => {
-    const nowMs = this.#parts.nowMs();
+    const nowMs = this.#deps.nowMs();
     const plannedMs = this.#plannedMs;
     const isLate = nowMs - this.#tickedAtMs - plannedMs > this.shortestMs;
     this.#tickedAtMs = nowMs;
     this.#plannedMs = Number.POSITIVE_INFINITY;
-    const hasWork = this.#parts.onTick(nowMs, plannedMs);
+    const hasWork = this.#deps.onTick(nowMs, plannedMs);
     this.#quickTicks = isLate ? TICKS_AFTER_LATE : Math.max(this.#quickTicks - 1, Number(hasWork));
   };
 }

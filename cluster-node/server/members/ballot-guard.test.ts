@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ballotOf } from '../../shared/contract/cluster/ballot.ts';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
-import { BallotGuard } from './ballot-guard.ts';
+import { BallotJumpGuard } from './ballot-guard.ts';
 
 const prepare = (ballot: number): PeerMessage => ({
   kind: 'prepare',
@@ -11,7 +11,7 @@ const prepare = (ballot: number): PeerMessage => ({
 });
 
 it('lets no entry in whose ballot is above that of its message', () => {
-  const guard = new BallotGuard(ballotOf(7, 2));
+  const guard = new BallotJumpGuard(ballotOf(7, 2));
   const entry = (ballot: number) => ({ slot: 5, ballot, value: new Uint8Array(0), digest: 0 });
   const accept = (...ballots: number[]): PeerMessage => ({
     kind: 'accept',
@@ -29,7 +29,7 @@ it('lets no entry in whose ballot is above that of its message', () => {
 });
 
 it('lets ballots rise as elections go, and no further', () => {
-  const guard = new BallotGuard(ballotOf(7, 2));
+  const guard = new BallotJumpGuard(ballotOf(7, 2));
   expect(guard.flawOf(prepare(ballotOf(8, 1)))).toBeNull();
   expect(guard.flawOf(prepare(ballotOf(1_000_000, 3)))).toBeNull();
   expect(guard.flawOf(prepare(Number.MAX_SAFE_INTEGER))).toMatch(/absurdly far above 1000000\.3/);

@@ -9,7 +9,7 @@ import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 /** A hundred elections a second would take four months to get this far, and this node would have to miss all of them. */
 const MAX_ROUNDS_AT_ONCE = 2 ** 30;
 
-export class BallotGuard {
+export class BallotJumpGuard {
   #highest: Ballot;
 
   /** `promised` is the highest ballot that the node had promised when it started. */

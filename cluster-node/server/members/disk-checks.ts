@@ -2,18 +2,18 @@
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import type { HelloFrame } from '../peer/codec.ts';
 import type { PeerTransportOptions } from '../peer/transport.ts';
-import type { Alarms } from '../events/alarms.ts';
-import type { KnownDisks } from './known-disks.ts';
+import type { AlarmRegistry } from '../events/alarms.ts';
+import type { KnownPeerDisks } from './known-disks.ts';
 import type { NodeMembership } from './membership.ts';
 
-export function diskChecks({
+export function createPeerDiskChecks({
   disks,
   membership,
   alarms,
 }: {
-  readonly disks: KnownDisks;
+  readonly disks: KnownPeerDisks;
   readonly membership: NodeMembership;
-  readonly alarms: Alarms;
+  readonly alarms: AlarmRegistry;
 }): Pick<PeerTransportOptions, 'flawOf' | 'flawOfLog'> {
   const named = new Set<MemberSlot>();
   return {

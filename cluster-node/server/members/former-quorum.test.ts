@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { FormerQuorum } from './former-quorum.ts';
+import { FormerQuorumDetector } from './former-quorum.ts';
 
 const generation = { number: 3, startedAtUnixMs: 1, nextMemberSlot: 4 };
 const previous = 'c-00000001/2/1';
 
 it('is back from when a quorum of the previous generation connects until all its nodes are silent', () => {
-  const former = new FormerQuorum({ ...generation, formerQuorum: 2 });
+  const former = new FormerQuorumDetector({ ...generation, formerQuorum: 2 });
   former.hear({ nodeId: 'n-2', clusterId: previous }, 0);
   former.hear({ nodeId: 'n-2', clusterId: previous }, 1000);
   former.hear({ nodeId: 'n-9', clusterId: 'c-00000001' }, 1000);
@@ -17,7 +17,7 @@ it('is back from when a quorum of the previous generation connects until all its
 });
 
 it('is never back after a restore, which has fenced a majority', () => {
-  const former = new FormerQuorum(generation);
+  const former = new FormerQuorumDetector(generation);
   for (const nodeId of ['n-2', 'n-3']) former.hear({ nodeId, clusterId: previous }, 0);
   expect(former.isBack(0)).toBe(false);
 });

@@ -8,7 +8,7 @@ import { type Generation, parseGenerationId } from '../../shared/contract/cluste
 /** A node tries to connect at least once a second. */
 const HEARD_FOR_MS = 5000;
 
-export class FormerQuorum {
+export class FormerQuorumDetector {
   readonly #generation: Generation | undefined;
   /** The times are monotonic, and the keys are node ids. */
   readonly #heardAtMs = new Map<string, number>();

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
-import type { CoreEvent, CoreStatus, CoreInput } from '../../paxos/interface.ts';
+import type { PaxosCoreEvent, PaxosCoreStatus, PaxosCoreInput } from '../../paxos/interface.ts';
 import { exampleMember } from '../../programs/simulator/example-member.ts';
-import { bestSuccessor, Handover } from './handover.ts';
+import { bestLeaderSuccessor, LeaderHandover } from './handover.ts';
 
 function leading() {
-  const listeners = new Set<(event: CoreEvent) => void>();
-  const submitted: CoreInput[] = [];
-  let status = { role: 'leader', believedLeader: 1, transferTarget: 0 } as CoreStatus;
-  const handover = new Handover({
+  const listeners = new Set<(event: PaxosCoreEvent) => void>();
+  const submitted: PaxosCoreInput[] = [];
+  let status = { role: 'leader', believedLeader: 1, transferTarget: 0 } as PaxosCoreStatus;
+  const handover = new LeaderHandover({
     self: 1,
     status: () => status,
     submit: (input) => submitted.push(input),
@@ -18,10 +18,10 @@ function leading() {
     },
     nameOf: (member) => `node-${member}`,
   });
-  const tell = (event: CoreEvent) => {
+  const tell = (event: PaxosCoreEvent) => {
     for (const listener of listeners) listener(event);
   };
-  const change = (part: Partial<CoreStatus>) => {
+  const change = (part: Partial<PaxosCoreStatus>) => {
     status = { ...status, ...part };
   };
   return { handover, submitted, tell, change };
@@ -69,10 +69,10 @@ test('the best successor is the voter with the most of the log among those heard
   const learner = members.map((member) => (member.memberSlot === 4 ? { ...member, role: 'learner' as const } : member));
   const peer = (member: number, heardMsAgo: number | null, decidedUpTo: number) =>
     ({ member, heardMsAgo, roundTripMs: 1, isDiskFull: false, decidedUpTo }) as const;
-  const status = (...peers: CoreStatus['peers']) =>
-    ({ peers, configuration: { ...rest, members: learner } }) as CoreStatus;
-  expect(bestSuccessor(status(peer(2, 10, 5), peer(3, 10, 7), peer(4, 10, 9)), 100)).toBe(3);
-  expect(bestSuccessor(status(peer(2, 10, 5), peer(3, 10, 7)), 100, { inMaintenance: 3 })).toBe(2);
-  expect(bestSuccessor(status(peer(2, null, 5), peer(3, 10, 7)), 100, { inMaintenance: 3 })).toBe(3);
-  expect(bestSuccessor(status(peer(2, null, 5), peer(3, 200, 7), peer(4, 10, 9)), 100)).toBeUndefined();
+  const status = (...peers: PaxosCoreStatus['peers']) =>
+    ({ peers, configuration: { ...rest, members: learner } }) as PaxosCoreStatus;
+  expect(bestLeaderSuccessor(status(peer(2, 10, 5), peer(3, 10, 7), peer(4, 10, 9)), 100)).toBe(3);
+  expect(bestLeaderSuccessor(status(peer(2, 10, 5), peer(3, 10, 7)), 100, { inMaintenance: 3 })).toBe(2);
+  expect(bestLeaderSuccessor(status(peer(2, null, 5), peer(3, 10, 7)), 100, { inMaintenance: 3 })).toBe(3);
+  expect(bestLeaderSuccessor(status(peer(2, null, 5), peer(3, 200, 7), peer(4, 10, 9)), 100)).toBeUndefined();
 });

@@ -2,25 +2,25 @@
 import type { AdminResult } from '../../shared/contract/calls/admin.ts';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { votersOf } from '../../shared/contract/cluster/configuration.ts';
-import type { CoreEvent, CoreStatus, CoreInput } from '../../paxos/interface.ts';
+import type { PaxosCoreEvent, PaxosCoreStatus, PaxosCoreInput } from '../../paxos/interface.ts';
 
 type Outcome = AdminResult<'transferLeadership'>;
 
-export interface HandoverParts {
+export interface LeaderHandoverDeps {
   readonly self: MemberSlot;
-  readonly status: () => CoreStatus;
-  readonly submit: (input: CoreInput) => void;
+  readonly status: () => PaxosCoreStatus;
+  readonly submit: (input: PaxosCoreInput) => void;
   /** Calls back at every protocol event until the returned function is called. */
-  readonly onEvent: (listener: (event: CoreEvent) => void) => () => void;
+  readonly onEvent: (listener: (event: PaxosCoreEvent) => void) => () => void;
   readonly nameOf: (member: MemberSlot) => string;
 }
 
-export class Handover {
-  readonly #parts: HandoverParts;
+export class LeaderHandover {
+  readonly #deps: LeaderHandoverDeps;
   #inFlight: { readonly target: MemberSlot; readonly outcome: Promise<Outcome> } | null = null;
 
-  constructor(parts: HandoverParts) {
-    this.#parts = parts;
+  constructor(deps: LeaderHandoverDeps) {
+    this.#deps = deps;
   }
 
   /** Outcome of the current hand-over; null when there is none. */
@@ -33,7 +33,7 @@ export class Handover {
    * During a hand-over a second hand-over is refused as `failed`, and the first continues.
    */
   async to(target: MemberSlot, timeoutMs: number): Promise<Outcome> {
-    const { self, status, nameOf } = this.#parts;
+    const { self, status, nameOf } = this.#deps;
     const { role, believedLeader, transferTarget } = status();
     if (role !== 'leader') {
       const reason = believedLeader === 0 ? 'this node knows of no leader' : `${nameOf(believedLeader)} is the leader`;
@@ -58,7 +58,7 @@ export class Handover {
   }
 
   #follow(target: MemberSlot, timeoutMs: number): Promise<Outcome> {
-    const { self, status, nameOf, onEvent, submit } = this.#parts;
+    const { self, status, nameOf, onEvent, submit } = this.#deps;
     return new Promise((resolve) => {
       const finish = (outcome: Outcome['outcome'], reason: string) => {
         clearTimeout(timer);
@@ -86,8 +86,8 @@ export class Handover {
  * The voter that could take over fastest: recently heard from, with free disk space, and with the most decided slots.
  * Among equals, a preferred voter. A voter in maintenance comes last. undefined: there is none.
  */
-export function bestSuccessor(
-  { peers, configuration }: CoreStatus,
+export function bestLeaderSuccessor(
+  { peers, configuration }: PaxosCoreStatus,
   heardWithinMs: number,
   {
     isPreferred = () => false,

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { KnownDisks } from './known-disks.ts';
+import { KnownPeerDisks } from './known-disks.ts';
 
 let dir: string;
 beforeEach(() => {
@@ -15,23 +15,23 @@ const never = (error: unknown) => {
 };
 
 it('knows a disk again, after a restart too, and turns another one away', async () => {
-  const first = await KnownDisks.open(dir, never);
+  const first = await KnownPeerDisks.open(dir, never);
   expect(first.meet(2, 'aaaa')).toBeNull();
   expect(first.meet(3, 'bbbb')).toBeNull();
   expect(first.meet(2, 'aaaa')).toBeNull();
   await first.close();
-  const second = await KnownDisks.open(dir, never);
+  const second = await KnownPeerDisks.open(dir, never);
   expect(second.meet(2, 'aaaa')).toBeNull();
   expect(second.meet(3, 'cccc')).toMatch(/member 3 comes with another disk \(cccc\) than it had \(bbbb\)/);
   await second.close();
 });
 
 it('tells an older copy of a disk by its log, after a restart too', async () => {
-  const first = await KnownDisks.open(dir, never);
+  const first = await KnownPeerDisks.open(dir, never);
   first.meet(2, 'aaaa');
   for (const syncedUpTo of [10, 10, 500]) expect(first.follow(2, syncedUpTo)).toBeNull();
   await first.close();
-  const second = await KnownDisks.open(dir, never);
+  const second = await KnownPeerDisks.open(dir, never);
   expect(second.meet(2, 'aaaa')).toBeNull();
   expect(second.follow(2, 499)).toMatch(/older copy of its disk: its log ends with record 499 and had record 500/);
   expect(second.follow(2, 501)).toBeNull();
@@ -41,16 +41,16 @@ it('tells an older copy of a disk by its log, after a restart too', async () => 
 });
 
 it('remembers the length of a log although it is killed', async () => {
-  const killed = await KnownDisks.open(dir, never);
+  const killed = await KnownPeerDisks.open(dir, never);
   killed.meet(2, 'aaaa');
   killed.follow(2, 500);
   await vi.waitFor(() => expect(readFileSync(join(dir, 'known-disks.latest'), 'utf8')).toMatch(/500/), 30_000);
-  const next = await KnownDisks.open(dir, never);
+  const next = await KnownPeerDisks.open(dir, never);
   expect(next.follow(2, 481)).toMatch(/ends with record 481 and had record 500.*its drive has lost writes/);
 });
 
 it('forgets who is a member no more', async () => {
-  const disks = await KnownDisks.open(dir, never);
+  const disks = await KnownPeerDisks.open(dir, never);
   disks.meet(2, 'aaaa');
   disks.keep([1, 3]);
   expect(disks.meet(2, 'bbbb')).toBeNull();
@@ -58,13 +58,13 @@ it('forgets who is a member no more', async () => {
 });
 
 it('does not believe a damaged note, says so, and goes on', async () => {
-  const disks = await KnownDisks.open(dir, never);
+  const disks = await KnownPeerDisks.open(dir, never);
   disks.meet(2, 'aaaa');
   await disks.close();
   const path = join(dir, 'peers.json');
   writeFileSync(path, readFileSync(path, 'utf8').replace('aaaa', 'aaab'));
   const troubles: unknown[] = [];
-  const again = await KnownDisks.open(dir, (error) => troubles.push(error));
+  const again = await KnownPeerDisks.open(dir, (error) => troubles.push(error));
   expect(String(troubles[0])).toMatch(/peers\.json.*is damaged; it is rebuilt as they connect/);
   expect(again.meet(2, 'aaaa')).toBeNull();
   await again.close();

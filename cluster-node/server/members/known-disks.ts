@@ -9,14 +9,14 @@ import { constants, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { writeFileDurably } from '../../storage/files.ts';
-import { KNOWN_DISKS_FILE } from '../../shared/contract/host/host-layout.ts';
+import { PEER_DISKS_FILE } from '../../shared/contract/host/host-layout.ts';
 import {
   type DisksByMember,
-  encodeKnownDisks,
-  type KnownDisk,
-  LATEST_DISKS_FILE,
-  parseKnownDisks,
-  withLatestDisks,
+  encodePeerDisks,
+  type KnownPeerDisk,
+  LATEST_PEER_DISKS_FILE,
+  parsePeerDisks,
+  withLatestPeerDisks,
 } from '../../storage/notes.ts';
 
 /**
@@ -26,31 +26,31 @@ import {
 const NOTE_AGAIN_MS = 60_000;
 const COPY_AFTER_MS = 1000;
 
-export class KnownDisks {
+export class KnownPeerDisks {
   readonly #path: string;
-  readonly #disks: Map<MemberSlot, KnownDisk>;
+  readonly #disks: Map<MemberSlot, KnownPeerDisk>;
   readonly #onTrouble: (error: unknown) => void;
   #notedAtMs = performance.now();
   #copyDue: NodeJS.Timeout | null = null;
   #writing: Promise<void> = Promise.resolve();
 
-  constructor(path: string, known: Map<MemberSlot, KnownDisk>, onTrouble: (error: unknown) => void) {
+  constructor(path: string, known: Map<MemberSlot, KnownPeerDisk>, onTrouble: (error: unknown) => void) {
     this.#path = path;
     this.#disks = known;
     this.#onTrouble = onTrouble;
   }
 
   /** A damaged file is reported and replaced by an empty file; the other members still have their records. */
-  static async open(dataDir: string, onTrouble: (error: unknown) => void): Promise<KnownDisks> {
-    const path = join(dataDir, KNOWN_DISKS_FILE);
+  static async open(dataDir: string, onTrouble: (error: unknown) => void): Promise<KnownPeerDisks> {
+    const path = join(dataDir, PEER_DISKS_FILE);
     const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return null;
       throw error;
     });
     const disks = text === null ? {} : parse(path, text, onTrouble);
-    const copy = await readFile(join(dataDir, LATEST_DISKS_FILE), 'utf8').catch(() => '');
-    const known = Object.entries(withLatestDisks(disks, copy)).map(([slot, disk]) => [Number(slot), disk] as const);
-    return new KnownDisks(path, new Map(known), onTrouble);
+    const copy = await readFile(join(dataDir, LATEST_PEER_DISKS_FILE), 'utf8').catch(() => '');
+    const known = Object.entries(withLatestPeerDisks(disks, copy)).map(([slot, disk]) => [Number(slot), disk] as const);
+    return new KnownPeerDisks(path, new Map(known), onTrouble);
   }
 
   /** Notes a member's disk at its first connection. Returns a description of the problem when the disk is a different one now, else null. */
@@ -96,11 +96,11 @@ export class KnownDisks {
   #copy(): void {
     if (performance.now() - this.#notedAtMs > NOTE_AGAIN_MS) this.#note();
     const flag = constants.O_WRONLY | constants.O_CREAT;
-    const path = join(dirname(this.#path), LATEST_DISKS_FILE);
+    const path = join(dirname(this.#path), LATEST_PEER_DISKS_FILE);
     this.#writing = this.#writing
       .then(() => {
         this.#copyDue = null;
-        return writeFile(path, encodeKnownDisks(Object.fromEntries(this.#disks)), { flag, mode: 0o600 });
+        return writeFile(path, encodePeerDisks(Object.fromEntries(this.#disks)), { flag, mode: 0o600 });
       })
       .catch(() => undefined);
   }
@@ -126,13 +126,13 @@ export class KnownDisks {
   }
 
   #write(): Promise<void> {
-    return writeFileDurably(this.#path, encodeKnownDisks(Object.fromEntries(this.#disks)));
+    return writeFileDurably(this.#path, encodePeerDisks(Object.fromEntries(this.#disks)));
   }
 }
 
 function parse(path: string, text: string, onTrouble: (error: unknown) => void): DisksByMember {
   try {
-    return parseKnownDisks(text);
+    return parsePeerDisks(text);
   } catch (cause) {
     onTrouble(
       new Error(`${path}, which says what disks the other members had, is damaged; it is rebuilt as they connect`, {

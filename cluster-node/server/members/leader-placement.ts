@@ -1,17 +1,17 @@
-/** Runs a node's `LeaderSite` in real time. Without a preferred site it does nothing. */
+/** Runs a node's `LeaderSitePolicy` in real time. Without a preferred site it does nothing. */
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import type { LeaderSiteCall, LeaderSiteReport } from '../../shared/contract/cluster/leader-site.ts';
 import type { NodeConfig } from '../../shared/contract/cluster/node-config.ts';
 import type { NodeHealth } from '../../shared/contract/cluster/peer.ts';
 import { UNMEASURED_HEALTH } from '../../paxos/health-comparison.ts';
-import type { EventLog } from '../events/event-log.ts';
-import type { Handover } from './handover.ts';
-import { LeaderSite, type LeaderSiteParts } from './leader-site.ts';
+import type { NodeEventLog } from '../events/event-log.ts';
+import type { LeaderHandover } from './handover.ts';
+import { LeaderSitePolicy, type LeaderSitePolicyDeps } from './leader-site.ts';
 
-export interface LeaderPlacementParts extends Pick<LeaderSiteParts, 'self' | 'status' | 'send'> {
+export interface LeaderPlacementDeps extends Pick<LeaderSitePolicyDeps, 'self' | 'status' | 'send'> {
   readonly config: NodeConfig;
-  readonly handover: Handover;
-  readonly eventLog: Pick<EventLog, 'record'>;
+  readonly handover: LeaderHandover;
+  readonly eventLog: Pick<NodeEventLog, 'record'>;
   readonly nameOf: (member: MemberSlot) => string;
   readonly hasFault: () => boolean;
   readonly isStrained: () => boolean;
@@ -20,24 +20,24 @@ export interface LeaderPlacementParts extends Pick<LeaderSiteParts, 'self' | 'st
 export class LeaderPlacement {
   /** This node's own figures. */
   health: NodeHealth = UNMEASURED_HEALTH;
-  readonly #site: LeaderSite | undefined;
+  readonly #site: LeaderSitePolicy | undefined;
   readonly #heartbeatMs: number;
   #tickedAtMs = 0;
 
-  constructor(parts: LeaderPlacementParts) {
-    const { leaderSite: site, isInLeaderSite: isInSite = false, heartbeatMs, electionTimeoutMs } = parts.config;
+  constructor(deps: LeaderPlacementDeps) {
+    const { leaderSite: site, isInLeaderSite: isInSite = false, heartbeatMs, electionTimeoutMs } = deps.config;
     this.#heartbeatMs = heartbeatMs;
     if (site === undefined) return;
-    this.#site = new LeaderSite({
-      ...parts,
+    this.#site = new LeaderSitePolicy({
+      ...deps,
       site,
       isInSite,
       electionTimeoutMs,
-      condition: () => ({ health: this.health, hasFault: parts.hasFault(), isStrained: parts.isStrained() }),
+      condition: () => ({ health: this.health, hasFault: deps.hasFault(), isStrained: deps.isStrained() }),
       handOver: (target) => {
-        const text = `is transferring leadership to ${parts.nameOf(target)}: the cluster prefers site ${site}`;
-        parts.eventLog.record({ kind: 'handingOver', memberSlot: target, text });
-        void parts.handover.to(target, 2 * electionTimeoutMs);
+        const text = `is transferring leadership to ${deps.nameOf(target)}: the cluster prefers site ${site}`;
+        deps.eventLog.record({ kind: 'handingOver', memberSlot: target, text });
+        void deps.handover.to(target, 2 * electionTimeoutMs);
       },
     });
   }

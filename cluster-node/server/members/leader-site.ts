@@ -12,28 +12,28 @@ import type {
   LeaderSiteReport,
 } from '../../shared/contract/cluster/leader-site.ts';
 import type { NodeHealth } from '../../shared/contract/cluster/peer.ts';
-import { handOverReason } from '../../paxos/health-comparison.ts';
-import type { CoreStatus } from '../../paxos/interface.ts';
+import { leaderHandoverReason } from '../../paxos/health-comparison.ts';
+import type { PaxosCoreStatus } from '../../paxos/interface.ts';
 import { LeaderSiteBackoff } from './site-backoff.ts';
 
 /** In election timeouts: how long an announcement is valid, and how long a hand-over may take. */
 const NOTE_LASTS = 3;
 const HAND_OVER_LASTS = 5;
 
-export interface LeaderSiteParts {
+export interface LeaderSitePolicyDeps {
   readonly self: MemberSlot;
   readonly site: string;
   readonly isInSite: boolean;
   readonly electionTimeoutMs: number;
-  readonly status: () => CoreStatus;
+  readonly status: () => PaxosCoreStatus;
   /** `hasFault`: a fault is injected. `isStrained`: the node is short of memory, or stopping. */
   readonly condition: () => { readonly health: NodeHealth; readonly hasFault: boolean; readonly isStrained: boolean };
   readonly send: (to: MemberSlot, call: LeaderSiteCall) => void;
   readonly handOver: (target: MemberSlot) => void;
 }
 
-export class LeaderSite {
-  readonly #parts: LeaderSiteParts;
+export class LeaderSitePolicy {
+  readonly #deps: LeaderSitePolicyDeps;
   readonly #patience: LeaderSiteBackoff;
   /** The last announcement of each member, and this node's own. */
   readonly #notes = new Map<MemberSlot, { readonly note: SiteAnnouncement; readonly atMs: number }>();
@@ -44,20 +44,20 @@ export class LeaderSite {
   #round: { readonly atMs: number; readonly decidedUpTo: Slot } = { atMs: Number.NEGATIVE_INFINITY, decidedUpTo: 0 };
   #obstacle: LeaderSiteObstacle | undefined;
 
-  constructor(parts: LeaderSiteParts) {
-    this.#parts = parts;
-    this.#patience = new LeaderSiteBackoff(parts.electionTimeoutMs);
+  constructor(deps: LeaderSitePolicyDeps) {
+    this.#deps = deps;
+    this.#patience = new LeaderSiteBackoff(deps.electionTimeoutMs);
   }
 
   report(): LeaderSiteReport {
-    const { site, isInSite } = this.#parts;
+    const { site, isInSite } = this.#deps;
     return { site, isInSite, ...(this.#obstacle && { obstacle: this.#obstacle }) };
   }
 
   /** Based on the member's last announcement. */
   isInSite(member: MemberSlot): boolean {
     const note = this.#notes.get(member)?.note;
-    return note?.site === this.#parts.site && note.isInSite;
+    return note?.site === this.#deps.site && note.isInSite;
   }
 
   /** Objects to hand-overs for this long. */
@@ -67,19 +67,19 @@ export class LeaderSite {
 
   /** Call this before a hand-over that an operator has asked for. The member then keeps leadership while it can. */
   choose(member: MemberSlot, nowMs: number): void {
-    const status = this.#parts.status();
+    const status = this.#deps.status();
     if (status.role === 'leader') this.#tell(status, { chosenLeader: member }, nowMs);
   }
 
   onCall(from: MemberSlot, call: LeaderSiteCall, nowMs: number): void {
     if ('siteNote' in call) this.#notes.set(from, { note: call.siteNote, atMs: nowMs });
-    else this.#chosen = { member: call.chosenLeader, untilMs: nowMs + HAND_OVER_LASTS * this.#parts.electionTimeoutMs };
+    else this.#chosen = { member: call.chosenLeader, untilMs: nowMs + HAND_OVER_LASTS * this.#deps.electionTimeoutMs };
   }
 
   /** Call this once in each heartbeat interval. */
   tick(nowMs: number): void {
-    const { self, site, isInSite, electionTimeoutMs, condition, handOver } = this.#parts;
-    const status = this.#parts.status();
+    const { self, site, isInSite, electionTimeoutMs, condition, handOver } = this.#deps;
+    const status = this.#deps.status();
     const hears = this.#heardIn(status);
     this.#patience.see(`${status.configuration.configId} ${status.leaderBallot} ${hears.join()}`, nowMs);
     if (status.believedLeader !== 0) this.#onLeader(status.believedLeader, nowMs);
@@ -109,14 +109,14 @@ export class LeaderSite {
     handOver(next);
   }
 
-  #tell({ configuration }: CoreStatus, call: LeaderSiteCall, nowMs: number): void {
-    const { self, send } = this.#parts;
+  #tell({ configuration }: PaxosCoreStatus, call: LeaderSiteCall, nowMs: number): void {
+    const { self, send } = this.#deps;
     this.onCall(self, call, nowMs);
     for (const { memberSlot } of configuration.members) if (memberSlot !== self) send(memberSlot, call);
   }
 
-  #heardIn({ peers, configuration }: CoreStatus): MemberSlot[] {
-    const { self, electionTimeoutMs } = this.#parts;
+  #heardIn({ peers, configuration }: PaxosCoreStatus): MemberSlot[] {
+    const { self, electionTimeoutMs } = this.#deps;
     const isHeard = (voter: MemberSlot) =>
       peers.some(
         ({ member, heardMsAgo }) => member === voter && heardMsAgo !== null && heardMsAgo <= electionTimeoutMs,
@@ -135,10 +135,10 @@ export class LeaderSite {
 
   #freshNote(member: MemberSlot, nowMs: number): SiteAnnouncement | undefined {
     const last = this.#notes.get(member);
-    return last && nowMs - last.atMs <= NOTE_LASTS * this.#parts.electionTimeoutMs ? last.note : undefined;
+    return last && nowMs - last.atMs <= NOTE_LASTS * this.#deps.electionTimeoutMs ? last.note : undefined;
   }
 
-  #successor(status: CoreStatus, hears: readonly MemberSlot[], nowMs: number): MemberSlot | LeaderSiteObstacle {
+  #successor(status: PaxosCoreStatus, hears: readonly MemberSlot[], nowMs: number): MemberSlot | LeaderSiteObstacle {
     // Nodes of earlier releases send no announcements.
     const notes = hears.flatMap((member) => this.#freshNote(member, nowMs) ?? []);
     if (notes.some(({ isLeaderChosen }) => isLeaderChosen)) return { kind: 'chosen' };
@@ -149,7 +149,7 @@ export class LeaderSite {
       const hearsAsMany = hears.every((voter) => note.hears.includes(voter));
       const isHeardByAll = notes.every((other) => other.hears.includes(member));
       // Skip a slow candidate, because the core would make it hand over again.
-      const isSlow = notes.some((other) => handOverReason(note.health, other.health) !== null);
+      const isSlow = notes.some((other) => leaderHandoverReason(note.health, other.health) !== null);
       return hearsAsMany && isHeardByAll && !isSlow && decidedUpTo >= this.#round.decidedUpTo;
     });
     if (candidate === undefined) return { kind: 'noCandidate' };

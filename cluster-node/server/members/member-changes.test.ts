@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
-import type { CoreEvent } from '../../paxos/interface.ts';
-import { MemberChanges } from './member-changes.ts';
+import type { PaxosCoreEvent } from '../../paxos/interface.ts';
+import { MemberChangeForwarder } from './member-changes.ts';
 import { Reconfigurer } from './reconfiguring.ts';
 
-type Refused = Extract<CoreEvent, { kind: 'reconfigureRefused' }>;
+type Refused = Extract<PaxosCoreEvent, { kind: 'reconfigureRefused' }>;
 
 /** What a client hears when the core of this leader answers so. */
 function outcomeAfter(answer: Pick<Refused, 'refusal' | 'reason'>) {
-  let listener: (event: CoreEvent) => void;
+  let listener: (event: PaxosCoreEvent) => void;
   const change = { kind: 'promote', memberSlot: 2 } as const;
   const shared = { status: () => ({ role: 'leader', believedLeader: 1 }) as const, nameOf: String };
   const reconfiguring = new Reconfigurer({
@@ -21,10 +21,13 @@ function outcomeAfter(answer: Pick<Refused, 'refusal' | 'reason'>) {
     },
   });
   const links = { releaseOf: () => null, sendCall: () => undefined };
-  return new MemberChanges({ ...shared, self: 1, reconfiguring, links, stepDown: async () => undefined }).request(
-    change,
-    60_000,
-  );
+  return new MemberChangeForwarder({
+    ...shared,
+    self: 1,
+    reconfiguring,
+    links,
+    stepDown: async () => undefined,
+  }).request(change, 60_000);
 }
 
 it.each(['it may still take effect', 'in other words'])('the kind decides the outcome: %s', async (reason) => {

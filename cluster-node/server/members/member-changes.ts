@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import type { ConfigurationChange } from '../../shared/contract/cluster/configuration.ts';
 import type { MemberChangeCall, MemberChangeOutcome } from '../../shared/contract/calls/member-call.ts';
-import type { CoreStatus } from '../../paxos/interface.ts';
+import type { PaxosCoreStatus } from '../../paxos/interface.ts';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import type { ClientCall } from '../api/port.ts';
 import type { Reconfigurer } from './reconfiguring.ts';
@@ -15,9 +15,9 @@ import type { Reconfigurer } from './reconfiguring.ts';
 const DECIDED_WITHIN_MS = 5000;
 const ASK_AGAIN_MS = 50;
 
-export interface MemberChangesParts {
+export interface MemberChangeForwarderDeps {
   readonly self: MemberSlot;
-  readonly status: () => Pick<CoreStatus, 'role' | 'believedLeader'>;
+  readonly status: () => Pick<PaxosCoreStatus, 'role' | 'believedLeader'>;
   readonly nameOf: (member: MemberSlot) => string;
   readonly reconfiguring: Reconfigurer;
   readonly stepDown: () => Promise<void>;
@@ -27,12 +27,12 @@ export interface MemberChangesParts {
   };
 }
 
-export class MemberChanges {
-  readonly #parts: MemberChangesParts;
+export class MemberChangeForwarder {
+  readonly #deps: MemberChangeForwarderDeps;
   readonly #waiting = new Map<number, (outcome: MemberChangeOutcome) => void>();
 
-  constructor(parts: MemberChangesParts) {
-    this.#parts = parts;
+  constructor(deps: MemberChangeForwarderDeps) {
+    this.#deps = deps;
   }
 
   /** Asks again only after `notLeader`, which means that nothing was proposed, and only while the client waits. */
@@ -50,11 +50,11 @@ export class MemberChanges {
   onCall(from: MemberSlot, call: MemberChangeCall): void {
     const { id } = call;
     if ('outcome' in call) this.#waiting.get(id)?.(call.outcome);
-    else void this.#lead(call.change).then((outcome) => this.#parts.links.sendCall(from, { id, outcome }));
+    else void this.#lead(call.change).then((outcome) => this.#deps.links.sendCall(from, { id, outcome }));
   }
 
   async #askLeader(change: ConfigurationChange, timeoutMs: number): Promise<MemberChangeOutcome> {
-    const { self, status, links, nameOf } = this.#parts;
+    const { self, status, links, nameOf } = this.#deps;
     const leader = status().believedLeader;
     if (leader === self) return this.#lead(change);
     const release = links.releaseOf(leader);
@@ -77,7 +77,7 @@ export class MemberChanges {
   }
 
   async #lead(change: ConfigurationChange): Promise<MemberChangeOutcome> {
-    const { self, status, stepDown, reconfiguring } = this.#parts;
+    const { self, status, stepDown, reconfiguring } = this.#deps;
     if (change.kind === 'remove' && change.memberSlot === self) await stepDown();
     if (status().role !== 'leader') return { kind: 'notLeader' };
     const { outcome, refusal, reason, configuration } = await reconfiguring.change(change, DECIDED_WITHIN_MS);

@@ -3,39 +3,39 @@ import { decodeCommand, isLeaseRenewal } from '../../kv/command.ts';
 import type { Ballot, MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { MAX_REQUEST_BYTES } from '../../shared/contract/cluster/cluster-settings.ts';
 import type { ForwardMessage, PeerMessage } from '../../shared/contract/cluster/peer.ts';
-import type { Alarms } from '../events/alarms.ts';
-import type { EventLog } from '../events/event-log.ts';
+import type { AlarmRegistry } from '../events/alarms.ts';
+import type { NodeEventLog } from '../events/event-log.ts';
 import { alarmEvent } from '../events/event-text.ts';
-import { BallotGuard } from './ballot-guard.ts';
+import { BallotJumpGuard } from './ballot-guard.ts';
 
 /** The alarm ends after this long without an invalid message. A node with an absurd ballot sends one with every heartbeat. */
 const QUIET_MS = 10_000;
 /** Largest value in the peer protocol, whatever this node's own clients may send. */
-export const MAX_VALUE_BYTES = MAX_REQUEST_BYTES + 512 * 1024;
+export const MAX_PEER_VALUE_BYTES = MAX_REQUEST_BYTES + 512 * 1024;
 
-export interface PeerMessageFilterParts {
+export interface PeerMessageFilterDeps {
   /** The highest ballot that the node had promised when it started. */
   readonly promised: Ballot;
   readonly nameOf: (member: MemberSlot) => string;
-  readonly eventLog: EventLog;
-  readonly alarms: Alarms;
+  readonly eventLog: NodeEventLog;
+  readonly alarms: AlarmRegistry;
   /** The disk or the machine is far behind: messages that would make this node write are dropped, except lease renewals. */
   readonly isBacklogged: () => boolean;
 }
 
 export class PeerMessageFilter {
-  readonly #parts: PeerMessageFilterParts;
-  readonly #ballots: BallotGuard;
+  readonly #deps: PeerMessageFilterDeps;
+  readonly #ballots: BallotJumpGuard;
 
-  constructor(parts: PeerMessageFilterParts) {
-    this.#parts = parts;
-    this.#ballots = new BallotGuard(parts.promised);
+  constructor(deps: PeerMessageFilterDeps) {
+    this.#deps = deps;
+    this.#ballots = new BallotJumpGuard(deps.promised);
   }
 
   admits(from: MemberSlot, message: PeerMessage): boolean {
-    const { nameOf, eventLog, alarms, isBacklogged } = this.#parts;
+    const { nameOf, eventLog, alarms, isBacklogged } = this.#deps;
     const { kind } = message;
-    const flaw = kind === 'forward' ? validateForward(message) : null;
+    const flaw = kind === 'forward' ? validateForwardedRequest(message) : null;
     if (flaw !== null) {
       const text = `dropped a request forwarded by ${nameOf(from)}: ${flaw}`;
       eventLog.complain(alarmEvent({ kind: 'peerMessage', memberSlot: from, text }));
@@ -58,9 +58,9 @@ export class PeerMessageFilter {
  * because a decided value that cannot be decoded would crash every node when it is applied, and again at each start. A
  * node's own requests need no check, since it has just encoded them, and a leader has already checked its proposals.
  */
-export function validateForward({ request, value }: ForwardMessage): string | null {
-  if (value.length > MAX_VALUE_BYTES)
-    return `its value has ${value.length} bytes; at most ${MAX_VALUE_BYTES} are allowed`;
+export function validateForwardedRequest({ request, value }: ForwardMessage): string | null {
+  if (value.length > MAX_PEER_VALUE_BYTES)
+    return `its value has ${value.length} bytes; at most ${MAX_PEER_VALUE_BYTES} are allowed`;
   try {
     const { request: inside, acknowledgedBelow } = decodeCommand(value);
     if (acknowledgedBelow > inside.sequence) return 'it marks later requests as finished';

@@ -6,28 +6,28 @@
 import type { AdminResult } from '../../shared/contract/calls/admin.ts';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import type { Configuration, ConfigurationChange } from '../../shared/contract/cluster/configuration.ts';
-import type { CoreEvent, CoreStatus, CoreInput } from '../../paxos/interface.ts';
+import type { PaxosCoreEvent, PaxosCoreStatus, PaxosCoreInput } from '../../paxos/interface.ts';
 
 type Outcome = AdminResult<'reconfigure'>;
 type Verdict = Pick<Outcome, 'outcome' | 'refusal' | 'reason'>;
 
 const busy = (reason: string): Verdict => ({ outcome: 'refused', refusal: 'busy', reason });
 
-export interface ReconfigurerParts {
-  readonly status: () => Pick<CoreStatus, 'believedLeader'>;
+export interface ReconfigurerDeps {
+  readonly status: () => Pick<PaxosCoreStatus, 'believedLeader'>;
   readonly configuration: () => Configuration;
-  readonly submit: (input: CoreInput) => void;
+  readonly submit: (input: PaxosCoreInput) => void;
   /** Returns the function that stops listening. */
-  readonly onEvent: (listener: (event: CoreEvent) => void) => () => void;
+  readonly onEvent: (listener: (event: PaxosCoreEvent) => void) => () => void;
   readonly nameOf: (member: MemberSlot) => string;
 }
 
 export class Reconfigurer {
-  readonly #parts: ReconfigurerParts;
+  readonly #deps: ReconfigurerDeps;
   #isInProgress = false;
 
-  constructor(parts: ReconfigurerParts) {
-    this.#parts = parts;
+  constructor(deps: ReconfigurerDeps) {
+    this.#deps = deps;
   }
 
   async change(change: ConfigurationChange, timeoutMs: number): Promise<Outcome> {
@@ -41,7 +41,7 @@ export class Reconfigurer {
   }
 
   #follow(change: ConfigurationChange, timeoutMs: number): Promise<Outcome> {
-    const { submit, onEvent, configuration } = this.#parts;
+    const { submit, onEvent, configuration } = this.#deps;
     const before = configuration().configId;
     return new Promise((resolve) => {
       const finish = (verdict: Verdict) => {
@@ -68,7 +68,7 @@ export class Reconfigurer {
   }
 
   #outcome(verdict: Verdict): Outcome {
-    const { status, configuration } = this.#parts;
+    const { status, configuration } = this.#deps;
     return { ...verdict, believedLeader: status().believedLeader, configuration: configuration() };
   }
 }

@@ -9,13 +9,13 @@ import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
 import { type RevokedCertificate, revokedCertificateSchema } from '../../shared/contract/cluster/trust.ts';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
-import { REVOKED_FILE } from '../../storage/notes.ts';
+import { REVOKED_CERTIFICATES_FILE } from '../../storage/notes.ts';
 import { REPEAT_MS } from '../process/periodic-work.ts';
 
 /** Nodes of earlier releases ignore a call that they do not know. */
 const listSchema = z.object({ revoked: z.array(revokedCertificateSchema) });
 
-export interface CertificateRevocationsParts {
+export interface CertificateRevocationsDeps {
   /** `revoke` returns whether any revocation was new. */
   readonly certificates: {
     readonly revoked: readonly RevokedCertificate[];
@@ -26,25 +26,25 @@ export interface CertificateRevocationsParts {
 }
 
 export class CertificateRevocations {
-  readonly #parts: CertificateRevocationsParts;
+  readonly #deps: CertificateRevocationsDeps;
   readonly #file: StateFile<z.infer<typeof listSchema>>;
   #reported = { count: 0, atMs: 0 };
 
-  constructor(parts: CertificateRevocationsParts) {
-    this.#parts = parts;
-    this.#file = new StateFile(join(parts.dataDir, REVOKED_FILE), jsonCodec(listSchema), parts.logger);
-    parts.certificates.revoke(this.#file.readSync()?.revoked ?? []);
+  constructor(deps: CertificateRevocationsDeps) {
+    this.#deps = deps;
+    this.#file = new StateFile(join(deps.dataDir, REVOKED_CERTIFICATES_FILE), jsonCodec(listSchema), deps.logger);
+    deps.certificates.revoke(this.#file.readSync()?.revoked ?? []);
   }
 
   /** The first frame for a member that has connected. null: nothing is revoked. */
   frame(): MemberCallFrame | null {
-    const { revoked } = this.#parts.certificates;
+    const { revoked } = this.#deps.certificates;
     return revoked.length === 0 ? null : { kind: 'memberCall', json: JSON.stringify({ revoked }) };
   }
 
   /** The frame, if all members are to get it now. `nowMs` is monotonic. */
   due(nowMs: number): MemberCallFrame | null {
-    const count = this.#parts.certificates.revoked.length;
+    const count = this.#deps.certificates.revoked.length;
     if (count === this.#reported.count && nowMs - this.#reported.atMs < REPEAT_MS.revocations) return null;
     this.#reported = { count, atMs: nowMs };
     return this.frame();
@@ -52,7 +52,7 @@ export class CertificateRevocations {
 
   /** Resolves once the frame's new revocations are on disk. They take effect before that. */
   hear({ json }: MemberCallFrame): Promise<void> {
-    const { certificates, logger } = this.#parts;
+    const { certificates, logger } = this.#deps;
     if (!certificates.revoke(tryParseJson(listSchema, json)?.revoked ?? [])) return this.#file.settled();
     logger.info({ revoked: certificates.revoked.length }, 'learned of revoked certificates from a peer');
     void this.#file.write({ revoked: [...certificates.revoked] });

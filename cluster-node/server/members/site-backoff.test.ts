@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { MAX_SITE_BACKOFF_MS, LeaderSiteBackoff } from './site-backoff.ts';
+import { MAX_LEADER_SITE_BACKOFF_MS, LeaderSiteBackoff } from './site-backoff.ts';
 
 it('waits longer after each setback, until the site has led for the longest wait', () => {
   const patience = new LeaderSiteBackoff(300);
@@ -10,8 +10,8 @@ it('waits longer after each setback, until the site has led for the longest wait
     return patience.needsCalmMs(ledMs) / 1000;
   };
   expect(patience.needsCalmMs(0)).toBe(3000);
-  expect(Array.from({ length: 7 }, () => waitAfter(MAX_SITE_BACKOFF_MS - 1))).toEqual([
+  expect(Array.from({ length: 7 }, () => waitAfter(MAX_LEADER_SITE_BACKOFF_MS - 1))).toEqual([
     30, 120, 480, 1920, 7680, 14_400, 14_400,
   ]);
-  expect(waitAfter(MAX_SITE_BACKOFF_MS)).toBe(30);
+  expect(waitAfter(MAX_LEADER_SITE_BACKOFF_MS)).toBe(30);
 });

@@ -8,7 +8,7 @@ const FIRST_WAIT = 10;
 const SECOND_WAIT = 100;
 const GROWTH = 4;
 /** The wait grows no further. A site that has led for this long starts afresh. */
-export const MAX_SITE_BACKOFF_MS = 4 * 3_600_000;
+export const MAX_LEADER_SITE_BACKOFF_MS = 4 * 3_600_000;
 
 export class LeaderSiteBackoff {
   readonly #electionTimeoutMs: number;
@@ -29,7 +29,7 @@ export class LeaderSiteBackoff {
   /** A node of the site leads, or has been asked to. */
   onLeaderInSite(nowMs: number): void {
     this.#inSiteSinceMs ??= nowMs;
-    if (nowMs - this.#inSiteSinceMs >= MAX_SITE_BACKOFF_MS) this.#setbacks = 0;
+    if (nowMs - this.#inSiteSinceMs >= MAX_LEADER_SITE_BACKOFF_MS) this.#setbacks = 0;
   }
 
   /** `isIntended`: an operator is the cause. */
@@ -43,7 +43,7 @@ export class LeaderSiteBackoff {
   /** The total period of stability that is required. 0: that period has passed. */
   needsCalmMs(nowMs: number): number {
     const timeouts = this.#setbacks === 0 ? FIRST_WAIT : SECOND_WAIT * GROWTH ** (this.#setbacks - 1);
-    const waitMs = Math.min(MAX_SITE_BACKOFF_MS, timeouts * this.#electionTimeoutMs);
+    const waitMs = Math.min(MAX_LEADER_SITE_BACKOFF_MS, timeouts * this.#electionTimeoutMs);
     return nowMs - this.#calm.sinceMs >= waitMs ? 0 : waitMs;
   }
 }

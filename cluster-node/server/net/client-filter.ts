@@ -16,7 +16,7 @@ interface Connection {
   readonly reconsider: () => void;
 }
 
-export class ClientFilter {
+export class ClientFaultFilter {
   readonly #rules = new Map<ClientRule, (address: string) => boolean>();
   /** null: no rule has matched the connection. */
   readonly #connections = new Map<Socket, Connection | null>();

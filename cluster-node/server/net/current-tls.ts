@@ -2,7 +2,7 @@
 import { constants, X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import tls from 'node:tls';
-import type { NodeTrust } from '../../shared/contract/cluster/trust.ts';
+import type { NodeTrustStore } from '../../shared/contract/cluster/trust.ts';
 
 /** OpenSSL's addition to a certificate (X509_CERT_AUX) that says: trusted for clients, whoever has signed it. */
 const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex');
@@ -20,17 +20,17 @@ export interface TlsPems {
   readonly cert: string;
   readonly key: string;
   /** Only for the client port. */
-  readonly trust?: NodeTrust | undefined;
+  readonly trust?: NodeTrustStore | undefined;
   /** Returns a function that stops the calls. Missing: the texts never change. */
   onChange?(listener: () => void): () => void;
 }
 
 /** Spreading an instance into the options of `tls.connect` gives the current CA, certificate and key. */
-export class CurrentTls implements TlsPems {
+export class ReloadableTlsPems implements TlsPems {
   ca: string;
   cert: string;
   key: string;
-  trust: NodeTrust | undefined;
+  trust: NodeTrustStore | undefined;
   readonly #listeners = new Set<() => void>();
 
   constructor({ ca, cert, key, trust }: TlsPems) {

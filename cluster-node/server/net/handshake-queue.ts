@@ -17,7 +17,7 @@ const OVERLOAD_MS = 250;
 /** `isCrowded` stays true this long after an overload, because handshakes and first requests continue after the queue drains. */
 const CROWDED_MS = 5000;
 
-interface HandshakeQueueParts<Connection> {
+interface HandshakeQueueDeps<Connection> {
   readonly start: (connection: Connection) => void;
   readonly onOverload: () => void;
   /** Monotonic. */
@@ -25,23 +25,23 @@ interface HandshakeQueueParts<Connection> {
 }
 
 export class HandshakeQueue<Connection extends { destroy(): unknown } = Socket> {
-  readonly #parts: HandshakeQueueParts<Connection>;
+  readonly #deps: HandshakeQueueDeps<Connection>;
   readonly #queued: { readonly connection: Connection; readonly sinceMs: number }[] = [];
   #isPacing = false;
   #hasAccepted = false;
   #overloadedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: HandshakeQueueParts<Connection>) {
-    this.#parts = parts;
+  constructor(deps: HandshakeQueueDeps<Connection>) {
+    this.#deps = deps;
   }
 
   get isCrowded(): boolean {
-    return this.#parts.nowMs() - this.#overloadedAtMs < CROWDED_MS;
+    return this.#deps.nowMs() - this.#overloadedAtMs < CROWDED_MS;
   }
 
   /** A connection that arrives alone starts at once. */
   add(connection: Connection): void {
-    this.#queued.push({ connection, sinceMs: this.#parts.nowMs() });
+    this.#queued.push({ connection, sinceMs: this.#deps.nowMs() });
     this.#hasAccepted = true;
     if (!this.#isPacing) this.#startBatch();
   }
@@ -55,11 +55,11 @@ export class HandshakeQueue<Connection extends { destroy(): unknown } = Socket> 
     const batch = this.#queued.splice(0, HANDSHAKE_BATCH_SIZE);
     this.#isPacing = batch.length > 0;
     if (this.#isPacing) setImmediate(() => this.#afterIteration(1));
-    for (const { connection } of batch) this.#parts.start(connection);
+    for (const { connection } of batch) this.#deps.start(connection);
   }
 
   #afterIteration(sinceBatch: number): void {
-    const { nowMs, onOverload } = this.#parts;
+    const { nowMs, onOverload } = this.#deps;
     const [oldest] = this.#queued;
     if (oldest !== undefined && nowMs() - oldest.sinceMs >= OVERLOAD_MS) {
       this.#overloadedAtMs = nowMs();

@@ -6,13 +6,13 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
 } from '../../../electron/engine/state/certificates/certificates.ts';
-import { type OutboundRequest, outboundRequest } from './outbound-http.ts';
+import { type OutboundRequest, sendOutboundRequest } from './outbound-http.ts';
 import { shouldUseProxy } from './proxy-exceptions.ts';
 
-const authority = await createAuthority('c-1', Date.now());
+const authority = await createCertificateAuthority('c-1', Date.now());
 const leaf = await issueCertificate(authority, clientApiLeafRequest('n-1', '127.0.0.1'), Date.now());
 const ca = authority.certificate;
 
@@ -28,7 +28,7 @@ const echo: RequestListener = (request, response) => {
 };
 const secureEcho = () => listen(createSecureServer({ cert: leaf.certificate, key: leaf.key }, echo));
 const put = (url: string, options: Partial<OutboundRequest> = {}) =>
-  outboundRequest(new URL(url), { method: 'PUT', body: [Buffer.from('body')], ...options }).then(text);
+  sendOutboundRequest(new URL(url), { method: 'PUT', body: [Buffer.from('body')], ...options }).then(text);
 
 /** Every tunnel leads to `port`. */
 async function proxyTo(port: number) {

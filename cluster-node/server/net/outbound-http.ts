@@ -12,7 +12,7 @@ import { callbackify } from 'node:util';
 import type { ProxyWithLogin } from '../../shared/contract/services/outbound.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { OutboundError, outboundErrorOf } from './outbound-error.ts';
-import { endpointOf, shouldUseProxy } from './proxy-exceptions.ts';
+import { hostAndPortOf, shouldUseProxy } from './proxy-exceptions.ts';
 
 export interface OutboundRequest {
   readonly method: string;
@@ -31,7 +31,7 @@ export interface OutboundRequest {
   readonly signal?: AbortSignal | undefined;
   /** If this callback throws, the request ends before it is sent. */
   readonly onConnected?: () => void;
-  /** From `connectionPool`, for the same origin and proxy. Do not combine it with `onConnected`. */
+  /** From `createHttpConnectionPool`, for the same origin and proxy. Do not combine it with `onConnected`. */
   readonly pool?: Agent | undefined;
 }
 
@@ -40,7 +40,7 @@ type Route = Pick<OutboundRequest, 'proxy' | 'ca' | 'connectMs' | 'signal'>;
 const proxyFor = (url: URL, { proxy }: Route) => (proxy && shouldUseProxy(url, proxy) ? proxy : undefined);
 
 /** Keeps connections to one origin open for further requests. Idle connections do not keep the process alive. */
-export function connectionPool(url: URL, route: Route): Agent {
+export function createHttpConnectionPool(url: URL, route: Route): Agent {
   const pool = new Agent({ keepAlive: true });
   const connectTo = callbackify(() => open(url, { ...route, proxy: proxyFor(url, route) }));
   pool.createConnection = (_, done) => {
@@ -54,7 +54,7 @@ export function connectionPool(url: URL, route: Route): Agent {
  * Resolves with the answer, whatever its status. Read it to its end or destroy it; either releases the connection.
  * Rejects with an OutboundError, or with what `body` has thrown.
  */
-export async function outboundRequest(url: URL, options: OutboundRequest): Promise<IncomingMessage> {
+export async function sendOutboundRequest(url: URL, options: OutboundRequest): Promise<IncomingMessage> {
   const { method, path = url.pathname + url.search, silenceMs = 30_000, signal, pool } = options;
   const proxy = proxyFor(url, options);
   const forwarder = url.protocol === 'http:' ? proxy : undefined;
@@ -104,9 +104,9 @@ async function* watched(body: NonNullable<OutboundRequest['body']>, onError: (er
 async function open(url: URL, { proxy, ca, connectMs = 10_000, signal: cancelled }: Route): Promise<Socket> {
   const signal = AbortSignal.any([AbortSignal.timeout(connectMs), ...(cancelled ? [cancelled] : [])]);
   const first = proxy ? new URL(proxy.url) : url;
-  let socket = connect({ ...endpointOf(first), noDelay: true }).on('error', () => undefined);
+  let socket = connect({ ...hostAndPortOf(first), noDelay: true }).on('error', () => undefined);
   const secure = (to: URL, authorities: string | string[] | undefined) => {
-    const { host } = endpointOf(to);
+    const { host } = hostAndPortOf(to);
     socket = connectTls({ socket, host, ca: authorities, ...(!isIP(host) && { servername: host }) });
     return once(
       socket.on('error', () => undefined),
@@ -138,7 +138,7 @@ async function tunnel(
   socket: Socket,
   { url, proxy, signal }: { url: URL; proxy: ProxyWithLogin; signal: AbortSignal },
 ) {
-  const path = `${url.hostname}:${endpointOf(url).port}`;
+  const path = `${url.hostname}:${hostAndPortOf(url).port}`;
   const headers = { Host: path, Connection: 'keep-alive', ...loginAt(proxy) };
   const sent = request({ method: 'CONNECT', path, headers, createConnection: () => socket });
   sent.on('error', () => undefined).end();

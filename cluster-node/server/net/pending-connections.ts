@@ -19,19 +19,19 @@ interface TurnedAway {
   readonly bytesRead: number;
 }
 
-export interface PendingConnectionsOptions {
+export interface PendingConnectionLimiterOptions {
   readonly atMost: number;
   /** Time allowed from connecting until `admit`. */
   readonly deadlineMs: number;
   readonly onTurnedAway?: (remoteAddress: string, reason: string, how: TurnedAway) => void;
 }
 
-export class PendingConnections {
-  readonly #options: PendingConnectionsOptions;
+export class PendingConnectionLimiter {
+  readonly #options: PendingConnectionLimiterOptions;
   readonly #waiting = new Map<string, { readonly socket: Socket; readonly deadline: NodeJS.Timeout }>();
   readonly #closed = new WeakSet<Socket>();
 
-  constructor(server: Server, options: PendingConnectionsOptions) {
+  constructor(server: Server, options: PendingConnectionLimiterOptions) {
     this.#options = options;
     server.on('connection', (socket) => this.#watch(socket));
   }

@@ -11,13 +11,13 @@ export function shouldUseProxy(url: URL, proxy: ProxySettings): boolean {
   return !proxy.except.some((exception) => covers(exception, url));
 }
 
-export function endpointOf({ hostname, port, protocol }: URL): { host: string; port: number } {
+export function hostAndPortOf({ hostname, port, protocol }: URL): { host: string; port: number } {
   return { host: hostname.replaceAll(/[[\]]/g, ''), port: Number(port || (protocol === 'https:' ? 443 : 80)) };
 }
 
 /** Names are not resolved, so a network covers only URLs with an address. */
 function covers(exception: string, url: URL): boolean {
-  const { host, port } = endpointOf(url);
+  const { host, port } = hostAndPortOf(url);
   const withoutPort = isIP(exception) ? exception : exception.replace(new RegExp(`:${port}$`), '');
   const [name = '', bits] = withoutPort
     .toLowerCase()

@@ -1,20 +1,20 @@
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
-import { ArrivingFrames } from './arriving-frames.ts';
+import { AsyncFrameReader } from './arriving-frames.ts';
 import { FrameError } from './byte-cursor.ts';
-import { encodeChunkHead, encodeSnapshotFrame } from './snapshot-frames.ts';
+import { encodeSnapshotChunkHeader, encodeSnapshotFrame } from './snapshot-frames.ts';
 
 const bytes = Buffer.alloc(128 * 1024, 'x');
 const frameAt = (offset: number) => encodeSnapshotFrame({ kind: 'chunk', offset, bytes });
 
 test('a head and its bytes are the frame that every release reads', () => {
-  expect(Buffer.concat([encodeChunkHead(2 ** 33, bytes.length), bytes]).equals(frameAt(2 ** 33))).toBe(true);
+  expect(Buffer.concat([encodeSnapshotChunkHeader(2 ** 33, bytes.length), bytes]).equals(frameAt(2 ** 33))).toBe(true);
 });
 
 test('the socket waits for a busy reader, who then gets every whole frame before the end', async () => {
   const socket = new PassThrough();
-  const frames = new ArrivingFrames(socket);
+  const frames = new AsyncFrameReader(socket);
   socket.on('data', (chunk: Buffer) => {
     for (const part of [chunk.subarray(0, 2), chunk.subarray(2)]) frames.push(part);
   });
@@ -28,7 +28,7 @@ test('the socket waits for a busy reader, who then gets every whole frame before
 });
 
 test('bytes that are no frame fail the reader, not the process', async () => {
-  const frames = new ArrivingFrames(new PassThrough());
+  const frames = new AsyncFrameReader(new PassThrough());
   const next = frames.next();
   frames.push(Buffer.alloc(4));
   await expect(next).rejects.toThrow(FrameError);

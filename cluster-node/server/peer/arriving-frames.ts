@@ -4,11 +4,11 @@
  */
 import type { Readable } from 'node:stream';
 import { FrameError } from './byte-cursor.ts';
-import { FRAME_LENGTH_BYTES, MAX_FRAME_BYTES } from './codec.ts';
+import { FRAME_LENGTH_BYTES, MAX_PEER_FRAME_BYTES } from './codec.ts';
 
 const AHEAD_BYTES = 2 * 1024 * 1024;
 
-export class ArrivingFrames {
+export class AsyncFrameReader {
   readonly #socket: Readable;
   readonly #bodies: Buffer[] = [];
   readonly #given: Buffer[] = [];
@@ -62,7 +62,7 @@ export class ArrivingFrames {
   }
 
   #begin(length: number): void {
-    if (length === 0 || length > MAX_FRAME_BYTES)
+    if (length === 0 || length > MAX_PEER_FRAME_BYTES)
       return this.#fail(new FrameError(`a frame of ${length} bytes is not allowed`));
     const spare = this.#spare.pop();
     this.#filling = spare?.length === length ? spare : Buffer.allocUnsafe(length);

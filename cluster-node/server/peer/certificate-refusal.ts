@@ -1,5 +1,5 @@
 /** Classifies a refused certificate, at the end that refuses it and at the end that receives the refusal. */
-import { parseCertificateError, certificateRefusal } from '../../shared/contract/calls/earlier-releases.ts';
+import { parseCertificateError, formatCertificateRefusal } from '../../shared/contract/calls/earlier-releases.ts';
 import type { LinkProblem } from '../../shared/contract/cluster/link-problems.ts';
 import { supportsFeature, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import type { RefusedFrame } from './codec.ts';
@@ -7,8 +7,8 @@ import type { RefusedFrame } from './codec.ts';
 const NOT_YET_VALID = 'CERT_NOT_YET_VALID';
 
 /** The frame for a peer of this release. `code` is OpenSSL's. */
-export function refusalOfCertificate(code: string, release: PeerRelease): RefusedFrame {
-  const refusal = { kind: 'refused', reason: certificateRefusal(code) } as const;
+export function certificateRefusedFrame(code: string, release: PeerRelease): RefusedFrame {
+  const refusal = { kind: 'refused', reason: formatCertificateRefusal(code) } as const;
   return supportsFeature(release, 'certificateErrors') ? { ...refusal, certificateError: code } : refusal;
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { PaxosEntry, FaultySlot, PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
 import { FrameError } from './byte-cursor.ts';
-import { decodeFrame, encodeFrame, FRAME_LENGTH_BYTES, type PeerFrame, MAX_FRAME_BYTES } from './codec.ts';
+import { decodePeerFrame, encodePeerFrame, FRAME_LENGTH_BYTES, type PeerFrame, MAX_PEER_FRAME_BYTES } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 
 /** mulberry32: small, and the same everywhere. */
@@ -107,12 +107,12 @@ const messages: ((draw: Draw) => PeerMessage)[] = [
   (d) => ({ kind: 'transferLeadership', ballot: d.integer() }),
 ];
 
-const bodyOf = (frame: PeerFrame) => encodeFrame(frame).subarray(FRAME_LENGTH_BYTES);
+const bodyOf = (frame: PeerFrame) => encodePeerFrame(frame).subarray(FRAME_LENGTH_BYTES);
 
 /** Any other error than FrameError passes and fails the test. */
 function decodesOrIsRefused(body: Buffer): boolean {
   try {
-    decodeFrame(body);
+    decodePeerFrame(body);
   } catch (error) {
     if (!(error instanceof FrameError)) throw error;
   }
@@ -124,7 +124,7 @@ test('every message comes back as it was sent', () => {
     const draw = new Draw(seed);
     for (const make of messages) {
       const message = make(draw);
-      expect(decodeFrame(bodyOf(message)), `seed ${seed}`).toEqual(message);
+      expect(decodePeerFrame(bodyOf(message)), `seed ${seed}`).toEqual(message);
     }
   }
   const hello: PeerFrame = {
@@ -147,7 +147,7 @@ test('every message comes back as it was sent', () => {
     { kind: 'ping', syncedUpTo: 2 ** 40 },
     { kind: 'pong' },
   ] as const)
-    expect(decodeFrame(bodyOf(frame))).toEqual(frame);
+    expect(decodePeerFrame(bodyOf(frame))).toEqual(frame);
 });
 
 test('a frame cut short or with something behind it is refused', () => {
@@ -155,8 +155,8 @@ test('a frame cut short or with something behind it is refused', () => {
   for (const make of messages) {
     const body = bodyOf(make(draw));
     for (let length = 0; length < body.length; length++)
-      expect(() => decodeFrame(body.subarray(0, length))).toThrow(FrameError);
-    expect(() => decodeFrame(Buffer.concat([body, Buffer.from([0])]))).toThrow(FrameError);
+      expect(() => decodePeerFrame(body.subarray(0, length))).toThrow(FrameError);
+    expect(() => decodePeerFrame(Buffer.concat([body, Buffer.from([0])]))).toThrow(FrameError);
   }
 });
 
@@ -173,20 +173,20 @@ test('garbage is refused and never anything worse', () => {
 test('a count that the frame cannot hold allocates nothing', () => {
   const body = bodyOf({ kind: 'accept', ballot: 1, entries: [], decidedUpTo: 0 });
   body.writeUInt32LE(0xffffffff, 9);
-  expect(() => decodeFrame(body)).toThrow(/items do not fit/);
+  expect(() => decodePeerFrame(body)).toThrow(/items do not fit/);
 });
 
 test('a value is a copy of what was received', () => {
   const body = bodyOf({ kind: 'forward', request: new Draw(1).request(), value: Uint8Array.of(1, 2, 3), hops: 0 });
-  const message = decodeFrame(body);
+  const message = decodePeerFrame(body);
   body.fill(0);
   expect(message).toMatchObject({ value: Uint8Array.of(1, 2, 3) });
 });
 
 test('numbers out of their range are not sent', () => {
-  expect(() => encodeFrame({ kind: 'transferLeadership', ballot: -1 })).toThrow(RangeError);
-  expect(() => encodeFrame({ kind: 'transferLeadership', ballot: 1.5 })).toThrow(RangeError);
-  expect(() => encodeFrame({ kind: 'transferLeadership', ballot: 2 ** 53 })).toThrow(RangeError);
+  expect(() => encodePeerFrame({ kind: 'transferLeadership', ballot: -1 })).toThrow(RangeError);
+  expect(() => encodePeerFrame({ kind: 'transferLeadership', ballot: 1.5 })).toThrow(RangeError);
+  expect(() => encodePeerFrame({ kind: 'transferLeadership', ballot: 2 ** 53 })).toThrow(RangeError);
 });
 
 test('a stream is cut into the same frames wherever it is broken', () => {
@@ -194,14 +194,14 @@ test('a stream is cut into the same frames wherever it is broken', () => {
   const frames = Array.from({ length: 40 }, () =>
     (messages[draw.below(messages.length)] as (d: Draw) => PeerFrame)(draw),
   );
-  const stream = Buffer.concat(frames.map(encodeFrame));
+  const stream = Buffer.concat(frames.map(encodePeerFrame));
   for (let seed = 1; seed <= 50; seed++) {
     const cut = new Draw(seed);
     const splitter = new FrameSplitter();
     const seen: PeerFrame[] = [];
     for (let at = 0; at < stream.length; ) {
       const end = Math.min(stream.length, at + 1 + cut.below(200));
-      for (const body of splitter.push(stream.subarray(at, end))) seen.push(decodeFrame(body));
+      for (const body of splitter.push(stream.subarray(at, end))) seen.push(decodePeerFrame(body));
       at = end;
     }
     expect(seen).toEqual(frames);
@@ -215,18 +215,18 @@ test.each([1000, 16_384, 70_001])(
       Buffer.alloc(bytes, `value ${at}`),
     );
     const request = { origin: 1, boot: 1, sequence: 1 };
-    const stream = Buffer.concat(values.map((value) => encodeFrame({ kind: 'forward', request, value, hops: 0 })));
+    const stream = Buffer.concat(values.map((value) => encodePeerFrame({ kind: 'forward', request, value, hops: 0 })));
     const splitter = new FrameSplitter();
     const seen: PeerFrame[] = [];
     for (let at = 0; at < stream.length; at += step)
-      seen.push(...splitter.push(stream.subarray(at, at + step)).map(decodeFrame));
+      seen.push(...splitter.push(stream.subarray(at, at + step)).map(decodePeerFrame));
     const areIntact = seen.map((frame, at) => frame.kind === 'forward' && values[at]?.equals(frame.value));
     expect(areIntact).toEqual(values.map(() => true));
   },
 );
 
 test('a frame that is empty or too long ends the stream', () => {
-  for (const length of [0, MAX_FRAME_BYTES + 1, 2 ** 32 - 1]) {
+  for (const length of [0, MAX_PEER_FRAME_BYTES + 1, 2 ** 32 - 1]) {
     const bytes = Buffer.alloc(8);
     bytes.writeUInt32LE(length, 0);
     expect(() => [...new FrameSplitter().push(bytes)]).toThrow(FrameError);
@@ -241,5 +241,5 @@ test.each<[PeerFrame, string]>([
   ],
 ])('a $kind has the bytes of earlier releases, and their field for read leases is skipped', (frame, hex) => {
   expect(bodyOf(frame).toString('hex')).toBe(`${hex}0000000000000000`);
-  expect(decodeFrame(Buffer.from(`${hex}2c01000000000000`, 'hex'))).toEqual(frame);
+  expect(decodePeerFrame(Buffer.from(`${hex}2c01000000000000`, 'hex'))).toEqual(frame);
 });

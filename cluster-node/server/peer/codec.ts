@@ -6,13 +6,13 @@
 import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import type { PaxosEntry, FaultySlot, NodeHealth, PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
-import { allocateValue } from '../../shared/basics/value-memory.ts';
+import { allocateLogValue } from '../../shared/basics/value-memory.ts';
 import { ByteReader, ByteWriter, FrameError } from './byte-cursor.ts';
 
 export const PEER_PROTOCOL_VERSION = 4;
 export const FRAME_LENGTH_BYTES = 4;
 /** Largest frame, without its length field. A value has at most 10.5 MiB, and a page of values little more than `maxBatchBytes`. */
-export const MAX_FRAME_BYTES = 16 * 1024 * 1024;
+export const MAX_PEER_FRAME_BYTES = 16 * 1024 * 1024;
 const ENTRY_HEADER_BYTES = 24;
 const FAULTY_SLOT_BYTES = 16;
 const MAX_MEMBER_SLOT = 1023;
@@ -27,7 +27,7 @@ export interface HelloFrame {
   readonly nodeId: string;
   readonly memberSlot: number;
   /** What the connection is for. A snapshot connection continues with the frames of snapshot-frames.ts. */
-  readonly purpose: ConnectionPurpose;
+  readonly purpose: PeerConnectionPurpose;
   /** Where the sender listens, so that a node that has not heard of it yet can answer. */
   readonly address: string;
   readonly peerPort: number;
@@ -62,9 +62,9 @@ export function createHelloFrame(
   };
 }
 
-export type ConnectionPurpose = 'messages' | 'snapshot';
+export type PeerConnectionPurpose = 'messages' | 'snapshot';
 /** Digest of the sender's state at an agreed slot. It is not a Paxos message; see server/state/state-audit.ts. */
-export interface DigestFrame {
+export interface StateDigestFrame {
   readonly kind: 'stateDigest';
   readonly of: 'changes' | 'content';
   readonly slot: number;
@@ -90,7 +90,7 @@ export interface Ping {
 export interface Pong {
   readonly kind: 'pong';
 }
-export type PeerFrame = HelloFrame | RefusedFrame | Ping | Pong | DigestFrame | MemberCallFrame | PeerMessage;
+export type PeerFrame = HelloFrame | RefusedFrame | Ping | Pong | StateDigestFrame | MemberCallFrame | PeerMessage;
 
 const types = [
   'hello',
@@ -116,24 +116,24 @@ const types = [
 ] as const satisfies readonly PeerFrame['kind'][];
 const typeOf = new Map<PeerFrame['kind'], number>(types.map((kind, index) => [kind, index]));
 const refusals = ['notLeader', 'busy'] as const;
-const purposes = ['messages', 'snapshot'] as const satisfies readonly ConnectionPurpose[];
+const purposes = ['messages', 'snapshot'] as const satisfies readonly PeerConnectionPurpose[];
 const ADDRESS = /^[A-Za-z0-9._:%-]{1,253}$/;
 const INCARNATION = /^[0-9a-f]{16}$/;
 const digestKinds = ['changes', 'content'] as const;
 
 /** The whole frame. Throws RangeError when a field is out of its range or the frame too long. */
-export function encodeFrame(frame: PeerFrame): Buffer {
+export function encodePeerFrame(frame: PeerFrame): Buffer {
   const writer = new ByteWriter(FRAME_LENGTH_BYTES).u8(typeOf.get(frame.kind) as number);
   writeFields(writer, frame);
   const bytes = writer.finish();
   const length = bytes.length - FRAME_LENGTH_BYTES;
-  if (length > MAX_FRAME_BYTES) throw new RangeError(`a ${frame.kind} of ${length} bytes is too long for a frame`);
+  if (length > MAX_PEER_FRAME_BYTES) throw new RangeError(`a ${frame.kind} of ${length} bytes is too long for a frame`);
   bytes.writeUInt32LE(length, 0);
   return bytes;
 }
 
-/** Inverse of `encodeFrame`, given the frame without its length. Throws FrameError, whatever the bytes. */
-export function decodeFrame(body: Buffer): PeerFrame {
+/** Inverse of `encodePeerFrame`, given the frame without its length. Throws FrameError, whatever the bytes. */
+export function decodePeerFrame(body: Buffer): PeerFrame {
   const reader = new ByteReader(body);
   const type = reader.u8();
   const kind = types[type];
@@ -302,7 +302,7 @@ function readFields(reader: ByteReader, kind: PeerFrame['kind']): PeerFrame {
         snapshotSlot: reader.integer(),
       };
     case 'forward':
-      return { kind, request: readRequest(reader), value: reader.bytes(allocateValue), hops: reader.u8() };
+      return { kind, request: readRequest(reader), value: reader.bytes(allocateLogValue), hops: reader.u8() };
     case 'forwardRefused':
       return { kind, request: readRequest(reader), reason: oneOf(refusals, reader.u8()) };
     case 'readIndexRequest':
@@ -331,7 +331,7 @@ function readEntries(reader: ByteReader): PaxosEntry[] {
   for (let left = reader.count(ENTRY_HEADER_BYTES); left > 0; left--) {
     const slot = reader.integer();
     if (slot === 0) throw new FrameError('an entry has slot 0');
-    entries.push({ slot, ballot: reader.integer(), digest: reader.u32(), value: reader.bytes(allocateValue) });
+    entries.push({ slot, ballot: reader.integer(), digest: reader.u32(), value: reader.bytes(allocateLogValue) });
   }
   return entries;
 }

@@ -1,6 +1,6 @@
 /** Cuts a byte stream into frames. */
 import { FrameError } from './byte-cursor.ts';
-import { FRAME_LENGTH_BYTES, MAX_FRAME_BYTES } from './codec.ts';
+import { FRAME_LENGTH_BYTES, MAX_PEER_FRAME_BYTES } from './codec.ts';
 
 /** Frames that span chunks are joined in reused memory up to this size, because new memory costs page faults. */
 const REUSED_BYTES = 512 * 1024;
@@ -30,7 +30,8 @@ export class FrameSplitter {
     let at = 0;
     while (buffer.length - at >= FRAME_LENGTH_BYTES) {
       const length = buffer.readUInt32LE(at);
-      if (length === 0 || length > MAX_FRAME_BYTES) throw new FrameError(`a frame of ${length} bytes is not allowed`);
+      if (length === 0 || length > MAX_PEER_FRAME_BYTES)
+        throw new FrameError(`a frame of ${length} bytes is not allowed`);
       const end = at + FRAME_LENGTH_BYTES + length;
       if (buffer.length < end) {
         this.#needed = end - at;

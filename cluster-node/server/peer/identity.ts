@@ -35,7 +35,7 @@ export function checkNodeIdentity(nodeId: string): (host: string, certificate: P
  * not sign this node's certificate. A cluster's CAs cannot be told apart by name. The result is unverified, so it must
  * grant no access.
  */
-export function foreignCaOf(socket: TLSSocket, nodeId: string, own: PeerTls): string | undefined {
+export function foreignCaKeyIdOf(socket: TLSSocket, nodeId: string, own: PeerTls): string | undefined {
   const { raw, subjectaltname } = socket.getPeerCertificate();
   if (!nodeIdsOf(subjectaltname).includes(nodeId)) return undefined;
   const keyId = caKeyIdIn(raw);

@@ -1,11 +1,11 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
-import { InFlightPage } from './in-flight-page.ts';
+import { InFlightLogPage } from './in-flight-page.ts';
 
 test('a page is sent again, and accepts go on, only once a later heartbeat is answered', () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const link = new InFlightPage();
+  const link = new InFlightLogPage();
   const admits = (message: Partial<PeerMessage>) => link.admits(message as PeerMessage, 150_000);
   const both = () => [admits({ kind: 'accept' }), admits({ kind: 'catchUpEntries', fromSlot: 30 })];
   expect(both()).toEqual([true, true]);

@@ -13,7 +13,7 @@ const SLOW_MS = 1000;
 /** A page counts as in flight for at most this long, because heartbeats may stop after a configuration change. */
 const FORGOTTEN_MS = 60_000;
 
-export class InFlightPage {
+export class InFlightLogPage {
   /** `heartbeat`: the first heartbeat that was sent after the page. */
   #page: { readonly fromSlot: Slot; readonly atMs: number; heartbeat: number | null } | null = null;
   #slowAtMs = Number.NEGATIVE_INFINITY;

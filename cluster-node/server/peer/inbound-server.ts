@@ -13,14 +13,14 @@ import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import { createTlsServer } from '../net/current-tls.ts';
 import { listenOn } from '../net/listen.ts';
-import { PendingConnections } from '../net/pending-connections.ts';
-import { refusalOfCertificate } from './certificate-refusal.ts';
-import { decodeFrame, type DigestFrame, encodeFrame, type PeerFrame, type HelloFrame } from './codec.ts';
+import { PendingConnectionLimiter } from '../net/pending-connections.ts';
+import { certificateRefusedFrame } from './certificate-refusal.ts';
+import { decodePeerFrame, type StateDigestFrame, encodePeerFrame, type PeerFrame, type HelloFrame } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 import { type PeerTls, peerNodeIds } from './identity.ts';
 import { helloMismatch } from './outbound-link.ts';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
-import { BACKUPS_PROTOCOL, negotiatedRelease, releaseAlpnOptions } from './release.ts';
+import { BACKUPS_ALPN_PROTOCOL, negotiatedRelease, releaseAlpnOptions } from './release.ts';
 
 /** Timeout for handshake and hello together. */
 const HELLO_TIMEOUT_MS = 4000;
@@ -42,7 +42,7 @@ const PONG_AGAIN_MS = 200;
 /** Pongs wait this long. An immediate pong would delay, on both nodes, the write whose messages follow the ping. */
 const PONG_DELAY_MS = 10;
 const TLS_RECORD_BYTES = 16 * 1024;
-const PONG = encodeFrame({ kind: 'pong' });
+const PONG = encodePeerFrame({ kind: 'pong' });
 
 interface Arrival {
   readonly bytes: number;
@@ -50,7 +50,7 @@ interface Arrival {
   readonly isLate: boolean;
 }
 
-export interface InboundServerOptions {
+export interface InboundPeerServerOptions {
   readonly hello: HelloFrame;
   /** Called when an authenticated node has sent this hello, before the hello is validated. */
   readonly onHello?: (hello: HelloFrame) => void;
@@ -72,7 +72,7 @@ export interface InboundServerOptions {
   readonly onArriving?: (from: MemberSlot) => void;
   readonly onMessage: (
     from: MemberSlot,
-    message: PeerMessage | DigestFrame | MemberCallFrame,
+    message: PeerMessage | StateDigestFrame | MemberCallFrame,
     arrival: Arrival,
   ) => void;
   readonly onSnapshotConnection: (from: MemberSlot, socket: Socket) => void;
@@ -83,20 +83,20 @@ export interface InboundServerOptions {
   readonly onRefused: (remote: string, reason: string) => void;
 }
 
-export class InboundServer {
-  readonly #options: InboundServerOptions;
+export class InboundPeerServer {
+  readonly #options: InboundPeerServerOptions;
   readonly #server: tls.Server;
-  readonly #newcomers: PendingConnections;
+  readonly #newcomers: PendingConnectionLimiter;
   readonly #sockets = new Set<tls.TLSSocket>();
   readonly #byMember = new Map<MemberSlot, tls.TLSSocket>();
   readonly #pongedAtMs = new WeakMap<tls.TLSSocket, number>();
 
-  constructor(options: InboundServerOptions) {
+  constructor(options: InboundPeerServerOptions) {
     this.#options = options;
     this.#server = createTlsServer(
       options.tls,
       {
-        ALPNProtocols: [BACKUPS_PROTOCOL, ...releaseAlpnOptions.ALPNProtocols],
+        ALPNProtocols: [BACKUPS_ALPN_PROTOCOL, ...releaseAlpnOptions.ALPNProtocols],
         requestCert: true,
         // Unauthorized peers are refused in #accept, where the reason can be sent and logged; node:tls would drop the
         // connection silently.
@@ -106,7 +106,7 @@ export class InboundServer {
       },
       (socket) => this.#accept(socket),
     );
-    this.#newcomers = new PendingConnections(this.#server, {
+    this.#newcomers = new PendingConnectionLimiter(this.#server, {
       atMost: MAX_NEWCOMERS,
       deadlineMs: HELLO_TIMEOUT_MS,
       onTurnedAway: options.onRefused,
@@ -140,7 +140,7 @@ export class InboundServer {
       if (this.#byMember.get(member) === socket) this.#byMember.delete(member);
     });
     if (!socket.authorized) return this.#refuseCertificate(socket);
-    if (socket.alpnProtocol === BACKUPS_PROTOCOL) {
+    if (socket.alpnProtocol === BACKUPS_ALPN_PROTOCOL) {
       const { onBackupConnection = () => socket.destroy() } = this.#options;
       this.#newcomers.admit(socket);
       return onBackupConnection(socket);
@@ -158,7 +158,7 @@ export class InboundServer {
       }
       try {
         for (const body of splitter.push(chunk)) {
-          const frame = decodeFrame(body);
+          const frame = decodePeerFrame(body);
           if (member !== 0) this.#onFrame(socket, member, { frame, bytes: body.length, isLate: nowMs < lateUntilMs });
           else if (frame.kind === 'hello' && frame.purpose === 'snapshot') {
             // The peer sends nothing before our hello, so this chunk cannot contain bytes of the next protocol.
@@ -180,10 +180,10 @@ export class InboundServer {
    * ends the wait.
    */
   #refuseCertificate(socket: tls.TLSSocket): void {
-    const refusal = refusalOfCertificate(String(socket.authorizationError), negotiatedRelease(socket));
+    const refusal = certificateRefusedFrame(String(socket.authorizationError), negotiatedRelease(socket));
     const claimed = peerNodeIds(socket);
     this.#options.onRefused(socket.remoteAddress ?? 'unknown address', refusal.reason);
-    socket.end(encodeFrame(refusal));
+    socket.end(encodePeerFrame(refusal));
     socket.once('data', () => {
       this.#options.onAcceptedBy?.(claimed);
       socket.destroySoon();
@@ -192,7 +192,7 @@ export class InboundServer {
 
   #refuse(socket: tls.TLSSocket, reason: string): void {
     this.#options.onRefused(socket.remoteAddress ?? 'unknown address', reason);
-    socket.end(encodeFrame({ kind: 'refused', reason: reason.slice(0, 500) }));
+    socket.end(encodePeerFrame({ kind: 'refused', reason: reason.slice(0, 500) }));
     socket.destroySoon();
   }
 
@@ -208,7 +208,7 @@ export class InboundServer {
     if (isLaterGeneration(clusterId, frame.clusterId)) {
       // Our hello makes a former member stand down. Withhold it until this generation has served, because the former
       // members may still be the real cluster.
-      if (this.#options.hasServed?.() ?? true) socket.write(encodeFrame(hello));
+      if (this.#options.hasServed?.() ?? true) socket.write(encodePeerFrame(hello));
       throw new Refusal(`${frame.nodeId} belongs to the cluster as it was before it was recovered or restored`);
     }
     const mismatch = helloMismatch(frame, { ...frame, protocolVersion, clusterId });
@@ -224,7 +224,7 @@ export class InboundServer {
       this.#byMember.set(peer.memberSlot, socket);
     }
     this.#newcomers.admit(socket);
-    socket.write(encodeFrame(hello));
+    socket.write(encodePeerFrame(hello));
     this.#options.onWelcome(peer, frame);
     return peer;
   }

@@ -2,14 +2,14 @@
 import { pino } from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import {
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../../test/fixtures/free-ports.ts';
 import { until } from '../../../test/fixtures/until.ts';
 import { PEER_PROTOCOL_VERSION } from './codec.ts';
-import { LinkFilter } from './link-filter.ts';
+import { LinkFaultFilter } from './link-filter.ts';
 import { PeerTransport } from './transport.ts';
 
 const address = '127.0.0.1';
@@ -19,7 +19,7 @@ const nothing = () => null;
 async function connectedPair() {
   const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
   onTestFinished(() => clock.mockRestore());
-  const authority = await createAuthority(clusterId, Date.now());
+  const authority = await createCertificateAuthority(clusterId, Date.now());
   const peers = (await freePorts(2)).map((peerPort, at) => {
     const memberSlot = at + 1;
     return {
@@ -39,7 +39,7 @@ async function connectedPair() {
       peerLeafRequest(self.nodeId, address),
       Date.now(),
     );
-    const filter = new LinkFilter(self.memberSlot);
+    const filter = new LinkFaultFilter(self.memberSlot);
     const greeting = {
       protocolVersion: PEER_PROTOCOL_VERSION,
       clusterId,

@@ -18,7 +18,7 @@ interface AppliedRule extends LinkRule {
   readonly from: ReadonlySet<MemberSlot>;
 }
 
-export class LinkFilter {
+export class LinkFaultFilter {
   readonly #self: MemberSlot;
   readonly #lines = new Map<MemberSlot, DelayLine>();
   #rules: readonly AppliedRule[] = [];

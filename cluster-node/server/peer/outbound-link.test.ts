@@ -4,14 +4,14 @@ import type { AddressInfo } from 'node:net';
 import tls from 'node:tls';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import {
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   type KeyPair,
   peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import type { SystemError } from '../../shared/contract/common/system-error.ts';
-import { CurrentTls } from '../net/current-tls.ts';
-import { encodeFrame, type HelloFrame, PEER_PROTOCOL_VERSION } from './codec.ts';
+import { ReloadableTlsPems } from '../net/current-tls.ts';
+import { encodePeerFrame, type HelloFrame, PEER_PROTOCOL_VERSION } from './codec.ts';
 import { OutboundLink } from './outbound-link.ts';
 import { ReportedLogLength } from './reported-log-length.ts';
 
@@ -36,15 +36,15 @@ async function textsOf(signer: KeyPair, ...trusted: KeyPair[]) {
 }
 
 it("stays through a renewal and a new authority, and ends when the peer's is withdrawn", async () => {
-  const old = await createAuthority(hello.clusterId, Date.now());
-  const next = await createAuthority(hello.clusterId, Date.now());
+  const old = await createCertificateAuthority(hello.clusterId, Date.now());
+  const next = await createCertificateAuthority(hello.clusterId, Date.now());
   const accepted: tls.TLSSocket[] = [];
   const server = tls.createServer(await textsOf(old, old), (socket) => {
     accepted.push(socket.on('error', () => undefined));
-    socket.write(encodeFrame(hello));
+    socket.write(encodePeerFrame(hello));
   });
   await once(server.listen(0, peer.address), 'listening');
-  const current = new CurrentTls(await textsOf(old, old));
+  const current = new ReloadableTlsPems(await textsOf(old, old));
   const changes = [await textsOf(old, old), await textsOf(next, old, next)];
   const withdrawal = await textsOf(next, next);
   const [up, down] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
@@ -79,7 +79,7 @@ it("stays through a renewal and a new authority, and ends when the peer's is wit
 });
 
 it('tells of a name that does not resolve, until the link is closed', async () => {
-  const authority = await createAuthority(hello.clusterId, Date.now());
+  const authority = await createCertificateAuthority(hello.clusterId, Date.now());
   const lookup = vi.spyOn(dns, 'lookup').mockImplementation((hostname, ...rest) => {
     process.nextTick(
       rest.at(-1) as () => void,
@@ -94,7 +94,7 @@ it('tells of a name that does not resolve, until the link is closed', async () =
     peer: { ...peer, name: 'node-2', clientPort: 1, address: 'localhost' },
     hello,
     flawOf: () => null,
-    tls: new CurrentTls(await textsOf(authority, authority)),
+    tls: new ReloadableTlsPems(await textsOf(authority, authority)),
     onUp: () => undefined,
     onDown: () => undefined,
     onFailure: () => undefined,

@@ -6,22 +6,26 @@
 import { isIP } from 'node:net';
 import type tls from 'node:tls';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
-import { isRefusal, LINK_PROBLEM_REPEAT_MS, type LinkProblem } from '../../shared/contract/cluster/link-problems.ts';
+import {
+  isLinkRefusal,
+  LINK_PROBLEM_REPEAT_MS,
+  type LinkProblem,
+} from '../../shared/contract/cluster/link-problems.ts';
 import type { RequestId } from '../../shared/contract/cluster/peer.ts';
 import { connectTls } from '../net/current-tls.ts';
 import { linkProblemOfRefusal, linkProblemOfCertificate } from './certificate-refusal.ts';
-import { decodeFrame, encodeFrame, type PeerFrame, type HelloFrame } from './codec.ts';
+import { decodePeerFrame, encodePeerFrame, type PeerFrame, type HelloFrame } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
-import { checkNodeIdentity, foreignCaOf, type PeerTls } from './identity.ts';
-import { OutboundQueue } from './outbound-queue.ts';
+import { checkNodeIdentity, foreignCaKeyIdOf, type PeerTls } from './identity.ts';
+import { OutboundPeerQueue } from './outbound-queue.ts';
 import { supportsFeature, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
-import { InFlightPage } from './in-flight-page.ts';
+import { InFlightLogPage } from './in-flight-page.ts';
 import { negotiatedRelease, releaseAlpnOptions } from './release.ts';
-import { smallPacketsPass } from './small-packets.ts';
+import { canPassSmallPackets } from './small-packets.ts';
 import type { ReportedLogLength } from './reported-log-length.ts';
 import {
   isDnsFailure,
-  LOOKUP_TIMEOUT,
+  DNS_TIMEOUT_CODE,
   type SystemError,
   systemErrorOf,
 } from '../../shared/contract/common/system-error.ts';
@@ -67,14 +71,14 @@ export interface OutboundLinkOptions {
 }
 
 export class OutboundLink {
-  readonly page = new InFlightPage();
+  readonly page = new InFlightLogPage();
   /** Why the last attempt was refused. null: it succeeded, or failed in another way. */
   refusal: LinkProblem | null = null;
   /** See `PeerRefusal`. From the last completed handshake. */
   foreignCa: string | undefined;
   #attemptRefusal: LinkProblem | null = null;
   readonly #options: OutboundLinkOptions;
-  readonly #queue = new OutboundQueue();
+  readonly #queue = new OutboundPeerQueue();
   #socket: tls.TLSSocket | null = null;
   #isUp = false;
   /** The next attempt goes to the peer's previous address. */
@@ -149,7 +153,7 @@ export class OutboundLink {
     const news = this.#takesPings ? length.news() : null;
     const syncedUpTo = this.#isPingDue ? length.now : news;
     this.#isPingDue = false;
-    return syncedUpTo === null ? null : encodeFrame({ kind: 'ping', syncedUpTo });
+    return syncedUpTo === null ? null : encodePeerFrame({ kind: 'ping', syncedUpTo });
   }
 
   close(): void {
@@ -175,7 +179,7 @@ export class OutboundLink {
     this.#socket = socket;
     let reason = 'the connection was closed';
     this.#silentMs = 0;
-    let unresolved: SystemError | null = isIP(address) === 0 ? { code: LOOKUP_TIMEOUT, address } : null;
+    let unresolved: SystemError | null = isIP(address) === 0 ? { code: DNS_TIMEOUT_CODE, address } : null;
     socket.once('lookup', (error) => {
       const failure = systemErrorOf(error);
       unresolved = failure && isDnsFailure(failure) ? failure : null;
@@ -198,11 +202,11 @@ export class OutboundLink {
     socket.on('connect', onStep);
     // Read the certificate before Node's own listener runs, because that listener discards a certificate that it refuses.
     socket.prependOnceListener('secure', () => {
-      this.foreignCa = foreignCaOf(socket, peer.nodeId, keys);
+      this.foreignCa = foreignCaKeyIdOf(socket, peer.nodeId, keys);
     });
     socket.on('secureConnect', () => {
       onStep();
-      socket.write(encodeFrame({ ...hello, syncedUpTo: this.#options.length.now }));
+      socket.write(encodePeerFrame({ ...hello, syncedUpTo: this.#options.length.now }));
     });
     socket.on('drain', () => {
       // A slow path that still accepts bytes is not dead, even if its pongs are late.
@@ -213,7 +217,7 @@ export class OutboundLink {
       this.#silentMs = 0;
       try {
         for (const body of splitter.push(chunk)) {
-          const refusal = this.#onFrame(decodeFrame(body), socket);
+          const refusal = this.#onFrame(decodePeerFrame(body), socket);
           if (refusal !== null) throw new Error(refusal);
           clearTimeout(guard);
         }
@@ -263,7 +267,7 @@ export class OutboundLink {
   }
 
   async #onStalledHandshake(address: { readonly host: string; readonly port: number }): Promise<void> {
-    if (performance.now() >= this.#flawDueAtMs && (await smallPacketsPass(address)) && !this.#isUp)
+    if (performance.now() >= this.#flawDueAtMs && (await canPassSmallPackets(address)) && !this.#isUp)
       this.#tellFlaw('largePackets', 'the TLS handshake gets no response, although small packets pass');
   }
 
@@ -276,7 +280,7 @@ export class OutboundLink {
 
   /** Returns the reason. */
   #tellFlaw(flaw: LinkProblem, reason: string): string {
-    if (isRefusal(flaw)) this.#attemptRefusal = flaw;
+    if (isLinkRefusal(flaw)) this.#attemptRefusal = flaw;
     if (performance.now() < this.#flawDueAtMs || this.#isClosed) return reason;
     this.#flawDueAtMs = performance.now() + LINK_PROBLEM_REPEAT_MS;
     this.#options.onFlaw?.(flaw, reason);

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
-import { MAX_QUEUED_BYTES, OutboundQueue } from './outbound-queue.ts';
+import { MAX_PEER_QUEUE_BYTES, OutboundPeerQueue } from './outbound-queue.ts';
 
 test('past its bound the queue drops heartbeats first, then the oldest', () => {
-  const queue = new OutboundQueue();
+  const queue = new OutboundPeerQueue();
   const frame = (mark: number, isEssential: boolean) => ({
-    bytes: Buffer.alloc(MAX_QUEUED_BYTES / 8, mark),
+    bytes: Buffer.alloc(MAX_PEER_QUEUE_BYTES / 8, mark),
     isEssential,
   });
   for (let mark = 1; mark <= 8; mark++) queue.push(frame(mark, mark % 2 === 0));
   expect(queue.droppedFrames).toBe(0);
   queue.push(frame(9, true));
-  const kept = queue.take(MAX_QUEUED_BYTES);
+  const kept = queue.take(MAX_PEER_QUEUE_BYTES);
   const marks = new Set(Buffer.concat(kept));
   expect([...marks]).toEqual([4, 6, 8, 9]);
   expect(queue.droppedFrames).toBe(5);
@@ -18,7 +18,7 @@ test('past its bound the queue drops heartbeats first, then the oldest', () => {
 });
 
 test('frames leave in order, in pieces no larger than asked for unless one frame alone is', () => {
-  const queue = new OutboundQueue();
+  const queue = new OutboundPeerQueue();
   for (const size of [3, 3, 10, 1]) queue.push({ bytes: Buffer.alloc(size, size), isEssential: true });
   const chunks: number[] = [];
   while (!queue.isEmpty) chunks.push(Buffer.concat(queue.take(6)).length);
@@ -26,8 +26,8 @@ test('frames leave in order, in pieces no larger than asked for unless one frame
 });
 
 test('one frame above the bound waits among the others, and a second is dropped', () => {
-  const queue = new OutboundQueue();
-  const huge = Buffer.alloc(MAX_QUEUED_BYTES + 1);
+  const queue = new OutboundPeerQueue();
+  const huge = Buffer.alloc(MAX_PEER_QUEUE_BYTES + 1);
   for (const bytes of [huge, Buffer.alloc(1), huge]) queue.push({ bytes, isEssential: true });
   const takeSizes = () => queue.take(1).map(({ length }) => length);
   expect([takeSizes(), takeSizes(), queue.isEmpty]).toEqual([[huge.length], [1], true]);

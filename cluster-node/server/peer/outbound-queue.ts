@@ -4,12 +4,12 @@
  */
 import type { RequestId } from '../../shared/contract/cluster/peer.ts';
 
-export const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
+export const MAX_PEER_QUEUE_BYTES = 8 * 1024 * 1024;
 /**
  * A frame this large does not count towards the limit, or it would fill the queue and be dropped whenever another frame
  * arrives. Only one such frame is queued.
  */
-const HUGE_BYTES = MAX_QUEUED_BYTES / 2;
+const HUGE_BYTES = MAX_PEER_QUEUE_BYTES / 2;
 
 interface QueuedFrame {
   readonly bytes: Buffer;
@@ -18,7 +18,7 @@ interface QueuedFrame {
   readonly request?: RequestId | undefined;
 }
 
-export class OutboundQueue {
+export class OutboundPeerQueue {
   #frames: QueuedFrame[] = [];
   #bytes = 0;
   /** The total since the start. */
@@ -35,7 +35,7 @@ export class OutboundQueue {
     }
     this.#frames.push(frame);
     this.#bytes += countedBytes(frame);
-    if (this.#bytes > MAX_QUEUED_BYTES) this.#shrink();
+    if (this.#bytes > MAX_PEER_QUEUE_BYTES) this.#shrink();
   }
 
   /** The oldest frames up to `maxBytes`, or a single larger one. Those of abandoned requests are dropped. */
@@ -65,7 +65,7 @@ export class OutboundQueue {
     const kept = this.#frames.filter((frame) => frame.isEssential);
     let bytes = kept.reduce((total, frame) => total + countedBytes(frame), 0);
     let first = 0;
-    for (; bytes > MAX_QUEUED_BYTES / 2 && first < kept.length - 1; first++)
+    for (; bytes > MAX_PEER_QUEUE_BYTES / 2 && first < kept.length - 1; first++)
       bytes -= countedBytes(kept[first] as QueuedFrame);
     this.droppedFrames += this.#frames.length - (kept.length - first);
     this.#frames = kept.slice(first);

@@ -21,7 +21,7 @@ const protocols = new Map<string, PeerRelease>([
 export const releaseAlpnOptions = { ALPNProtocols: [...protocols.keys()] };
 
 /** Chosen instead by a connection that asks about backups (backups/exchange.ts). */
-export const BACKUPS_PROTOCOL = 'synod-backups';
+export const BACKUPS_ALPN_PROTOCOL = 'synod-backups';
 
 export function negotiatedRelease({ alpnProtocol }: TLSSocket): PeerRelease {
   return protocols.get(alpnProtocol || '') ?? 'first';

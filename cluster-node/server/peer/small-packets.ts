@@ -11,7 +11,7 @@ const TIMEOUT_MS = 1000;
 const ALIKE_MS = 150;
 
 /** True if the peer answered several empty connections, and none of them lost a packet. */
-export async function smallPacketsPass(address: { readonly host: string; readonly port: number }): Promise<boolean> {
+export async function canPassSmallPackets(address: { readonly host: string; readonly port: number }): Promise<boolean> {
   const timesMs = await Promise.all(Array.from({ length: PROBES }, () => closedAfterMs(address)));
   return Math.max(...timesMs) - Math.min(...timesMs) < ALIKE_MS;
 }

@@ -4,17 +4,22 @@ import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import { supportsFeature } from '../../shared/contract/cluster/peer-release.ts';
 import { connectTls } from '../net/current-tls.ts';
-import { ArrivingFrames } from './arriving-frames.ts';
-import { decodeFrame, encodeFrame, type HelloFrame } from './codec.ts';
+import { AsyncFrameReader } from './arriving-frames.ts';
+import { decodePeerFrame, encodePeerFrame, type HelloFrame } from './codec.ts';
 import { checkNodeIdentity, type PeerTls } from './identity.ts';
 import { negotiatedRelease, releaseAlpnOptions } from './release.ts';
 import { helloMismatch } from './outbound-link.ts';
-import { decodeSnapshotFrame, encodeSnapshotFrame, type SnapshotOffer, type StartPosition } from './snapshot-frames.ts';
+import {
+  decodeSnapshotFrame,
+  encodeSnapshotFrame,
+  type SnapshotOffer,
+  type StartupLogPosition,
+} from './snapshot-frames.ts';
 
 /** After this long without data the attempt ends; the received part is kept for the next attempt. */
 const SILENCE_MS = 10_000;
 /** If a peer stays below this rate, the others are tried first. */
-const LEAST_BYTES_PER_MS = 64;
+const MIN_BYTES_PER_MS = 64;
 const PATIENCE_MS = 15_000;
 /** A slow transfer from the last available peer is abandoned after this long, because a faster peer may be back by then. */
 const LAST_RESORT_MS = 300_000;
@@ -44,7 +49,7 @@ interface ConnectionOptions {
 }
 
 /** Whether the peer advises a node that starts at this position to fetch a snapshot. false if it does not answer. */
-export async function peerAdvisesSnapshot(position: StartPosition, options: ConnectionOptions): Promise<boolean> {
+export async function peerAdvisesSnapshot(position: StartupLogPosition, options: ConnectionOptions): Promise<boolean> {
   const { socket, bodies, close } = connect(options);
   try {
     greet(await bodies.next(), options);
@@ -98,7 +103,7 @@ export async function fetchSnapshot(
         const tookMs = performance.now() - beganMs;
         if (
           tookMs > (options.isLastResort ? LAST_RESORT_MS : PATIENCE_MS) &&
-          received - offset < tookMs * LEAST_BYTES_PER_MS
+          received - offset < tookMs * MIN_BYTES_PER_MS
         )
           throw new Error(`only ${received - offset} bytes came in ${formatDuration(tookMs)}`);
         // Each write costs an event loop iteration, so write everything that has arrived.
@@ -138,8 +143,8 @@ function connect({ peer, hello, tls, signal }: ConnectionOptions) {
   const giveUp = () => socket.destroy(new Error('given up'));
   signal.addEventListener('abort', giveUp, { once: true });
   socket.setTimeout(SILENCE_MS, () => socket.destroy(new Error(`silent for ${formatDuration(SILENCE_MS)}`)));
-  socket.once('secureConnect', () => socket.write(encodeFrame({ ...hello, purpose: 'snapshot' })));
-  const bodies = new ArrivingFrames(socket);
+  socket.once('secureConnect', () => socket.write(encodePeerFrame({ ...hello, purpose: 'snapshot' })));
+  const bodies = new AsyncFrameReader(socket);
   const close = () => {
     signal.removeEventListener('abort', giveUp);
     socket.on('error', () => undefined).destroy();
@@ -148,7 +153,7 @@ function connect({ peer, hello, tls, signal }: ConnectionOptions) {
 }
 
 function greet(body: Buffer, { peer, hello }: { readonly peer: MemberAddress; readonly hello: HelloFrame }): void {
-  const frame = decodeFrame(body);
+  const frame = decodePeerFrame(body);
   if (frame.kind === 'refused') throw new Error(`refused by the peer: ${frame.reason}`);
   if (frame.kind !== 'hello') throw new Error(`an unexpected ${frame.kind} came`);
   const mismatch = helloMismatch(frame, { ...hello, nodeId: peer.nodeId, memberSlot: peer.memberSlot });

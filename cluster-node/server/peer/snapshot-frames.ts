@@ -39,20 +39,20 @@ export interface SnapshotChunk {
   readonly bytes: Uint8Array;
 }
 
-export interface SnapshotNone {
+export interface NoSnapshotReply {
   readonly kind: 'none';
   readonly reason: string;
 }
 
 /** Where the log of a starting node ends. */
-export interface StartPosition {
+export interface StartupLogPosition {
   readonly decidedUpTo: Slot;
   /** Number of the last record that it found on its disk. */
   readonly foundUpTo: number;
 }
 
 /** Instead of a request, from a node that is starting. Only for peers of the release `requestedSnapshots` or later. */
-interface SnapshotPosition extends StartPosition {
+interface SnapshotPosition extends StartupLogPosition {
   readonly kind: 'position';
 }
 
@@ -69,7 +69,7 @@ export type SnapshotFrame =
   | SnapshotOffer
   | SnapshotAccept
   | SnapshotChunk
-  | SnapshotNone;
+  | NoSnapshotReply;
 
 const types = [
   'request',
@@ -112,7 +112,7 @@ export function encodeSnapshotFrame(frame: SnapshotFrame): Buffer {
 }
 
 /** What precedes the bytes in the frame of a chunk, so that they can be sent without a copy. */
-export function encodeChunkHead(offset: number, chunkBytes: number): Buffer {
+export function encodeSnapshotChunkHeader(offset: number, chunkBytes: number): Buffer {
   const head = new ByteWriter(FRAME_LENGTH_BYTES).u8(types.indexOf('chunk')).integer(offset).u32(chunkBytes).finish();
   head.writeUInt32LE(head.length - FRAME_LENGTH_BYTES + chunkBytes, 0);
   return head;

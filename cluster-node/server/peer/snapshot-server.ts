@@ -9,10 +9,10 @@ import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 import {
   decodeSnapshotFrame,
-  encodeChunkHead,
+  encodeSnapshotChunkHeader,
   encodeSnapshotFrame,
   type SnapshotFrame,
-  type StartPosition,
+  type StartupLogPosition,
 } from './snapshot-frames.ts';
 
 const CHUNK_BYTES = 128 * 1024;
@@ -38,7 +38,7 @@ export interface SnapshotSource {
   /** Opens the newest snapshot up to this slot (null: no limit); resolves with null if there is none. */
   readonly open: (maxSlot: Slot | null) => Promise<SnapshotFile | null>;
   /** Whether a node that starts at this position should fetch a snapshot instead of rebuilding its state. */
-  readonly shouldFetch: (position: StartPosition) => boolean;
+  readonly shouldFetch: (position: StartupLogPosition) => boolean;
 }
 
 /**
@@ -107,7 +107,7 @@ function sendChunk(socket: Socket, bytes: Uint8Array, offset: number): Promise<v
     socket.cork();
     for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
       const chunk = bytes.subarray(at, at + CHUNK_BYTES);
-      socket.write(encodeChunkHead(offset + at, chunk.length));
+      socket.write(encodeSnapshotChunkHeader(offset + at, chunk.length));
       socket.write(chunk, at + CHUNK_BYTES >= bytes.length ? onWritten : undefined);
     }
     socket.uncork();

@@ -3,13 +3,13 @@ import tls from 'node:tls';
 import { pino } from 'pino';
 import { expect, it, onTestFinished } from 'vitest';
 import {
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../../test/fixtures/free-ports.ts';
-import { encodeFrame, type HelloFrame, PEER_PROTOCOL_VERSION } from './codec.ts';
-import { LinkFilter } from './link-filter.ts';
+import { encodePeerFrame, type HelloFrame, PEER_PROTOCOL_VERSION } from './codec.ts';
+import { LinkFaultFilter } from './link-filter.ts';
 import { PeerTransport } from './transport.ts';
 
 const address = '127.0.0.1';
@@ -17,7 +17,7 @@ const clusterId = 'c-test0001';
 const LATER = `${clusterId}/2/1766745000000`;
 
 it("believes a later generation on a member's word, and not on that of a removed node", async () => {
-  const authority = await createAuthority(clusterId, Date.now());
+  const authority = await createCertificateAuthority(clusterId, Date.now());
   const keysOf = async (nodeId: string) => {
     const { certificate: cert, key } = await issueCertificate(authority, peerLeafRequest(nodeId, address), Date.now());
     return { ca: authority.certificate, cert, key };
@@ -54,7 +54,7 @@ it("believes a later generation on a member's word, and not on that of a removed
     self,
     peers: [member, removed],
     tls: await keysOf(self.nodeId),
-    filter: new LinkFilter(self.memberSlot),
+    filter: new LinkFaultFilter(self.memberSlot),
     logger: pino({ level: 'silent' }),
     flawOf: nothing,
     flawOfLog: nothing,
@@ -75,9 +75,9 @@ it("believes a later generation on a member's word, and not on that of a removed
     const route = { host: address, port: self.peerPort, checkServerIdentity: () => undefined };
     const socket = tls.connect({ ...route, ...(await keysOf(node.nodeId)) });
     const answer: Buffer[] = [];
-    socket.on('data', (bytes: Buffer) => answer.push(bytes)).write(encodeFrame(helloOf(node, generationId)));
+    socket.on('data', (bytes: Buffer) => answer.push(bytes)).write(encodePeerFrame(helloOf(node, generationId)));
     await once(socket, 'close');
-    return Buffer.concat(answer).includes(encodeFrame(helloOf(self, `${clusterId}/2/1`)));
+    return Buffer.concat(answer).includes(encodePeerFrame(helloOf(self, `${clusterId}/2/1`)));
   };
   expect(await sayHello(removed, clusterId)).toBe(false);
   hasServed = true;

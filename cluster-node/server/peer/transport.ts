@@ -14,13 +14,17 @@ import { isLaterGeneration } from '../../shared/contract/cluster/generation.ts';
 import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import type { PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
-import type { PeerMeter } from '../../monitoring/metrics/peer-meter.ts';
-import { isRefusalByPeer, type LinkProblem, type PeerRefusal } from '../../shared/contract/cluster/link-problems.ts';
+import type { PeerTrafficMeter } from '../../monitoring/metrics/peer-meter.ts';
+import {
+  isLinkRefusalByPeer,
+  type LinkProblem,
+  type PeerRefusal,
+} from '../../shared/contract/cluster/link-problems.ts';
 import { LogRateLimiter } from '../net/line-limit.ts';
-import { type DigestFrame, encodeFrame, type HelloFrame } from './codec.ts';
+import { type StateDigestFrame, encodePeerFrame, type HelloFrame } from './codec.ts';
 import type { PeerTls } from './identity.ts';
-import { InboundServer, type InboundServerOptions } from './inbound-server.ts';
-import type { LinkFilter } from './link-filter.ts';
+import { InboundPeerServer, type InboundPeerServerOptions } from './inbound-server.ts';
+import type { LinkFaultFilter } from './link-filter.ts';
 import { OutboundLink, type PeerAddress } from './outbound-link.ts';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { type LocalLogLength, ReportedLogLength } from './reported-log-length.ts';
@@ -40,9 +44,9 @@ export interface PeerTransportOptions {
   readonly self: MemberAddress;
   readonly peers: readonly PeerAddress[];
   readonly tls: PeerTls;
-  readonly filter: LinkFilter;
+  readonly filter: LinkFaultFilter;
   readonly logger: Logger;
-  readonly meter?: PeerMeter;
+  readonly meter?: PeerTrafficMeter;
   /** Why the sender of this hello must be refused although its certificate is valid; null if it is fine. */
   readonly flawOf: (hello: HelloFrame, release: PeerRelease) => string | null;
   /** Like `flawOf`, for a member that reports this many records on its disk. */
@@ -50,7 +54,7 @@ export interface PeerTransportOptions {
   /** Whether a request that waits to be forwarded is this node's own, and no longer wanted. */
   readonly isAbandoned?: (request: RequestId) => boolean;
   readonly onMessage: (from: MemberSlot, message: PeerMessage) => void;
-  readonly onDigest: (from: MemberSlot, digest: DigestFrame) => void;
+  readonly onDigest: (from: MemberSlot, digest: StateDigestFrame) => void;
   readonly onMemberCall: (from: MemberSlot, frame: MemberCallFrame) => void;
   /** The member has made a new connection for its messages. */
   readonly onInbound: (member: MemberSlot) => void;
@@ -61,8 +65,8 @@ export interface PeerTransportOptions {
   readonly onSuperseded: (generationId: string) => void;
   /** A node with a valid certificate is in an earlier generation of the cluster. */
   readonly onFormer?: (hello: HelloFrame) => void;
-  readonly onArriving?: InboundServerOptions['onArriving'];
-  readonly hasServed?: InboundServerOptions['hasServed'];
+  readonly onArriving?: InboundPeerServerOptions['onArriving'];
+  readonly hasServed?: InboundPeerServerOptions['hasServed'];
   /** A member connected and reported its address. If the address is new, the handler calls `reach`. */
   readonly onPlace: (nodeId: string, place: Pick<HelloFrame, 'address' | 'peerPort'>) => unknown;
   /**
@@ -70,7 +74,7 @@ export interface PeerTransportOptions {
    * beyond the hello.
    */
   readonly onSnapshotConnection: (from: MemberSlot, socket: Socket) => void;
-  readonly onBackupConnection?: InboundServerOptions['onBackupConnection'];
+  readonly onBackupConnection?: InboundPeerServerOptions['onBackupConnection'];
 }
 
 export class PeerTransport {
@@ -84,8 +88,9 @@ export class PeerTransport {
   readonly #forgetful = new Set<MemberSlot>();
   /** When each member whose certificate this node refuses last accepted this node's certificate. */
   readonly #acceptedAtMs = new Map<MemberSlot, number>();
-  readonly #server: InboundServer;
-  #encoded: { readonly message: PeerMessage | DigestFrame | MemberCallFrame; readonly frame: Buffer } | null = null;
+  readonly #server: InboundPeerServer;
+  #encoded: { readonly message: PeerMessage | StateDigestFrame | MemberCallFrame; readonly frame: Buffer } | null =
+    null;
   #wanted: readonly PeerAddress[];
   #isOpen = false;
 
@@ -95,7 +100,7 @@ export class PeerTransport {
     const { filter, logger } = options;
     this.#hello = options.hello;
     const refusals = new LogRateLimiter(REFUSAL_LINES);
-    this.#server = new InboundServer({
+    this.#server = new InboundPeerServer({
       hello: this.#hello,
       onHello: (hello) => this.#onHello(hello),
       hasServed: options.hasServed,
@@ -159,7 +164,7 @@ export class PeerTransport {
     this.#connect();
   }
 
-  send(to: MemberSlot, message: PeerMessage | DigestFrame | MemberCallFrame): void {
+  send(to: MemberSlot, message: PeerMessage | StateDigestFrame | MemberCallFrame): void {
     const link = this.#links.get(to)?.link;
     const totals = this.#options.meter?.of(to);
     if (!link?.isUp || this.#options.filter.dropsTo(to)) {
@@ -189,8 +194,8 @@ export class PeerTransport {
   }
 
   /** A message for several members is passed in several times in a row, and is encoded only once. */
-  #frameOf(message: PeerMessage | DigestFrame | MemberCallFrame): Buffer {
-    if (this.#encoded?.message !== message) this.#encoded = { message, frame: encodeFrame(message) };
+  #frameOf(message: PeerMessage | StateDigestFrame | MemberCallFrame): Buffer {
+    if (this.#encoded?.message !== message) this.#encoded = { message, frame: encodePeerFrame(message) };
     return this.#encoded.frame;
   }
 
@@ -205,7 +210,7 @@ export class PeerTransport {
     return {
       memberSlot,
       flaw,
-      isOneSided: isAccepted || isRefusalByPeer(flaw),
+      isOneSided: isAccepted || isLinkRefusalByPeer(flaw),
       ...(flaw === 'certificate' && { foreignCa }),
     };
   }

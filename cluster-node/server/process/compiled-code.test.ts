@@ -2,7 +2,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { compileProgram, saveCodeCache } from './compiled-code.ts';
+import { compileWithCodeCache, saveCodeCache } from './compiled-code.ts';
 
 test('kept code is used only if it is intact, of this program, and nobody else could write it', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-compiled-'));
@@ -10,7 +10,7 @@ test('kept code is used only if it is intact, of this program, and nobody else c
   const [config, kept] = [join(folder, 'config.json'), join(folder, 'compiled.cache')];
   writeFileSync(config, '{}');
   const start = async (source: string) => {
-    const script = compileProgram(source, ['run', '--config', config], 'program');
+    const script = compileWithCodeCache(source, ['run', '--config', config], 'program');
     await saveCodeCache();
     return `${script.runInThisContext()} ${script.cachedDataRejected === undefined ? 'compiled' : 'kept'}`;
   };

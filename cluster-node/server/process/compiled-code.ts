@@ -24,7 +24,7 @@ export async function saveCodeCache(): Promise<void> {
 }
 
 /** `argv` is the command line after the program. */
-export function compileProgram(source: string, argv: readonly string[], filename: string): Script {
+export function compileWithCodeCache(source: string, argv: readonly string[], filename: string): Script {
   const path = codePathOf(argv);
   if (path === null) return new Script(source, { filename });
   const seed = crc32(source, crc32(`${process.version} ${process.arch}`));

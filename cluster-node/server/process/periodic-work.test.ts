@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { PeriodicWork } from './periodic-work.ts';
+import { PeriodicTasks } from './periodic-work.ts';
 
 test('tasks with equal periods run at the same ticks, without drift', () => {
-  const work = new PeriodicWork();
+  const work = new PeriodicTasks();
   const runs = { first: [] as number[], second: [] as number[] };
   work.add({ reloadDuties: (nowMs) => runs.first.push(nowMs) });
   work.runDue(-300);
@@ -12,7 +12,7 @@ test('tasks with equal periods run at the same ticks, without drift', () => {
 });
 
 test('runs that a stall has missed are not repeated', () => {
-  const work = new PeriodicWork();
+  const work = new PeriodicTasks();
   const runs: number[] = [];
   work.add({ recordSample: (nowMs) => runs.push(nowMs) });
   for (const nowMs of [0, 5900, 6000, 6800, 6900]) work.runDue(nowMs);
@@ -20,7 +20,7 @@ test('runs that a stall has missed are not repeated', () => {
 });
 
 test('a task that hangs is not started again, and delays no other task', async () => {
-  const work = new PeriodicWork();
+  const work = new PeriodicTasks();
   const disk = Promise.withResolvers<void>();
   const runs = { files: 0, leases: 0 };
   work.add({

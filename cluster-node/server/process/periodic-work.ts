@@ -73,7 +73,7 @@ interface Task {
   isRunning: boolean;
 }
 
-export class PeriodicWork {
+export class PeriodicTasks {
   readonly #tasks: Task[] = [];
 
   /** Tasks run in the order in which they were added. All periods restart, so that equal periods end together. */

@@ -48,13 +48,13 @@ const LOADED_AFTER_MS = 1000;
 const retainedTicks: object[] = [];
 
 /** Call this when the process starts. */
-export function tuneHeap(): void {
+export function tuneV8Heap(): void {
   process.nextTick(() => retainedTicks.push(executionAsyncResource()));
   setTimeout(() => setFlags([RARE_FULL_COLLECTIONS, EARLY_FREEING]), LOADED_AFTER_MS).unref();
 }
 
 /** Call this when the node has started. */
-export function tuneCompilers(): void {
+export function tuneV8Compilers(): void {
   setFlags([...COMPILE_THRESHOLDS, ...SKIPPED_PASSES]);
 }
 

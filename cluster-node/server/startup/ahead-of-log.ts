@@ -1,5 +1,5 @@
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { RecoveredState } from '../../paxos/interface.ts';
+import type { RecoveredPaxosState } from '../../paxos/interface.ts';
 
 /**
  * Whether the snapshot covers slots that the log does not record as decided. That happens if the node crashed before its
@@ -8,6 +8,6 @@ import type { RecoveredState } from '../../paxos/interface.ts';
  *
  * An ordinary restart keeps the log, because the node's own snapshots wait for it (server/state/wait-for-log.ts).
  */
-export function isAheadOfLog(snapshotSlot: Slot, { decidedUpTo }: RecoveredState): boolean {
+export function isSnapshotAheadOfLog(snapshotSlot: Slot, { decidedUpTo }: RecoveredPaxosState): boolean {
   return snapshotSlot > decidedUpTo;
 }

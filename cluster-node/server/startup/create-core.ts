@@ -3,10 +3,10 @@ import { generationKeyOf } from '../../shared/contract/cluster/barrier.ts';
 import { generationIdOf } from '../../shared/contract/cluster/generation.ts';
 import { isLeaseRenewal } from '../../kv/command.ts';
 import { PaxosCore } from '../../paxos/core.ts';
-import type { LoadedConfig } from './load-config.ts';
+import type { LoadedNodeConfig } from './load-config.ts';
 import type { RecoveredNode } from './recover.ts';
 
-export const CORE_LIMITS = {
+export const PAXOS_CORE_LIMITS = {
   maxUndecidedSlots: 4096,
   /** The round-trip time between hosts in one building. */
   nearMs: 3,
@@ -16,8 +16,8 @@ export const CORE_LIMITS = {
 } as const;
 
 /** `boot` seeds the jitter of this run. */
-export function createCore(
-  { config, self }: Pick<LoadedConfig, 'config' | 'self'>,
+export function createPaxosCore(
+  { config, self }: Pick<LoadedNodeConfig, 'config' | 'self'>,
   recovered: Pick<RecoveredNode, 'configuration' | 'core' | 'machine'>,
   boot: number,
 ): PaxosCore {
@@ -31,7 +31,7 @@ export function createCore(
     heartbeatMs,
     electionTimeoutMs,
     seed: boot % 2 ** 32,
-    ...CORE_LIMITS,
+    ...PAXOS_CORE_LIMITS,
     isUrgent: isLeaseRenewal,
   };
   return new PaxosCore(options, recovered.core);

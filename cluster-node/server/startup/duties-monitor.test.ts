@@ -4,7 +4,7 @@ import { pino } from 'pino';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { temporaryDisk } from '../../../test/fixtures/temporary-disk.ts';
 import { serializeDuties } from '../../shared/contract/services/duties.ts';
-import { DutiesMonitor } from './duties-monitor.ts';
+import { DutiesFileMonitor } from './duties-monitor.ts';
 
 test.each([
   ['valid', serializeDuties({ duties: { revision: 7 }, secrets: {} }), 7],
@@ -15,7 +15,7 @@ test.each([
   onTestFinished(() => void vi.useRealTimers());
   const path = join(temporaryDisk(), 'duties.json');
   if (text !== null) writeFileSync(path, text);
-  const watch = new DutiesMonitor(path, pino({ enabled: false }));
+  const watch = new DutiesFileMonitor(path, pino({ enabled: false }));
   const started = watch.start();
   await watch.loaded;
   expect(watch.revision).toBe(revision);
@@ -24,7 +24,7 @@ test.each([
 
 test('the duties are never unknown while their first file arrives', async () => {
   const path = join(temporaryDisk(), 'duties.json');
-  const watch = new DutiesMonitor(path, pino({ enabled: false }));
+  const watch = new DutiesFileMonitor(path, pino({ enabled: false }));
   await watch.poll();
   writeFileSync(path, serializeDuties({ duties: { revision: 1 }, secrets: {} }));
   const reading = watch.poll();
@@ -38,7 +38,7 @@ test.each([
   ['unreadable', (path: string) => mkdirSync(path)],
 ])('the duties are unknown before the first check, and while the file is %s', async (_, create) => {
   const path = join(temporaryDisk(), 'duties.json');
-  const watch = new DutiesMonitor(path, pino({ enabled: false }));
+  const watch = new DutiesFileMonitor(path, pino({ enabled: false }));
   const check = () => watch.poll().then(() => watch.areUnknown);
   expect([watch.areUnknown, await check()]).toEqual([true, false]);
   create(path);

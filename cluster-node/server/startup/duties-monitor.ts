@@ -5,7 +5,7 @@ import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 
 type Listener = (file: DutiesFile | null) => void;
 
-export class DutiesMonitor {
+export class DutiesFileMonitor {
   /** Resolves when the file has been read, so that `revision` is known. */
   loaded: Promise<void> = Promise.resolve();
   readonly #path: string;

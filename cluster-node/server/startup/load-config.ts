@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod';
-import { API_SOCKET, nodeLayout } from '../../shared/contract/host/host-layout.ts';
+import { CLIENT_API_SOCKET_FILE, nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { listenAddressesOf } from '../../shared/contract/cluster/node-addresses.ts';
 import {
   type MemberAddress,
@@ -10,7 +10,7 @@ import {
   type NodeConfig,
   nodeConfigSchema,
 } from '../../shared/contract/cluster/node-config.ts';
-import { TRUST_FILE } from '../../shared/contract/cluster/trust.ts';
+import { TRUST_STORE_FILE } from '../../shared/contract/cluster/trust.ts';
 import type { TlsPems } from '../net/current-tls.ts';
 import { CertificateError, NodeCertificates, type PemFile } from './node-certificates.ts';
 
@@ -29,7 +29,7 @@ export interface SeedSnapshot {
   readonly revisionBump: number;
 }
 
-export interface LoadedConfig {
+export interface LoadedNodeConfig {
   readonly config: NodeConfig;
   readonly self: MemberAddress;
   /** What the two ports are bound to. */
@@ -55,7 +55,7 @@ export interface LoadedConfig {
 }
 
 /** Throws ConfigError. */
-export function loadConfig(path: string): LoadedConfig {
+export function loadNodeConfig(path: string): LoadedNodeConfig {
   const config = parseConfig(path);
   const at = (file: string) => resolve(dirname(path), file);
   const named = membersInConfig(config);
@@ -77,7 +77,7 @@ export function loadConfig(path: string): LoadedConfig {
     drivesPath: join(dirname(at(config.birthFile)), nodeLayout.drives),
     devicesPath: join(dirname(at(config.birthFile)), nodeLayout.devices),
     adminSocket,
-    apiSocket: resolve(dirname(adminSocket), API_SOCKET),
+    apiSocket: resolve(dirname(adminSocket), CLIENT_API_SOCKET_FILE),
     seed: config.seed === undefined ? null : { ...config.seed, path: at(config.seed.file) },
     certificates,
     peerTls: certificates.peer,
@@ -93,7 +93,7 @@ function loadCertificates(path: string, { ca, peerCert, peerKey, client }: NodeC
   try {
     return new NodeCertificates({
       peer: { ca: pem('ca', ca), cert: pem('peerCert', peerCert), key: pem('peerKey', peerKey) },
-      trust: client && pem('client.ca', join(dirname(client.ca), TRUST_FILE)),
+      trust: client && pem('client.ca', join(dirname(client.ca), TRUST_STORE_FILE)),
       client: client && {
         ca: pem('client.ca', client.ca),
         cert: pem('client.cert', client.cert),

@@ -8,7 +8,7 @@ import tls from 'node:tls';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   type KeyPair,
   operatorLeafRequest,
@@ -62,7 +62,7 @@ function isServed(socket: tls.TLSSocket): Promise<boolean> {
 
 describe('the certificates of a running node', () => {
   it('are replaced after they have expired, and open connections stay through a renewal', async () => {
-    const authority = await createAuthority('c-aaaaaaaa', Date.now() - 2000 * DAY_MS);
+    const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now() - 2000 * DAY_MS);
     const node = await serving(authority, await leafOf(authority, Date.now() - 2000 * DAY_MS));
     expect(await isServed(await node.connect(authority))).toBe(false);
     const renew = async () => {
@@ -84,7 +84,7 @@ describe('the certificates of a running node', () => {
   });
 
   it('stay in use while the files do not fit together, which is reported only if it lasts', async () => {
-    const authority = await createAuthority('c-aaaaaaaa', Date.now());
+    const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
     const node = await serving(authority, await leafOf(authority));
     const before = node.certificates.loaded;
     const next = await leafOf(authority);
@@ -102,17 +102,17 @@ describe('the certificates of a running node', () => {
   });
 
   it('stay in use if the authority is replaced by a foreign one', async () => {
-    const authority = await createAuthority('c-aaaaaaaa', Date.now());
+    const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
     const node = await serving(authority, await leafOf(authority));
-    node.write({ ca: (await createAuthority('c-bbbbbbbb', Date.now())).certificate });
+    node.write({ ca: (await createCertificateAuthority('c-bbbbbbbb', Date.now())).certificate });
     for (let polls = 0; polls < 3; polls++) await node.poll();
     expect(node.heard).toEqual(['no CA in ca has signed cert']);
     expect(await isServed(await node.connect(authority))).toBe(true);
   });
 
   it('end the connections and sessions of an authority that is no longer trusted, and no others', async () => {
-    const old = await createAuthority('c-aaaaaaaa', Date.now());
-    const next = await createAuthority('c-aaaaaaaa', Date.now());
+    const old = await createCertificateAuthority('c-aaaaaaaa', Date.now());
+    const next = await createCertificateAuthority('c-aaaaaaaa', Date.now());
     const node = await serving(old, await leafOf(old));
     node.write({ ca: old.certificate + next.certificate });
     await node.poll();

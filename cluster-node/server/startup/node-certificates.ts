@@ -8,13 +8,13 @@ import { readFile, stat } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
 import type { LoadedCertificates } from '../../shared/contract/calls/sample.ts';
 import {
-  isRevoked,
-  NO_TRUST,
-  type NodeTrust,
-  nodeTrustSchema,
+  isCertificateRevoked,
+  EMPTY_TRUST_STORE,
+  type NodeTrustStore,
+  nodeTrustStoreSchema,
   type RevokedCertificate,
 } from '../../shared/contract/cluster/trust.ts';
-import { parseCertificates, CurrentTls, type TlsPems } from '../net/current-tls.ts';
+import { parseCertificates, ReloadableTlsPems, type TlsPems } from '../net/current-tls.ts';
 
 /** The files are replaced one by one, so for a moment a key does not match its certificate. */
 const FAILED_POLLS_TOLERATED = 2;
@@ -26,14 +26,14 @@ export interface PemFile {
   /** For messages: the configuration's path, the field, and the file that it names. */
   readonly where: string;
 }
-export type TlsFiles = Readonly<Record<'ca' | 'cert' | 'key', PemFile>>;
+export type NodeTlsFiles = Readonly<Record<'ca' | 'cert' | 'key', PemFile>>;
 
 interface Both<T> {
   readonly peer: T;
   readonly client: T | null;
 }
 
-interface Files extends Both<TlsFiles> {
+interface Files extends Both<NodeTlsFiles> {
   /** This file is optional. */
   readonly trust?: PemFile | null;
 }
@@ -56,9 +56,9 @@ export interface CertificateListener {
 }
 
 export class NodeCertificates {
-  readonly peer: CurrentTls;
+  readonly peer: ReloadableTlsPems;
   /** null: clients speak plain HTTP/2. */
-  readonly client: CurrentTls | null;
+  readonly client: ReloadableTlsPems | null;
   readonly #files: Files;
   #loaded: LoadedCertificates;
   #texts: Found;
@@ -72,8 +72,8 @@ export class NodeCertificates {
     this.#files = files;
     this.#texts = new Map(filesOf(files).map((file) => [file.path, readNow(file, files)]));
     const texts = checked(files, this.#texts);
-    this.peer = new CurrentTls(texts.peer);
-    this.client = texts.client && new CurrentTls(texts.client);
+    this.peer = new ReloadableTlsPems(texts.peer);
+    this.client = texts.client && new ReloadableTlsPems(texts.client);
     this.#loaded = describe(texts, trustTextIn(files, this.#texts));
     this.#revoked = texts.client?.trust?.revoked ?? [];
   }
@@ -131,13 +131,13 @@ export class NodeCertificates {
   #note(more: readonly RevokedCertificate[]): boolean {
     const known = Map.groupBy(this.#revoked, ({ serial }) => serial);
     const added = more.filter(
-      ({ serial, issuer }) => !isRevoked(known.get(serial) ?? [], { serialNumber: serial, issuer }),
+      ({ serial, issuer }) => !isCertificateRevoked(known.get(serial) ?? [], { serialNumber: serial, issuer }),
     );
     this.#revoked = [...this.#revoked, ...added];
     return added.length > 0;
   }
 
-  #useForClients({ ca, cert, key, trust = NO_TRUST }: TlsPems): void {
+  #useForClients({ ca, cert, key, trust = EMPTY_TRUST_STORE }: TlsPems): void {
     this.client?.replace({ ca, cert, key, trust: { ...trust, revoked: [...this.#revoked] } });
   }
 }
@@ -166,11 +166,11 @@ function trustTextIn({ trust }: Files, found: Found): string {
   return (trust && found.get(trust.path)) ?? '';
 }
 
-function trustIn(files: Files, found: Found): NodeTrust {
+function trustIn(files: Files, found: Found): NodeTrustStore {
   const text = trustTextIn(files, found);
-  if (text === '') return NO_TRUST;
+  if (text === '') return EMPTY_TRUST_STORE;
   try {
-    const trust = nodeTrustSchema.parse(JSON.parse(text));
+    const trust = nodeTrustStoreSchema.parse(JSON.parse(text));
     for (const one of [...trust.roots, ...trust.clientCas]) void new X509Certificate(one);
     return trust;
   } catch (cause) {
@@ -179,7 +179,7 @@ function trustIn(files: Files, found: Found): NodeTrust {
 }
 
 /** Returns the PEM texts after checking that TLS accepts them, because TLS itself would not say which file is wrong. */
-function tlsOf(files: TlsFiles, found: Found): TlsPems {
+function tlsOf(files: NodeTlsFiles, found: Found): TlsPems {
   const [ca = '', cert = '', key = ''] = [files.ca, files.cert, files.key].map(({ path }) => found.get(path));
   parse(files.ca, 'certificate', () => [new X509Certificate(ca), parseCertificates(ca)]);
   const certificate = parse(files.cert, 'certificate', () => new X509Certificate(cert));

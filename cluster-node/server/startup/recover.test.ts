@@ -9,14 +9,14 @@ import { KeyValueMachine } from '../../kv/machine.ts';
 import { LogTrimmedError } from '../../storage/errors.ts';
 import { openSnapshotStore } from '../../storage/snapshot-store.ts';
 import { accepted, open } from '../../storage/storage-under-test.ts';
-import { Alarms } from '../events/alarms.ts';
+import { AlarmRegistry } from '../events/alarms.ts';
 import { createHelloFrame } from '../peer/codec.ts';
 import { LogComparisonFiles } from '../state/log-notes.ts';
 import { SnapshotManager } from '../state/snapshots.ts';
 import { StateAudit } from '../state/state-audit.ts';
-import { waitForLog } from '../state/wait-for-log.ts';
-import { WorkMeter } from '../telemetry/work-meter.ts';
-import type { LoadedConfig } from './load-config.ts';
+import { createDecidedSlotWaiter } from '../state/wait-for-log.ts';
+import { WorkProgressMeter } from '../telemetry/work-meter.ts';
+import type { LoadedNodeConfig } from './load-config.ts';
 import { recoverNode } from './recover.ts';
 
 const self = { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: '127.0.0.1', peerPort: 1, clientPort: 2 };
@@ -26,7 +26,7 @@ const configuration = firstConfiguration([self]);
 async function start(dataDir: string) {
   const { storage, write } = await open(dataDir, 0, { sizes: { segmentBytes: 2 ** 20, batchBytes: 2 ** 18 } });
   const store = await openSnapshotStore({ dataDir, clusterId, reservedBytes: 0 });
-  const common = { store, work: new WorkMeter(), logger: pino({ enabled: false }) };
+  const common = { store, work: new WorkProgressMeter(), logger: pino({ enabled: false }) };
   const snapshots = new SnapshotManager({
     ...common,
     grantors: { save: () => Promise.resolve(), load: () => Promise.resolve() },
@@ -36,8 +36,8 @@ async function start(dataDir: string) {
     recorder: { event: () => undefined },
     peers: () => [],
     audit: new StateAudit(1),
-    alarms: new Alarms({ record: () => undefined }),
-    waitForLog: waitForLog(storage, 3_600_000),
+    alarms: new AlarmRegistry({ record: () => undefined }),
+    waitForLog: createDecidedSlotWaiter(storage, 3_600_000),
     trim: () => undefined,
   });
   const logNotes = new LogComparisonFiles(dataDir, common.logger);
@@ -45,7 +45,7 @@ async function start(dataDir: string) {
     ...common,
     storage,
     snapshots,
-    loaded: { dataDir, config: { members: [self] } } as LoadedConfig,
+    loaded: { dataDir, config: { members: [self] } } as LoadedNodeConfig,
     logNotes,
     fetch: () => Promise.reject(new Error('there are no peers')),
     onProgress: () => undefined,

@@ -8,20 +8,20 @@ import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { type Configuration, firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
-import type { RecoveredState } from '../../paxos/interface.ts';
+import type { RecoveredPaxosState } from '../../paxos/interface.ts';
 import { EntryDamagedError } from '../../storage/errors.ts';
 import type { SnapshotStore } from '../../storage/snapshot-store.ts';
-import type { Storage } from '../../storage/storage.ts';
-import type { WorkMeter } from '../telemetry/work-meter.ts';
-import { isAheadOfLog } from './ahead-of-log.ts';
-import type { LoadedConfig } from './load-config.ts';
+import type { NodeStorage } from '../../storage/storage.ts';
+import type { WorkProgressMeter } from '../telemetry/work-meter.ts';
+import { isSnapshotAheadOfLog } from './ahead-of-log.ts';
+import type { LoadedNodeConfig } from './load-config.ts';
 import { configurationAfter } from '../members/membership.ts';
 import { LogChecksums } from '../state/checksums.ts';
 import type { LogComparisonFiles } from '../state/log-notes.ts';
 import { leaveQuarantine, readQuarantine } from '../state/quarantine.ts';
 import { withPreallocatedSlabs } from '../state/ready-slabs.ts';
-import { FETCH_COST_BYTES, logCostBytes } from '../state/snapshot-offers.ts';
-import type { InstalledState, SnapshotManager } from '../state/snapshots.ts';
+import { SNAPSHOT_FETCH_OVERHEAD_BYTES, logCatchUpCostBytes } from '../state/snapshot-offers.ts';
+import type { ReplicatedState, SnapshotManager } from '../state/snapshots.ts';
 
 const REPLAY_BYTES = 1024 * 1024;
 
@@ -30,10 +30,10 @@ export class WholeLogNeededError extends Error {
   override readonly name = 'WholeLogNeededError';
 }
 
-export interface RecoveredNode extends InstalledState {
+export interface RecoveredNode extends ReplicatedState {
   /** The configuration is certainly in force from this slot on. */
   readonly configurationFrom: Slot;
-  readonly core: RecoveredState;
+  readonly core: RecoveredPaxosState;
   readonly checksums: LogChecksums;
   /** The slot at which an earlier run found that the log differs from the majority's, or null. */
   readonly oddAt: Slot | null;
@@ -41,35 +41,35 @@ export interface RecoveredNode extends InstalledState {
   readonly differing: ReadonlyMap<MemberSlot, Slot>;
 }
 
-interface RecoveryParts {
-  readonly loaded: LoadedConfig;
-  readonly storage: Storage;
+interface RecoveryDeps {
+  readonly loaded: LoadedNodeConfig;
+  readonly storage: NodeStorage;
   readonly store: SnapshotStore;
   readonly logger: Logger;
   readonly snapshots: SnapshotManager;
   readonly logNotes: LogComparisonFiles;
-  readonly work: WorkMeter;
+  readonly work: WorkProgressMeter;
   /** Asks the peers until one gives a snapshot of this slot or later. */
-  readonly fetch: (minSlot: Slot) => Promise<InstalledState>;
+  readonly fetch: (minSlot: Slot) => Promise<ReplicatedState>;
   /** Receives a description of what the node is doing. */
   readonly onProgress: (doing: string) => void;
 }
 
 /** The peers are asked while the state is rebuilt, so that a start never waits for an absent peer. */
-export async function recoverNode(parts: RecoveryParts): Promise<RecoveredNode> {
-  const { storage, snapshots, logger, onProgress } = parts;
+export async function recoverNode(deps: RecoveryDeps): Promise<RecoveredNode> {
+  const { storage, snapshots, logger, onProgress } = deps;
   const { decidedUpTo } = storage.recovered;
   const position = { decidedUpTo, foundUpTo: storage.foundUpTo };
   const settled = new AbortController();
   const { signal } = settled;
   const adviser = Promise.withResolvers<MemberAddress>();
-  if (await maySkipRebuild(parts))
+  if (await maySkipRebuild(deps))
     snapshots.askForAdvice(position, signal, (peer) => {
       adviser.resolve(peer);
       settled.abort();
     });
   try {
-    return await rebuild(parts, { signal });
+    return await rebuild(deps, { signal });
   } catch (error) {
     if (error !== signal.reason) throw error;
   } finally {
@@ -78,14 +78,18 @@ export async function recoverNode(parts: RecoveryParts): Promise<RecoveredNode> 
   const peer = await adviser.promise;
   onProgress(`it is fetching a snapshot from ${peer.name}, because it is far behind`);
   logger.info({ decidedUpTo, peer: peer.name }, 'skipping the local state, because it is far behind');
-  return rebuild(parts, { replacement: await snapshots.fetchAsAdvised(peer, position) });
+  return rebuild(deps, { replacement: await snapshots.fetchAsAdvised(peer, position) });
 }
 
-async function maySkipRebuild({ loaded, storage, store, logNotes }: RecoveryParts): Promise<boolean> {
+async function maySkipRebuild({ loaded, storage, store, logNotes }: RecoveryDeps): Promise<boolean> {
   const { decidedUpTo } = storage.recovered;
   const [snapshotSlot = 0] = await store.slots();
-  const replayBytes = logCostBytes(decidedUpTo - snapshotSlot, storage.bytesBetween(snapshotSlot + 1, decidedUpTo));
-  if (snapshotSlot > decidedUpTo || ((await store.newestBytes()) ?? 0) + replayBytes < FETCH_COST_BYTES) return false;
+  const replayBytes = logCatchUpCostBytes(
+    decidedUpTo - snapshotSlot,
+    storage.bytesBetween(snapshotSlot + 1, decidedUpTo),
+  );
+  if (snapshotSlot > decidedUpTo || ((await store.newestBytes()) ?? 0) + replayBytes < SNAPSHOT_FETCH_OVERHEAD_BYTES)
+    return false;
   // Keep a log that is known to have diverged: it may hold the only copy of acknowledged writes.
   if ((await logNotes.readOddAt()) !== null || (await logNotes.readDiffering()).size > 0) return false;
   // Do not fetch now if a transfer was interrupted: the node resumes that transfer once it is running.
@@ -94,10 +98,10 @@ async function maySkipRebuild({ loaded, storage, store, logNotes }: RecoveryPart
 
 /** `replacement` takes the place of the newest local snapshot. Throws the signal's reason. */
 async function rebuild(
-  parts: RecoveryParts,
-  { signal, replacement }: { readonly signal?: AbortSignal; readonly replacement?: InstalledState | null },
+  deps: RecoveryDeps,
+  { signal, replacement }: { readonly signal?: AbortSignal; readonly replacement?: ReplicatedState | null },
 ): Promise<RecoveredNode> {
-  const { loaded, storage, store, snapshots, logger, onProgress } = parts;
+  const { loaded, storage, store, snapshots, logger, onProgress } = deps;
   const quarantine = await readQuarantine(loaded.dataDir);
   if (quarantine !== null && !quarantine.isOver) {
     const trustedUpTo = quarantine.count > 1 ? 0 : quarantine.trustedUpTo;
@@ -110,7 +114,7 @@ async function rebuild(
     configuration: firstConfiguration(members),
   };
   onProgress('it is reading its newest snapshot');
-  let state: InstalledState = replacement ?? (await snapshots.loadNewest(signal)) ?? first;
+  let state: ReplicatedState = replacement ?? (await snapshots.loadNewest(signal)) ?? first;
   if (state.machine.appliedUpTo < storage.sealed.upTo) throw new WholeLogNeededError();
   const isFromPeer = quarantine !== null && !quarantine.isOver && quarantine.count > 1;
   if (isFromPeer || state.machine.appliedUpTo + 1 < storage.firstSlot) {
@@ -120,14 +124,14 @@ async function rebuild(
       : 'there is a gap between the local snapshots and the start of the log';
     state = await fetchState(minSlot, why);
   }
-  if (isAheadOfLog(state.machine.appliedUpTo, storage.recovered))
+  if (isSnapshotAheadOfLog(state.machine.appliedUpTo, storage.recovered))
     await storage.installSnapshot(state.machine.appliedUpTo);
   const checksums = new LogChecksums();
-  const saved = await parts.logNotes.readChecksums();
+  const saved = await deps.logNotes.readChecksums();
   const execute = () => {
     checksums.begin(state.machine.appliedUpTo, state.machine.checksum, saved);
     const [fromSlot, lastSlot] = [state.machine.appliedUpTo, storage.recovered.decidedUpTo];
-    const work = parts.work.begin('replay', Math.max(0, lastSlot - fromSlot));
+    const work = deps.work.begin('replay', Math.max(0, lastSlot - fromSlot));
     const onSlot = (slot: Slot) => {
       signal?.throwIfAborted();
       work.done = slot - fromSlot;
@@ -148,14 +152,14 @@ async function rebuild(
     configurationFrom,
     core: stateOfCore(storage, state.machine.appliedUpTo),
     checksums,
-    oddAt: await parts.logNotes.readOddAt(),
-    differing: await parts.logNotes.readDiffering(),
+    oddAt: await deps.logNotes.readOddAt(),
+    differing: await deps.logNotes.readDiffering(),
   };
 
-  async function fetchState(minSlot: Slot, why: string): Promise<InstalledState> {
+  async function fetchState(minSlot: Slot, why: string): Promise<ReplicatedState> {
     onProgress(`it is fetching a snapshot of slot ${minSlot} or later from a peer, because ${why}`);
     logger.warn({ minSlot }, `fetching a snapshot from a peer, because ${why}`);
-    const fetched = await parts.fetch(minSlot);
+    const fetched = await deps.fetch(minSlot);
     await storage.installSnapshot(fetched.machine.appliedUpTo);
     return fetched;
   }
@@ -163,8 +167,8 @@ async function rebuild(
 
 /** Applies the decided entries of the log. Returns the configuration in force afterwards, and a slot from which it certainly is. */
 async function replay(
-  storage: Storage,
-  { machine, configuration }: InstalledState,
+  storage: NodeStorage,
+  { machine, configuration }: ReplicatedState,
   { checksums, onSlot }: { readonly checksums: LogChecksums; readonly onSlot: (slot: Slot) => void },
 ): Promise<{ configuration: Configuration; fromSlot: Slot }> {
   let current = configuration;
@@ -186,7 +190,7 @@ async function replay(
 }
 
 /** The snapshot may cover slots that the log does not know to be decided. */
-function stateOfCore({ recovered }: Storage, appliedUpTo: Slot): RecoveredState {
+function stateOfCore({ recovered }: NodeStorage, appliedUpTo: Slot): RecoveredPaxosState {
   const decidedUpTo = Math.max(recovered.decidedUpTo, appliedUpTo);
   return {
     promised: recovered.promised,

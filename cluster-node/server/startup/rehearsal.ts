@@ -8,8 +8,8 @@ import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import { PaxosCore } from '../../paxos/core.ts';
-import type { CoreOptions, CoreInput } from '../../paxos/interface.ts';
-import { decodeFrame, encodeFrame, FRAME_LENGTH_BYTES } from '../peer/codec.ts';
+import type { PaxosCoreOptions, PaxosCoreInput } from '../../paxos/interface.ts';
+import { decodePeerFrame, encodePeerFrame, FRAME_LENGTH_BYTES } from '../peer/codec.ts';
 
 const LEADERS = 3;
 const WRITES = 20;
@@ -21,7 +21,7 @@ export async function warmUpElections(): Promise<MemberSlot[]> {
   const members = [1, 2, 3];
   const cores = members.map((self) => new PaxosCore(optionsOf(self, members), null));
   const core = (member: MemberSlot) => cores[member - 1] as PaxosCore;
-  const inputs: { readonly to: MemberSlot; readonly input: CoreInput }[] = [];
+  const inputs: { readonly to: MemberSlot; readonly input: PaxosCoreInput }[] = [];
   for (const to of members)
     for (const member of members) if (member !== to) inputs.push({ to, input: { kind: 'link', member, up: true } });
   const leaders: MemberSlot[] = [];
@@ -45,7 +45,7 @@ export async function warmUpElections(): Promise<MemberSlot[]> {
 
 /** Disks and links of the rehearsal take no time. */
 function processAll(
-  inputs: { readonly to: MemberSlot; readonly input: CoreInput }[],
+  inputs: { readonly to: MemberSlot; readonly input: PaxosCoreInput }[],
   core: (member: MemberSlot) => PaxosCore,
   nowMs: number,
 ): void {
@@ -55,13 +55,13 @@ function processAll(
       if (effect.kind === 'persist') inputs.push({ to: self, input: { kind: 'durable', upTo: effect.sequence } });
       if (effect.kind === 'deliver') inputs.push({ to: self, input: { kind: 'applied', upTo: effect.entry.slot } });
       if (effect.kind !== 'send') continue;
-      const message = decodeFrame(encodeFrame(effect.message).subarray(FRAME_LENGTH_BYTES)) as PeerMessage;
+      const message = decodePeerFrame(encodePeerFrame(effect.message).subarray(FRAME_LENGTH_BYTES)) as PeerMessage;
       inputs.push({ to: effect.to, input: { kind: 'message', from: self, message } });
     }
   }
 }
 
-function optionsOf(self: MemberSlot, members: readonly MemberSlot[]): CoreOptions {
+function optionsOf(self: MemberSlot, members: readonly MemberSlot[]): PaxosCoreOptions {
   const configuration = firstConfiguration(
     members.map((memberSlot) => {
       const name = `rehearsal-${memberSlot}`;

@@ -2,16 +2,20 @@
 import { readSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { importDatabase } from '../../kv/etcd-database/import.ts';
-import { hasBoltHeader, metaOffsets } from '../../shared/formats/bolt-format.ts';
+import { importEtcdDatabase } from '../../kv/etcd-database/import.ts';
+import { hasBoltHeader, boltMetaOffsets } from '../../shared/formats/bolt-format.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { readSnapshotFile } from '../../storage/snapshot-file.ts';
-import { meterChunks } from '../telemetry/work-meter.ts';
+import { countChunkProgress } from '../telemetry/work-meter.ts';
 
 /** Throws an error that says what is wrong with the file. */
-export async function machineOfSeed(path: string, revisionBump: number, work = { done: 0 }): Promise<KeyValueMachine> {
+export async function loadSeedMachine(
+  path: string,
+  revisionBump: number,
+  work = { done: 0 },
+): Promise<KeyValueMachine> {
   return prepareSeedMachine(
-    await KeyValueMachine.restore(meterChunks(chunksOf(path, revisionBump === 0), work)),
+    await KeyValueMachine.restore(countChunkProgress(chunksOf(path, revisionBump === 0), work)),
     revisionBump,
   );
 }
@@ -29,7 +33,7 @@ export function prepareSeedMachine(machine: KeyValueMachine, revisionBump: numbe
  * A node that is added later begins at slot 0 with an empty state, and fetches a snapshot only if the log begins later.
  * So a seed must not be of slot 0: that node would never get the seed's revision.
  */
-export function leaveSlotZero(machine: KeyValueMachine): void {
+export function advancePastSlotZero(machine: KeyValueMachine): void {
   if (machine.appliedUpTo === 0) machine.apply(1, new Uint8Array(0));
 }
 
@@ -40,11 +44,11 @@ async function* chunksOf(path: string, keepsHistory: boolean): AsyncGenerator<Ui
     return bytes.subarray(0, readSync(handle.fd, bytes, 0, length, position));
   };
   try {
-    if (!hasBoltHeader(read(0, metaOffsets.end))) {
+    if (!hasBoltHeader(read(0, boltMetaOffsets.end))) {
       yield* readSnapshotFile(path);
       return;
     }
-    for (const chunk of importDatabase({ bytes: (await handle.stat()).size, read }, { keepsHistory })) {
+    for (const chunk of importEtcdDatabase({ bytes: (await handle.stat()).size, read }, { keepsHistory })) {
       yield chunk;
       // Yield, so that timers can notify the service manager that the node is still starting.
       await nextTurn();

@@ -12,10 +12,10 @@ import { encodeConfiguration, firstConfiguration } from '../../shared/contract/c
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import { DataDamagedError, REPLACE_NODE_NOTE } from '../../storage/errors.ts';
 import type { SnapshotStore } from '../../storage/snapshot-store.ts';
-import type { Storage } from '../../storage/storage.ts';
-import { meterChunks, type WorkMeter } from '../telemetry/work-meter.ts';
-import type { LoadedConfig, SeedSnapshot } from './load-config.ts';
-import { leaveSlotZero, machineOfSeed } from './seed-content.ts';
+import type { NodeStorage } from '../../storage/storage.ts';
+import { countChunkProgress, type WorkProgressMeter } from '../telemetry/work-meter.ts';
+import type { LoadedNodeConfig, SeedSnapshot } from './load-config.ts';
+import { advancePastSlotZero, loadSeedMachine } from './seed-content.ts';
 
 /** Call this before the state is read. It makes the seed the first snapshot of a node that has no data yet. Throws DataDamagedError. */
 export async function installSeedSnapshot({
@@ -25,10 +25,10 @@ export async function installSeedSnapshot({
   work,
   onProgress,
 }: {
-  readonly loaded: LoadedConfig;
-  readonly storage: Pick<Storage, 'firstSlot' | 'recovered'>;
+  readonly loaded: LoadedNodeConfig;
+  readonly storage: Pick<NodeStorage, 'firstSlot' | 'recovered'>;
   readonly store: SnapshotStore;
-  readonly work: WorkMeter;
+  readonly work: WorkProgressMeter;
   /** Receives a description of what the node is doing. */
   readonly onProgress: (doing: string) => void;
 }): Promise<void> {
@@ -43,27 +43,32 @@ export async function installSeedSnapshot({
     const nextMemberSlot = Math.max(first.nextMemberSlot, config.generation?.nextMemberSlot ?? 0);
     const configuration = encodeConfiguration({ ...first, nextMemberSlot });
     const view = machine.snapshot();
-    const chunks = meterChunks(view.chunks(), work.begin('write', view.estimatedBytes));
+    const chunks = countChunkProgress(view.chunks(), work.begin('write', view.estimatedBytes));
     await store.write({ slot: seed.slot, configuration, chunks });
   }
   await rm(seed.path, { force: true });
 }
 
-async function read({ path, slot, sha256, revisionBump }: SeedSnapshot, work: WorkMeter): Promise<KeyValueMachine> {
+async function read(
+  { path, slot, sha256, revisionBump }: SeedSnapshot,
+  work: WorkProgressMeter,
+): Promise<KeyValueMachine> {
   const hash = createHash('sha256');
   const checked = work.begin('check', null);
   try {
     checked.total = (await stat(path)).size;
-    await pipeline(meterChunks(createReadStream(path, { highWaterMark: 1 << 20 }), checked), hash);
+    await pipeline(countChunkProgress(createReadStream(path, { highWaterMark: 1 << 20 }), checked), hash);
   } catch (cause) {
     throw unusable(path, `it cannot be read: ${(cause as Error).message}`, cause as Error);
   }
   if (hash.digest('hex') !== sha256) throw unusable(path, 'its SHA-256 does not match the configuration');
-  const machine = await machineOfSeed(path, revisionBump, work.begin('import', checked.total)).catch((cause: Error) => {
-    throw unusable(path, `its content is refused: ${cause.message}`, cause);
-  });
+  const machine = await loadSeedMachine(path, revisionBump, work.begin('import', checked.total)).catch(
+    (cause: Error) => {
+      throw unusable(path, `its content is refused: ${cause.message}`, cause);
+    },
+  );
   // An earlier release may have begun the generation at slot 0.
-  if (slot === 1) leaveSlotZero(machine);
+  if (slot === 1) advancePastSlotZero(machine);
   if (machine.appliedUpTo !== slot) throw unusable(path, `it is at slot ${machine.appliedUpTo}, not ${slot}`);
   return machine;
 }

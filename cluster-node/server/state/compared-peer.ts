@@ -12,7 +12,7 @@ interface Claim {
   readonly checksum: number | null;
 }
 
-export class ComparedPeer {
+export class PeerLogComparison {
   readonly member: MemberSlot;
   /** The peer runs a release that sends no reports. */
   isEarlier = false;

@@ -1,25 +1,25 @@
 import { expect, test } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
-import type { CoreInput } from '../../paxos/interface.ts';
+import type { PaxosCoreInput } from '../../paxos/interface.ts';
 import { LogClosedError } from '../../storage/errors.ts';
-import { fetchState } from './fetch-state.ts';
+import { fetchStateFromPeer } from './fetch-state.ts';
 
 const configuration = firstConfiguration([
   { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: '127.0.0.1', peerPort: 1, clientPort: 2 },
 ]);
 const fetched = { machine: new KeyValueMachine(), configuration };
 
-async function outcomeOf(installSnapshot: () => Promise<void>): Promise<CoreInput[]> {
-  const reported: CoreInput[] = [];
+async function outcomeOf(installSnapshot: () => Promise<void>): Promise<PaxosCoreInput[]> {
+  const reported: PaxosCoreInput[] = [];
   const around = {
     snapshots: { fetch: async () => fetched },
     storage: { installSnapshot },
     state: { prepare: () => undefined, machine: new KeyValueMachine() },
     alarms: { raise: () => undefined },
-    submit: (input: CoreInput) => reported.push(input),
+    submit: (input: PaxosCoreInput) => reported.push(input),
   };
-  await fetchState({ from: 2, minSlot: 1 }, around);
+  await fetchStateFromPeer({ from: 2, minSlot: 1 }, around);
   return reported;
 }
 

@@ -1,24 +1,24 @@
 /** Fetches a peer's state when this node is far behind. The core hears of it once it is on disk and built. */
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { CoreInput } from '../../paxos/interface.ts';
+import type { PaxosCoreInput } from '../../paxos/interface.ts';
 import { LogClosedError } from '../../storage/errors.ts';
-import type { Storage } from '../../storage/storage.ts';
-import type { Alarms } from '../events/alarms.ts';
+import type { NodeStorage } from '../../storage/storage.ts';
+import type { AlarmRegistry } from '../events/alarms.ts';
 import type { SnapshotManager } from './snapshots.ts';
 import type { StateManager } from './state-manager.ts';
 
-export interface FetchStateParts {
+export interface StateFetchDeps {
   readonly snapshots: Pick<SnapshotManager, 'fetch'>;
-  readonly storage: Pick<Storage, 'installSnapshot'>;
+  readonly storage: Pick<NodeStorage, 'installSnapshot'>;
   readonly state: Pick<StateManager, 'prepare' | 'machine'>;
-  readonly alarms: Pick<Alarms, 'raise'>;
-  readonly submit: (input: CoreInput) => void;
+  readonly alarms: Pick<AlarmRegistry, 'raise'>;
+  readonly submit: (input: PaxosCoreInput) => void;
 }
 
 /** Reports the outcome to the core. If the node stops meanwhile, nothing is reported and the next start finds the snapshot. */
-export async function fetchState(
+export async function fetchStateFromPeer(
   { from, minSlot }: { readonly from: MemberSlot; readonly minSlot: Slot },
-  { snapshots, storage, state, alarms, submit }: FetchStateParts,
+  { snapshots, storage, state, alarms, submit }: StateFetchDeps,
 ): Promise<void> {
   const fetched = await snapshots.fetch({
     first: from,

@@ -7,21 +7,21 @@ import { relative } from 'node:path';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { PaxosEntry } from '../../shared/contract/cluster/peer.ts';
 import type { LostFile } from '../../storage/file-monitor.ts';
-import type { Storage } from '../../storage/storage.ts';
-import type { Alarms } from '../events/alarms.ts';
-import type { InstalledState, SnapshotManager } from './snapshots.ts';
+import type { NodeStorage } from '../../storage/storage.ts';
+import type { AlarmRegistry } from '../events/alarms.ts';
+import type { ReplicatedState, SnapshotManager } from './snapshots.ts';
 import { isPermissionDenied, systemErrorOf, describeSystemError } from '../../shared/contract/common/system-error.ts';
 
 /** Long enough for a console or a scraper to see it. */
 const NOTICE_MS = 60_000;
 const MAX_NAMED = 3;
 
-export interface DataFileGuardParts {
+export interface DataFileGuardDeps {
   readonly dataDir: string;
-  readonly storage: Pick<Storage, 'files' | 'beginAnew' | 'dropOldLog'>;
+  readonly storage: Pick<NodeStorage, 'files' | 'beginAnew' | 'dropOldLog'>;
   readonly snapshots: Pick<SnapshotManager, 'newestFile' | 'takeNow'>;
-  readonly alarms: Pick<Alarms, 'raise' | 'raiseFor' | 'clear'>;
-  readonly state: () => InstalledState;
+  readonly alarms: Pick<AlarmRegistry, 'raise' | 'raiseFor' | 'clear'>;
+  readonly state: () => ReplicatedState;
   /** The accepted entries above this slot; null while some of them must still be repaired from the peers. */
   readonly acceptedAbove: (slot: Slot) => readonly PaxosEntry[] | null;
   /** The log's records up to this sequence number are on disk, in files that exist. */
@@ -36,7 +36,7 @@ interface Loss {
 }
 
 export class DataFileGuard {
-  readonly #parts: DataFileGuardParts;
+  readonly #deps: DataFileGuardDeps;
   /** null: nothing is known to be lost. */
   #loss: Loss | null = null;
   /** The first segment of the new log. It is kept if the snapshot fails, so that retries do not each start another segment. */
@@ -44,15 +44,15 @@ export class DataFileGuard {
   #writtenUpTo = 0;
   #checking: Promise<boolean> | null = null;
 
-  constructor(parts: DataFileGuardParts) {
-    this.#parts = parts;
+  constructor(deps: DataFileGuardDeps) {
+    this.#deps = deps;
   }
 
   /** The log has written these records. That counts only while no file is lost. */
   onWritten(upTo: number): void {
     this.#writtenUpTo = upTo;
-    if (this.#loss === null) this.#note(this.#parts.storage.files.missed());
-    if (this.#loss === null) this.#parts.onDurable(upTo);
+    if (this.#loss === null) this.#note(this.#deps.storage.files.missed());
+    if (this.#loss === null) this.#deps.onDurable(upTo);
   }
 
   /** How long acknowledgements have been held back; 0 if they are not. */
@@ -74,7 +74,7 @@ export class DataFileGuard {
   }
 
   async #poll(): Promise<boolean> {
-    const { alarms, onDurable } = this.#parts;
+    const { alarms, onDurable } = this.#deps;
     // Errors are ignored: if the disk cannot even be queried, the log's next write fails.
     if (this.#loss === null) this.#note(await this.#lost().catch(() => []));
     if (this.#loss === null) return false;
@@ -100,14 +100,14 @@ export class DataFileGuard {
   /** Some losses are detected only once, so a loss of log or snapshot is remembered until it is repaired. */
   #note(lost: readonly LostFile[]): void {
     if (lost.length === 0 || this.#loss?.isOfState) return;
-    const { dataDir, storage } = this.#parts;
+    const { dataDir, storage } = this.#deps;
     const isOfState = lost.some(({ path }) => !storage.files.isSmall(path));
     this.#loss = { sinceMs: this.#loss?.sinceMs ?? performance.now(), what: lossText(dataDir, lost), isOfState };
     this.#alarm(`it is writing ${isOfState ? 'its state' : 'them'} again`);
   }
 
   async #rewrite(): Promise<void> {
-    await this.#parts.storage.files.rewriteSmallFiles();
+    await this.#deps.storage.files.rewriteSmallFiles();
     if (this.#loss?.isOfState) await this.#rewriteState();
     const lost = await this.#lost();
     this.#note(lost);
@@ -115,7 +115,7 @@ export class DataFileGuard {
   }
 
   async #rewriteState(): Promise<void> {
-    const { storage, snapshots, state, acceptedAbove } = this.#parts;
+    const { storage, snapshots, state, acceptedAbove } = this.#deps;
     let start = { slot: 0, segment: 0 };
     // The new log must hold everything above the snapshot, so both begin in one event loop iteration.
     await snapshots.takeNow(state, (slot) => {
@@ -129,13 +129,13 @@ export class DataFileGuard {
   }
 
   #lost(): Promise<LostFile[]> {
-    const { storage, snapshots } = this.#parts;
+    const { storage, snapshots } = this.#deps;
     return storage.files.lost(() => snapshots.newestFile);
   }
 
   #alarm(doing: string): void {
     const text = `${this.#loss?.what}: this node votes for nothing, and ${doing}`;
-    this.#parts.alarms.raise({ kind: 'filesLost', text });
+    this.#deps.alarms.raise({ kind: 'filesLost', text });
   }
 }
 

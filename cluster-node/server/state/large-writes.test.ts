@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { LargeWrites } from './large-writes.ts';
+import { LargeWriteMarker } from './large-writes.ts';
 
 const logger = { warn: () => undefined };
 
@@ -11,7 +11,7 @@ test('a large write is remembered by a start that no longer executes it', async 
   onTestFinished(() => rmSync(dir, { recursive: true }));
   const seen: boolean[] = [];
   for (const hasExecutedLarge of [false, false, true, false]) {
-    const run = new LargeWrites(dir, logger);
+    const run = new LargeWriteMarker(dir, logger);
     run.poll({ hasExecutedLarge });
     seen.push(run.wereMade);
     await run.close();

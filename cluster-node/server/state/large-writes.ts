@@ -7,14 +7,14 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import { rawCodec, StateFile } from '../../storage/state-file.ts';
-import { LARGE_WRITES_FILE } from '../../storage/notes.ts';
+import { LARGE_WRITE_MARKER_FILE } from '../../storage/notes.ts';
 
-export class LargeWrites {
+export class LargeWriteMarker {
   readonly #file: StateFile<Buffer>;
   #wereMade: boolean;
 
   constructor(dataDir: string, logger: Pick<Logger, 'warn'>) {
-    this.#file = new StateFile(join(dataDir, LARGE_WRITES_FILE), rawCodec, logger);
+    this.#file = new StateFile(join(dataDir, LARGE_WRITE_MARKER_FILE), rawCodec, logger);
     this.#wereMade = this.#file.readSync() !== null;
   }
 

@@ -1,17 +1,22 @@
 /** Runs the checks that startup deferred until the node serves: the sealed segments, and the snapshot's SHA-256. */
 import type { Logger } from 'pino';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
-import { DataDamagedError, isNotFoundError, isOutOfDescriptors, SnapshotDigestError } from '../../storage/errors.ts';
+import {
+  DataDamagedError,
+  isNotFoundError,
+  isOutOfDescriptorsError,
+  SnapshotDigestError,
+} from '../../storage/errors.ts';
 import type { SnapshotStore } from '../../storage/snapshot-store.ts';
-import type { Storage } from '../../storage/storage.ts';
-import type { EventLog } from '../events/event-log.ts';
+import type { NodeStorage } from '../../storage/storage.ts';
+import type { NodeEventLog } from '../events/event-log.ts';
 import type { SnapshotManager } from './snapshots.ts';
 
-export interface DeferredLogCheckParts {
-  readonly storage: Pick<Storage, 'sealed' | 'trimBelow'>;
+export interface DeferredLogCheckDeps {
+  readonly storage: Pick<NodeStorage, 'sealed' | 'trimBelow'>;
   readonly store: Pick<SnapshotStore, 'checkAgain'>;
   readonly snapshots: Pick<SnapshotManager, 'renew'>;
-  readonly eventLog: Pick<EventLog, 'onDamages'>;
+  readonly eventLog: Pick<NodeEventLog, 'onDamages'>;
   readonly logger: Pick<Logger, 'error'>;
   /** Awaited before each attempt to read the snapshot. */
   readonly pause: () => Promise<void>;
@@ -19,10 +24,10 @@ export interface DeferredLogCheckParts {
 }
 
 /** `snapshotSlot`: the snapshot that the state was built from. Throws LogClosedError, or the system's error. */
-export async function runDeferredLogCheck(snapshotSlot: Slot, parts: DeferredLogCheckParts): Promise<void> {
-  const { storage, snapshots, eventLog, logger } = parts;
-  const snapshot = await checkSnapshot(snapshotSlot, parts);
-  if (snapshot instanceof SnapshotDigestError) return parts.onStateDiverged(snapshot.message, snapshotSlot - 1);
+export async function runDeferredLogCheck(snapshotSlot: Slot, deps: DeferredLogCheckDeps): Promise<void> {
+  const { storage, snapshots, eventLog, logger } = deps;
+  const snapshot = await checkSnapshot(snapshotSlot, deps);
+  if (snapshot instanceof SnapshotDigestError) return deps.onStateDiverged(snapshot.message, snapshotSlot - 1);
   await storage.sealed.run();
   const { damages } = storage.sealed;
   eventLog.onDamages(damages, false);
@@ -37,14 +42,14 @@ export async function runDeferredLogCheck(snapshotSlot: Slot, parts: DeferredLog
 }
 
 /** null: later snapshots have replaced it. */
-async function checkSnapshot(slot: Slot, { store, pause }: DeferredLogCheckParts) {
+async function checkSnapshot(slot: Slot, { store, pause }: DeferredLogCheckDeps) {
   for (;;) {
     await pause();
     try {
       return await store.checkAgain(slot);
     } catch (error) {
       if (isNotFoundError(error)) return null;
-      if (!isOutOfDescriptors(error)) throw error;
+      if (!isOutOfDescriptorsError(error)) throw error;
     }
   }
 }

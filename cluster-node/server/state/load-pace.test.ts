@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { defaultSnapshotRule, SnapshotSchedule } from '../../kv/snapshot-schedule.ts';
-import { LoadThrottle } from './load-pace.ts';
+import { SnapshotThrottle } from './load-pace.ts';
 
 const STEP_MS = 10;
 const DISK_BYTES_PER_STEP = 640_000;
@@ -11,7 +11,7 @@ function write({ megabytes = 250, putsPerSecond = 4500, valueBytes = 300, loadMs
   const machine = { appliedUpTo: 0, appliedBytes: 0 };
   const schedule = new SnapshotSchedule(defaultSnapshotRule);
   schedule.restore({ lastDueSlot: 0, bytesThen: totalBytes, bytesSince: 0 });
-  const pace = new LoadThrottle(machine, totalBytes, 0);
+  const pace = new SnapshotThrottle(machine, totalBytes, 0);
   const windows: number[] = [];
   let due = 0;
   for (let nowMs = 0, written = 0; written < totalBytes; nowMs += STEP_MS) {

@@ -17,7 +17,7 @@ const WAIT_MS = 20;
 
 type AppliedLog = Pick<KeyValueMachine, 'appliedUpTo' | 'appliedBytes'>;
 
-export class LoadThrottle {
+export class SnapshotThrottle {
   readonly #machine: AppliedLog;
   readonly #totalBytes: number;
   #last: AppliedLog & { readonly atMs: number };
@@ -59,11 +59,11 @@ export class LoadThrottle {
   }
 }
 
-export async function* throttledByLoad(
+export async function* throttleSnapshotChunks(
   chunks: Iterable<Uint8Array>,
   { machine, totalBytes, mayWait }: { machine: AppliedLog; totalBytes: number; mayWait: () => boolean },
 ): AsyncGenerator<Uint8Array, void, void> {
-  const pace = new LoadThrottle(machine, totalBytes, performance.now());
+  const pace = new SnapshotThrottle(machine, totalBytes, performance.now());
   let writtenBytes = 0;
   for (const chunk of chunks) {
     yield chunk;

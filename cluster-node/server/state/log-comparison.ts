@@ -18,7 +18,7 @@ import type { LogChecksumReport } from '../../shared/contract/cluster/log-report
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import { REPEAT_MS } from '../process/periodic-work.ts';
 import type { LogChecksums } from './checksums.ts';
-import { ComparedPeer } from './compared-peer.ts';
+import { PeerLogComparison } from './compared-peer.ts';
 
 /**
  * - `agreed`: enough nodes have the log that this one had when it started or last got a new leader.
@@ -32,7 +32,7 @@ export type LogAgreement = 'agreed' | 'unconfirmed' | 'inDoubt' | 'split' | 'odd
 const DOUBT_MS = 3000;
 const FORGET_STRANGER_MS = 60_000;
 
-export interface LogComparisonParts {
+export interface LogComparisonDeps {
   readonly self: MemberSlot;
   readonly checksums: Pick<LogChecksums, 'at' | 'lastSlot'>;
   readonly configuration: () => Configuration;
@@ -60,8 +60,8 @@ export class LogComparison {
   oddAt: Slot | null;
   /** This node's checksum differs from a peer's and no majority agrees with it, so it neither votes nor learns. */
   isApart: boolean;
-  readonly #parts: LogComparisonParts;
-  readonly #peers = new Map<MemberSlot, ComparedPeer>();
+  readonly #deps: LogComparisonDeps;
+  readonly #peers = new Map<MemberSlot, PeerLogComparison>();
   #ballot: Ballot = 0;
   /** The slot that others must confirm; null: they have. */
   #unconfirmed: Slot | null;
@@ -71,12 +71,12 @@ export class LogComparison {
   #nowMs = 0;
   #dueAtMs = 0;
 
-  constructor(parts: LogComparisonParts) {
-    this.#parts = parts;
-    this.oddAt = parts.oddAt;
-    this.isApart = parts.oddAt !== null;
-    this.#unconfirmed = parts.checksums.lastSlot;
-    this.standing = parts.oddAt === null ? 'unconfirmed' : 'odd';
+  constructor(deps: LogComparisonDeps) {
+    this.#deps = deps;
+    this.oddAt = deps.oddAt;
+    this.isApart = deps.oddAt !== null;
+    this.#unconfirmed = deps.checksums.lastSlot;
+    this.standing = deps.oddAt === null ? 'unconfirmed' : 'odd';
   }
 
   differsFrom(member: MemberSlot): boolean {
@@ -93,7 +93,7 @@ export class LogComparison {
 
   /** A connection in either direction was made. A node of an earlier release sends no reports. */
   onConnected(member: MemberSlot, { isEarlier }: { readonly isEarlier: boolean }): void {
-    const peer = this.#peers.get(member) ?? new ComparedPeer(member, this.#nowMs);
+    const peer = this.#peers.get(member) ?? new PeerLogComparison(member, this.#nowMs);
     this.#peers.set(member, peer);
     peer.onConnected(isEarlier, this.#nowMs);
     this.#judge();
@@ -123,7 +123,7 @@ export class LogComparison {
    * Whether the peer's log follows the leader's. It may match all of this node's log and still diverge from the
    * leader's later.
    */
-  #isOnLeadersSide(peer: ComparedPeer): boolean {
+  #isOnLeadersSide(peer: PeerLogComparison): boolean {
     const ballot = this.#ballot;
     return ballot === 0 || peer.isEarlier || peer.member === ballotMemberSlot(ballot) || peer.servesUnder(ballot);
   }
@@ -131,7 +131,7 @@ export class LogComparison {
   onReport(from: MemberSlot, report: LogChecksumReport): void {
     const peer = this.#peers.get(from);
     if (peer === undefined) return;
-    peer.onReport(report, this.#parts.checksums);
+    peer.onReport(report, this.#deps.checksums);
     if (report.outvotes && peer.differsAt !== null) this.oddAt ??= peer.differsAt;
     this.#judge();
     if (report.asks) this.#report(peer, false);
@@ -139,21 +139,21 @@ export class LogComparison {
 
   /** Nodes of earlier releases report only the hash of the key changes, at every 1,024th slot. */
   onChangesHash(from: MemberSlot, slot: Slot, hash: number): void {
-    this.#peers.get(from)?.onChangesHash({ slot, checksum: hash }, this.#parts.checksums);
+    this.#peers.get(from)?.onChangesHash({ slot, checksum: hash }, this.#deps.checksums);
     this.#judge();
   }
 
   /** The core has refused to learn a slot from this peer. This node continues without the peer, if the others agree. */
   onContradicted(from: MemberSlot, slot: Slot): void {
     const peer = this.#peers.get(from);
-    if (peer !== undefined && slot > this.#parts.checksums.lastSlot) peer.contradictsAt = slot;
+    if (peer !== undefined && slot > this.#deps.checksums.lastSlot) peer.contradictsAt = slot;
     this.#judge();
   }
 
   /** Call this after each slot. */
   onApplied(slot: Slot): void {
     if (slot < this.#awaited) return;
-    const reached = [...this.#peers.values()].filter((peer) => peer.catchUp(this.#parts.checksums));
+    const reached = [...this.#peers.values()].filter((peer) => peer.catchUp(this.#deps.checksums));
     this.#judge();
     for (const peer of reached) this.#report(peer, !peer.isCompared);
   }
@@ -167,14 +167,14 @@ export class LogComparison {
 
   /** The node is `unconfirmed` until others agree with all that it has applied by now. */
   confirmAgain(): void {
-    this.#unconfirmed = this.#parts.checksums.lastSlot;
+    this.#unconfirmed = this.#deps.checksums.lastSlot;
     this.#judge();
     if (this.#unconfirmed !== null) for (const peer of this.#peers.values()) this.#report(peer, true);
   }
 
   /** Call this first, and then often; `nowMs` is monotonic. */
   tick(nowMs: number): void {
-    const { heartbeatMs, electionTimeoutMs, configuration } = this.#parts;
+    const { heartbeatMs, electionTimeoutMs, configuration } = this.#deps;
     if (nowMs < this.#dueAtMs) return;
     // If this node itself was stalled, the others were not silent. An idle node ticks every second heartbeat.
     const wasStalled = nowMs - this.#dueAtMs > 2 * heartbeatMs;
@@ -197,10 +197,10 @@ export class LogComparison {
     }
   }
 
-  #report(peer: ComparedPeer, asks: boolean): void {
+  #report(peer: PeerLogComparison, asks: boolean): void {
     peer.reportedAtMs = this.#nowMs;
     if (peer.isEarlier) return;
-    const { checksums, send } = this.#parts;
+    const { checksums, send } = this.#deps;
     const slot = checksums.lastSlot;
     const theirs = peer.report?.slot ?? Number.POSITIVE_INFINITY;
     send(peer.member, {
@@ -233,7 +233,7 @@ export class LogComparison {
     if (standing === this.standing && JSON.stringify(differences) === JSON.stringify(this.differences)) return;
     this.standing = standing;
     this.differences = differences;
-    this.#parts.onChange();
+    this.#deps.onChange();
     for (const peer of peers) this.#report(peer, standing === 'inDoubt');
   }
 
@@ -244,14 +244,14 @@ export class LogComparison {
   }
 
   #hasMajorityAt(slot: Slot): boolean {
-    const voters = votersOf(this.#parts.configuration());
+    const voters = votersOf(this.#deps.configuration());
     return this.#count(voters, (peer) => peer.agreesAt(slot)) >= majorityOf(voters.length);
   }
 
   /** Requires no more nodes than a write does, so that the comparison does not reduce availability. */
   #isConfirmedAt(slot: Slot): boolean {
     if (slot === 0) return true;
-    const configuration = this.#parts.configuration();
+    const configuration = this.#deps.configuration();
     const voters = votersOf(configuration);
     const needed = Math.min(majorityOf(voters.length), quorumSizesOf(configuration).phase2);
     if (this.#count(voters, (peer) => peer.agreesAt(slot)) >= needed) return true;
@@ -262,10 +262,10 @@ export class LogComparison {
   }
 
   /** This node counts too, if it votes. */
-  #count(voters: readonly MemberSlot[], agrees: (peer: ComparedPeer) => boolean): number {
+  #count(voters: readonly MemberSlot[], agrees: (peer: PeerLogComparison) => boolean): number {
     return voters.filter((member) => {
       const peer = this.#peers.get(member);
-      return member === this.#parts.self || (peer !== undefined && agrees(peer));
+      return member === this.#deps.self || (peer !== undefined && agrees(peer));
     }).length;
   }
 }

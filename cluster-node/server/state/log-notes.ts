@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import { rawCodec, type StateCodec, StateFile } from '../../storage/state-file.ts';
-import { CHECKSUMS_FILE, DIVERGED_PEERS_FILE, DIVERGED_SLOT_FILE } from '../../storage/notes.ts';
+import { rawCodec, type StateFileCodec, StateFile } from '../../storage/state-file.ts';
+import { LOG_CHECKSUMS_FILE, DIVERGED_PEERS_FILE, DIVERGED_SLOT_FILE } from '../../storage/notes.ts';
 
-const slotCodec: StateCodec<Slot> = {
+const slotCodec: StateFileCodec<Slot> = {
   decode(bytes) {
     const slot = Number.parseInt(String(bytes), 10);
     return Number.isSafeInteger(slot) ? slot : null;
@@ -13,7 +13,7 @@ const slotCodec: StateCodec<Slot> = {
   encode: (slot) => `${slot}\n`,
 };
 
-const differingCodec: StateCodec<ReadonlyMap<MemberSlot, Slot>> = {
+const differingCodec: StateFileCodec<ReadonlyMap<MemberSlot, Slot>> = {
   decode: (bytes) =>
     new Map([...String(bytes).matchAll(/^(\d+) (\d+)$/gm)].map(([, member, slot]) => [Number(member), Number(slot)])),
   encode: (differing) => [...differing].map(([member, slot]) => `${member} ${slot}\n`).join(''),
@@ -28,7 +28,7 @@ export class LogComparisonFiles {
   constructor(dataDir: string, logger: Pick<Logger, 'warn'>) {
     this.#oddAt = new StateFile(join(dataDir, DIVERGED_SLOT_FILE), slotCodec, logger);
     this.#differing = new StateFile(join(dataDir, DIVERGED_PEERS_FILE), differingCodec, logger);
-    this.#checksums = new StateFile(join(dataDir, CHECKSUMS_FILE), rawCodec, logger);
+    this.#checksums = new StateFile(join(dataDir, LOG_CHECKSUMS_FILE), rawCodec, logger);
   }
 
   /** The slot at which this node was found to differ from the majority, or null. */

@@ -2,10 +2,10 @@
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { SnapshotRule } from '../../kv/snapshot-schedule.ts';
 import { productionLogSizes } from '../../storage/sizes.ts';
-import type { Storage } from '../../storage/storage.ts';
-import { retainedSlots } from './retained-slots.ts';
+import type { NodeStorage } from '../../storage/storage.ts';
+import { logSlotsToRetain } from './retained-slots.ts';
 
-type Log = Pick<Storage, 'firstSlot' | 'baseSlot' | 'bytesBetween' | 'trimBelow'>;
+type Log = Pick<NodeStorage, 'firstSlot' | 'baseSlot' | 'bytesBetween' | 'trimBelow'>;
 
 export class LogTrimmer {
   readonly #log: Log;
@@ -42,7 +42,7 @@ export class LogTrimmer {
 
   #keptFrom(): Slot {
     const [log, snapshotSlot] = [this.#log, this.#snapshotSlot];
-    const forPeers = snapshotSlot + 1 - retainedSlots(log, snapshotSlot, this.#rule);
+    const forPeers = snapshotSlot + 1 - logSlotsToRetain(log, snapshotSlot, this.#rule);
     if (this.#retention === null) return forPeers;
     let [low, high] = [Math.max(this.#retention.fromSlot, log.firstSlot), forPeers];
     while (low < high) {

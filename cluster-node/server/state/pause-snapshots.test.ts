@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { IdleSnapshots } from './pause-snapshots.ts';
+import { IdleSnapshotTrigger } from './pause-snapshots.ts';
 
 test.for([
   { about: 'a pause after a burst', slots: [0, 3000, 3000, 3000, 3000], fileMb: 0, due: [3] },
@@ -10,7 +10,7 @@ test.for([
   { about: 'a small compaction', slots: [0, 1, 1, 1], fileMb: 600, compactedMb: 100, due: [] },
   { about: 'a start', slots: [3000, 3000, 3000, 3000], fileMb: 0, due: [] },
 ])('after $about, a snapshot is due at the looks $due', ({ slots, fileMb, compactedMb = 0, due }) => {
-  const pauses = new IdleSnapshots({ bytesBetween: (from, to) => (to - from) * 10_000 });
+  const pauses = new IdleSnapshotTrigger({ bytesBetween: (from, to) => (to - from) * 10_000 });
   const newest = { slot: 0, fileBytes: fileMb * 1e6, compactedBytes: compactedMb * 1e6 };
   expect(slots.flatMap((slot, at) => (pauses.isDue(slot, newest, at * 300) ? at : []))).toEqual(due);
 });

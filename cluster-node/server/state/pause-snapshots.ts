@@ -3,8 +3,8 @@
  * the same pause, so they stand at the same slot and compare these snapshots like the others.
  */
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { Storage } from '../../storage/storage.ts';
-import { logCostBytes } from './snapshot-offers.ts';
+import type { NodeStorage } from '../../storage/storage.ts';
+import { logCatchUpCostBytes } from './snapshot-offers.ts';
 import type { SnapshotManager } from './snapshots.ts';
 import type { StateManager } from './state-manager.ts';
 
@@ -19,12 +19,12 @@ interface NewestSnapshot {
   readonly compactedBytes: number;
 }
 
-export class IdleSnapshots {
-  readonly #log: Pick<Storage, 'bytesBetween'>;
+export class IdleSnapshotTrigger {
+  readonly #log: Pick<NodeStorage, 'bytesBetween'>;
   #slot: Slot | null = null;
   #dueAtMs = Number.POSITIVE_INFINITY;
 
-  constructor(log: Pick<Storage, 'bytesBetween'>) {
+  constructor(log: Pick<NodeStorage, 'bytesBetween'>) {
     this.#log = log;
   }
 
@@ -45,7 +45,7 @@ export class IdleSnapshots {
     if (nowMs < this.#dueAtMs) return false;
     this.#dueAtMs = Number.POSITIVE_INFINITY;
     const { slot: covered, fileBytes, compactedBytes } = newest;
-    const cost = compactedBytes + logCostBytes(slot - covered, this.#log.bytesBetween(covered + 1, slot));
+    const cost = compactedBytes + logCatchUpCostBytes(slot - covered, this.#log.bytesBetween(covered + 1, slot));
     return cost >= Math.max(WORTH.bytes, fileBytes * WORTH.ofSnapshot);
   }
 }

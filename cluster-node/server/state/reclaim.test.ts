@@ -3,7 +3,7 @@ import { PutRequest } from '../../shared/contract/etcd/rpc.ts';
 import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { MemoryMonitor } from '../telemetry/memory-monitor.ts';
-import { reclaimAtStart, reclaimOnTick } from './reclaim.ts';
+import { reclaimMemoryAtStart, reclaimMemoryOnTick } from './reclaim.ts';
 
 const MIB = 2 ** 20;
 
@@ -28,7 +28,7 @@ test.for([true, false])(
   'a node starts above its quota only without a compaction (compacted: %s)',
   async (isCompacted) => {
     const { machine, memory, alarms } = replayed({ isCompacted });
-    await reclaimAtStart(machine, memory, 0);
+    await reclaimMemoryAtStart(machine, memory, 0);
     memory.poll(machine.held, 0);
     expect(alarms).toEqual(isCompacted ? [] : [true]);
   },
@@ -36,13 +36,13 @@ test.for([true, false])(
 
 test('a node that catches up on a compaction frees memory faster before it raises the alarm', () => {
   const { machine, memory, alarms } = replayed();
-  reclaimOnTick(machine, memory, 0, 4);
+  reclaimMemoryOnTick(machine, memory, 0, 4);
   expect(alarms).toEqual([]);
 });
 
 test('well below the quota, the start is not delayed and ticks stay short', async () => {
   const { machine, memory } = replayed({ quotaBytes: 64 * MIB });
-  await reclaimAtStart(machine, memory, 0);
-  expect(reclaimOnTick(machine, memory, 0, 4)).toBe(true);
+  await reclaimMemoryAtStart(machine, memory, 0);
+  expect(reclaimMemoryOnTick(machine, memory, 0, 4)).toBe(true);
   expect(machine.held.versions).toBeGreaterThan(2600);
 });

@@ -18,12 +18,21 @@ export function isNearQuota(machine: KeyValueMachine, memory: MemoryMonitor, now
 }
 
 /** Call this before the node serves clients. It does not delay a node that is well below its quota. */
-export async function reclaimAtStart(machine: KeyValueMachine, memory: MemoryMonitor, nowMs: number): Promise<void> {
+export async function reclaimMemoryAtStart(
+  machine: KeyValueMachine,
+  memory: MemoryMonitor,
+  nowMs: number,
+): Promise<void> {
   while (isNearQuota(machine, memory, nowMs) && machine.sweep(VERSIONS_PER_SLICE)) await nextTurn();
 }
 
 /** Does the work of one tick, then checks the quota. Returns true while there is more to free. */
-export function reclaimOnTick(machine: KeyValueMachine, memory: MemoryMonitor, nowMs: number, tickMs: number): boolean {
+export function reclaimMemoryOnTick(
+  machine: KeyValueMachine,
+  memory: MemoryMonitor,
+  nowMs: number,
+  tickMs: number,
+): boolean {
   const isUrgent = memory.isShort || memory.usedRatio(machine.held, nowMs) > 1;
   const hasMore = machine.sweep(tickMs * (isUrgent ? URGENT_VERSIONS_PER_MS : VERSIONS_PER_MS));
   memory.poll(machine.held, nowMs);

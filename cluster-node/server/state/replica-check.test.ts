@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest';
 import { type Configuration, firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import type { LogChecksumReport } from '../../shared/contract/cluster/log-report.ts';
 import { runningChecksum } from '../../kv/running-checksum.ts';
-import type { DigestFrame } from '../peer/codec.ts';
-import { Alarms } from '../events/alarms.ts';
+import type { StateDigestFrame } from '../peer/codec.ts';
+import { AlarmRegistry } from '../events/alarms.ts';
 import { NodeMembership } from '../members/membership.ts';
 import { LogChecksums } from './checksums.ts';
-import { ReplicaCheck } from './replica-check.ts';
+import { DivergenceMonitor } from './replica-check.ts';
 import { StateAudit } from './state-audit.ts';
 
 const checksumAt = (slot: number) => runningChecksum(slot, 0);
@@ -39,9 +39,9 @@ function nodeAt(
 ) {
   const checksums = new LogChecksums(2048);
   for (let at = 0; at <= slot; at++) checksums.note(at, checksumAt(at));
-  const alarms = new Alarms({ record: () => undefined });
-  const seen = { digests: [] as DigestFrame[], rebuilds: 0, oddAt, differing };
-  const check = new ReplicaCheck({
+  const alarms = new AlarmRegistry({ record: () => undefined });
+  const seen = { digests: [] as StateDigestFrame[], rebuilds: 0, oddAt, differing };
+  const check = new DivergenceMonitor({
     self: 1,
     heartbeatMs: 50,
     electionTimeoutMs: 300,
@@ -66,7 +66,7 @@ function nodeAt(
     const rest = { echo: null, asks: false, servesUnder: null, isOdd: false, outvotes: false };
     check.onReport(from, { slot: at, checksum: checksumAt(at), ...rest, ...more });
   };
-  const digest = (from: number, of: DigestFrame['of'], at: number, text: string) =>
+  const digest = (from: number, of: StateDigestFrame['of'], at: number, text: string) =>
     check.onDigest(from, { kind: 'stateDigest', of, slot: at, digest: text });
   return { check, logs: check.logs, seen, hear, digest, alarms: () => alarms.list().map(({ kind }) => kind) };
 }

@@ -7,28 +7,28 @@ import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { LogChecksumReport } from '../../shared/contract/cluster/log-report.ts';
 import { changesHashIn } from '../../kv/running-checksum.ts';
 import { HASH_CHECK_SLOT_INTERVAL } from '../../kv/snapshot-schedule.ts';
-import type { DigestFrame } from '../peer/codec.ts';
+import type { StateDigestFrame } from '../peer/codec.ts';
 import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
-import type { Alarms } from '../events/alarms.ts';
+import type { AlarmRegistry } from '../events/alarms.ts';
 import type { NodeMembership } from '../members/membership.ts';
 import type { LogChecksums } from './checksums.ts';
 import { peerDivergenceAlarm, localDivergenceAlarm } from './log-alarms.ts';
-import { type LogComparisonParts, LogComparison } from './log-comparison.ts';
+import { type LogComparisonDeps, LogComparison } from './log-comparison.ts';
 import type { LogComparisonFiles } from './log-notes.ts';
-import { type AuditFinding, findingText, type StateAudit, type StateDigest } from './state-audit.ts';
+import { type StateAuditFinding, describeStateAuditFinding, type StateAudit, type StateDigest } from './state-audit.ts';
 
-export interface ReplicaCheckParts
-  extends Pick<LogComparisonParts, 'self' | 'heartbeatMs' | 'electionTimeoutMs' | 'oddAt'> {
+export interface DivergenceMonitorDeps
+  extends Pick<LogComparisonDeps, 'self' | 'heartbeatMs' | 'electionTimeoutMs' | 'oddAt'> {
   readonly membership: NodeMembership;
   readonly checksums: LogChecksums;
   readonly audit: StateAudit;
   readonly logNotes: Pick<LogComparisonFiles, 'saveOddAt' | 'saveDiffering' | 'saveChecksums'>;
   /** What an earlier run gave to `saveDiffering`. */
   readonly differing: ReadonlyMap<MemberSlot, Slot>;
-  readonly alarms: Alarms;
+  readonly alarms: AlarmRegistry;
   readonly links: () => {
     sendCall(to: MemberSlot, call: { readonly log: LogChecksumReport }): void;
-    sendDigest(to: MemberSlot, frame: DigestFrame): void;
+    sendDigest(to: MemberSlot, frame: StateDigestFrame): void;
   };
   /** `logs.standing` may have changed. */
   readonly onChange: () => void;
@@ -36,22 +36,22 @@ export interface ReplicaCheckParts
   readonly onDiverged: (text: string) => void;
 }
 
-export class ReplicaCheck {
+export class DivergenceMonitor {
   readonly logs: LogComparison;
-  readonly #parts: ReplicaCheckParts;
+  readonly #deps: DivergenceMonitorDeps;
   #savedOddAt: Slot | null;
   readonly #differing: Map<MemberSlot, Slot>;
   /** Why the state must be built again, once it is certain that the log is not to blame. */
   #diverged: string | null = null;
 
-  constructor(parts: ReplicaCheckParts) {
-    this.#parts = parts;
-    this.#savedOddAt = parts.oddAt;
-    this.#differing = new Map(parts.differing);
+  constructor(deps: DivergenceMonitorDeps) {
+    this.#deps = deps;
+    this.#savedOddAt = deps.oddAt;
+    this.#differing = new Map(deps.differing);
     this.logs = new LogComparison({
-      ...parts,
-      configuration: () => parts.membership.configuration,
-      send: (to, log) => parts.links().sendCall(to, { log }),
+      ...deps,
+      configuration: () => deps.membership.configuration,
+      send: (to, log) => deps.links().sendCall(to, { log }),
       onChange: () => this.#onChange(),
     });
   }
@@ -64,7 +64,7 @@ export class ReplicaCheck {
 
   /** Whether this member, which may be this node, is known to differ. */
   isOdd(member: MemberSlot): boolean {
-    const { self, audit, membership } = this.#parts;
+    const { self, audit, membership } = this.#deps;
     const alarm =
       member === self
         ? localDivergenceAlarm(this.logs, membership)
@@ -73,26 +73,26 @@ export class ReplicaCheck {
   }
 
   onApplied(slot: Slot, checksum: number): void {
-    this.#parts.checksums.note(slot, checksum);
+    this.#deps.checksums.note(slot, checksum);
     this.logs.onApplied(slot);
     if (slot % HASH_CHECK_SLOT_INTERVAL === 0)
-      for (const to of this.#parts.membership.slots) this.#tellChanges(to, slot);
+      for (const to of this.#deps.membership.slots) this.#tellChanges(to, slot);
   }
 
   /** A peer's snapshot has replaced the state. */
   onInstalled(slot: Slot, checksum: number): void {
-    this.#parts.checksums.note(slot, checksum);
+    this.#deps.checksums.note(slot, checksum);
     this.logs.onApplied(slot);
     this.logs.confirmAgain();
   }
 
   onSnapshotDue(): void {
-    this.#parts.logNotes.saveChecksums(this.#parts.checksums.encode());
+    this.#deps.logNotes.saveChecksums(this.#deps.checksums.encode());
   }
 
   /** A snapshot of this node's state: taken here, found at the start, or fetched from a peer. */
   onSnapshot({ slot, sha256: digest }: Pick<SnapshotInfo, 'slot' | 'sha256'>): void {
-    const { self, membership } = this.#parts;
+    const { self, membership } = this.#deps;
     for (const to of membership.slots) this.#tellContent(to, { slot, digest });
     this.#note(self, { slot, digest });
   }
@@ -100,7 +100,7 @@ export class ReplicaCheck {
   onConnected(member: MemberSlot, release: { readonly isEarlier: boolean }): void {
     this.logs.onConnected(member, release);
     if (!release.isEarlier) return;
-    const { checksums, audit } = this.#parts;
+    const { checksums, audit } = this.#deps;
     this.#tellChanges(member, checksums.lastSlot - (checksums.lastSlot % HASH_CHECK_SLOT_INTERVAL));
     this.#tellContent(member, audit.newest());
   }
@@ -110,10 +110,10 @@ export class ReplicaCheck {
     this.logs.onReport(from, report);
     this.#noteDiffering();
     // Wait until the logs are compared, because snapshots of different logs say nothing about memory faults.
-    if (!wasCompared && this.logs.isCompared(from)) this.#tellContent(from, this.#parts.audit.newest());
+    if (!wasCompared && this.logs.isCompared(from)) this.#tellContent(from, this.#deps.audit.newest());
   }
 
-  onDigest(from: MemberSlot, { of, slot, digest }: DigestFrame): void {
+  onDigest(from: MemberSlot, { of, slot, digest }: StateDigestFrame): void {
     if (of === 'changes') this.logs.onChangesHash(from, slot, Number.parseInt(digest, 16));
     else if (!this.logs.differsFrom(from)) this.#note(from, { slot, digest });
     this.#noteDiffering();
@@ -121,19 +121,19 @@ export class ReplicaCheck {
 
   /** Nodes of earlier releases compare the hash of the key changes; newer nodes ignore it. */
   #tellChanges(to: MemberSlot, slot: Slot): void {
-    const checksum = this.#parts.checksums.at(slot);
+    const checksum = this.#deps.checksums.at(slot);
     if (checksum === null || slot === 0) return;
     const digest = changesHashIn(checksum).toString(16).padStart(8, '0');
-    this.#parts.links().sendDigest(to, { kind: 'stateDigest', of: 'changes', slot, digest });
+    this.#deps.links().sendDigest(to, { kind: 'stateDigest', of: 'changes', slot, digest });
   }
 
   #tellContent(to: MemberSlot, content: StateDigest | null): void {
     if (content === null || this.logs.differsFrom(to)) return;
-    this.#parts.links().sendDigest(to, { kind: 'stateDigest', of: 'content', ...content });
+    this.#deps.links().sendDigest(to, { kind: 'stateDigest', of: 'content', ...content });
   }
 
   #onChange(): void {
-    const { membership, alarms, logNotes, onDiverged, onChange } = this.#parts;
+    const { membership, alarms, logNotes, onDiverged, onChange } = this.#deps;
     const { logs } = this;
     if (logs.oddAt !== this.#savedOddAt) logNotes.saveOddAt((this.#savedOddAt = logs.oddAt));
     this.#noteDiffering();
@@ -162,7 +162,7 @@ export class ReplicaCheck {
    */
   #noteDiffering(): void {
     const { logs } = this;
-    const { checksums, logNotes } = this.#parts;
+    const { checksums, logNotes } = this.#deps;
     const found = logs.differences.filter(
       ({ member, slot, isOdd }) =>
         !this.#differing.has(member) && (slot !== null || (!isOdd && logs.standing === 'split')),
@@ -174,13 +174,13 @@ export class ReplicaCheck {
   }
 
   #note(from: MemberSlot, digest: StateDigest): void {
-    const { audit, membership } = this.#parts;
+    const { audit, membership } = this.#deps;
     for (const finding of audit.note(from, digest, membership.voters)) this.#act(finding);
   }
 
-  #act(finding: AuditFinding): void {
-    const { alarms, membership } = this.#parts;
-    const text = findingText(finding, (member) => membership.nameOf(member));
+  #act(finding: StateAuditFinding): void {
+    const { alarms, membership } = this.#deps;
+    const text = describeStateAuditFinding(finding, (member) => membership.nameOf(member));
     switch (finding.kind) {
       case 'split':
         return alarms.raise({ kind: 'stateSplit', text });

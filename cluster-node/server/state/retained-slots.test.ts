@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { retainedSlots } from './retained-slots.ts';
+import { logSlotsToRetain } from './retained-slots.ts';
 
 test.for([
   { entryBytes: 4096, firstSlot: 1, kept: 8192 },
@@ -8,5 +8,5 @@ test.for([
   { entryBytes: 4096, firstSlot: 30_000, kept: 0 },
 ])('of entries of $entryBytes bytes from slot $firstSlot on, $kept are kept', ({ entryBytes, firstSlot, kept }) => {
   const bytesBetween = (from: number, to: number) => (from < firstSlot ? 0 : (to - from) * entryBytes);
-  expect(retainedSlots({ firstSlot, bytesBetween }, 20_000)).toBe(kept);
+  expect(logSlotsToRetain({ firstSlot, bytesBetween }, 20_000)).toBe(kept);
 });

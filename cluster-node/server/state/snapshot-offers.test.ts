@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { SnapshotOffers } from './snapshot-offers.ts';
+import { SnapshotOfferPolicy } from './snapshot-offers.ts';
 
 const MIB = 2 ** 20;
 const snapshot = { slot: 200_000, fileBytes: 40 * MIB };
@@ -11,11 +11,11 @@ test.for([
   { about: 'a short absence', fromSlot: 180_000, logBytes: 8 * MIB, isOffered: false },
   { about: 'slots after the snapshot', fromSlot: 200_001, logBytes: 100 * MIB, isOffered: false },
 ])('for $about, the snapshot is offered: $isOffered', ({ fromSlot, logBytes, isOffered }) => {
-  expect(new SnapshotOffers().offers({ to: 2, fromSlot, snapshot, logBytes })).toBe(isOffered);
+  expect(new SnapshotOfferPolicy().offers({ to: 2, fromSlot, snapshot, logBytes })).toBe(isOffered);
 });
 
 test('a member that asks again gets the log, until it has passed the snapshot', () => {
-  const offers = new SnapshotOffers();
+  const offers = new SnapshotOfferPolicy();
   const ask = (to: number, fromSlot: number, slot: number) =>
     offers.offers({ to, fromSlot, snapshot: { ...snapshot, slot }, logBytes: 0 });
   expect([ask(2, 1, 200_000), ask(2, 1, 200_000), ask(3, 1, 200_000)]).toEqual([true, false, true]);

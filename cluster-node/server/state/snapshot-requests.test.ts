@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest';
 import type { KeyValueMachine } from '../../kv/machine.ts';
-import type { CoreStatus } from '../../paxos/interface.ts';
-import { OWN_RELEASE } from '../../shared/contract/cluster/peer-release.ts';
+import type { PaxosCoreStatus } from '../../paxos/interface.ts';
+import { OWN_PEER_RELEASE } from '../../shared/contract/cluster/peer-release.ts';
 import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
-import { KnownDisks } from '../members/known-disks.ts';
-import { SnapshotRequests } from './snapshot-requests.ts';
+import { KnownPeerDisks } from '../members/known-disks.ts';
+import { CatchUpSnapshots } from './snapshot-requests.ts';
 
 const SLOT = 300_000;
 const WRITE_MS = 500;
 /** The number of records that the lagging member last reported. */
 const RECORDS = 1000;
 const usual = {
-  role: 'leader' as CoreStatus['role'],
+  role: 'leader' as PaxosCoreStatus['role'],
   isConfirmed: true,
   quorumConnected: true,
-  release: OWN_RELEASE,
+  release: OWN_PEER_RELEASE,
   voterSlot: SLOT - 100,
   sharedSlot: 200_000,
   fileBytes: 60e6,
@@ -39,7 +39,7 @@ function leader(changes: Partial<typeof usual> = {}) {
     serve: () => Promise.resolve(),
   };
   const peers = [{ member: 2, decidedUpTo: voterSlot, isDiskFull: false, heardMsAgo: 0, roundTripMs: 1 }];
-  const requests = new SnapshotRequests({
+  const requests = new CatchUpSnapshots({
     snapshots,
     state: {
       machine: { appliedUpTo: SLOT } as KeyValueMachine,
@@ -50,7 +50,7 @@ function leader(changes: Partial<typeof usual> = {}) {
     },
     storage: { firstSlot: 1, bytesBetween: (from, to) => (to > SLOT - 10 ? 0 : 400 * (to - from)) },
     membership: { voters: [1, 2, 3], nameOf: String },
-    disks: new KnownDisks('', new Map([[3, { incarnation: 'aaaa', syncedUpTo: RECORDS }]]), () => undefined),
+    disks: new KnownPeerDisks('', new Map([[3, { incarnation: 'aaaa', syncedUpTo: RECORDS }]]), () => undefined),
     links: {
       releaseOf: () => release,
       isConnected: () => true,

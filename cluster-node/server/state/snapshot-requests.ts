@@ -6,17 +6,17 @@
  * hash (snapshots.ts). If anything fails, the member gets the older snapshot and the log.
  */
 import type { Socket } from 'node:net';
-import type { CoreStatus } from '../../paxos/interface.ts';
+import type { PaxosCoreStatus } from '../../paxos/interface.ts';
 import type { MemberCall } from '../../shared/contract/calls/member-call.ts';
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import { supportsFeature, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
-import type { Storage } from '../../storage/storage.ts';
-import type { KnownDisks } from '../members/known-disks.ts';
+import type { NodeStorage } from '../../storage/storage.ts';
+import type { KnownPeerDisks } from '../members/known-disks.ts';
 import type { NodeMembership } from '../members/membership.ts';
-import type { StartPosition } from '../peer/snapshot-frames.ts';
+import type { StartupLogPosition } from '../peer/snapshot-frames.ts';
 import { CHECKSUM_SLOTS_KEPT } from './checksums.ts';
-import { FETCH_COST_BYTES, logCostBytes } from './snapshot-offers.ts';
+import { SNAPSHOT_FETCH_OVERHEAD_BYTES, logCatchUpCostBytes } from './snapshot-offers.ts';
 import type { SnapshotManager } from './snapshots.ts';
 import type { StateManager } from './state-manager.ts';
 
@@ -37,36 +37,36 @@ const CATCH_UP_GAP_MS = 10_000;
 /** A voter further behind would reach the slot too late. */
 const MAX_VOTER_LAG_SLOTS = 8192;
 
-export interface SnapshotRequestsParts {
+export interface CatchUpSnapshotsDeps {
   readonly snapshots: Pick<SnapshotManager, 'shared' | 'isAtRest' | 'isWriting' | 'grownBytes' | 'hurry' | 'serve'>;
   readonly state: Pick<StateManager, 'machine' | 'takeSnapshotAt'>;
-  readonly storage: Pick<Storage, 'firstSlot' | 'bytesBetween'>;
+  readonly storage: Pick<NodeStorage, 'firstSlot' | 'bytesBetween'>;
   readonly membership: Pick<NodeMembership, 'voters' | 'nameOf'>;
-  readonly disks: Pick<KnownDisks, 'hasLostRecords'>;
+  readonly disks: Pick<KnownPeerDisks, 'hasLostRecords'>;
   readonly links: {
     releaseOf(member: MemberSlot): PeerRelease | null;
     isConnected(member: MemberSlot): boolean;
     sendCall(to: MemberSlot, call: MemberCall): void;
   };
-  readonly status: () => Pick<CoreStatus, 'role' | 'believedLeader' | 'decidedUpTo' | 'peers' | 'quorumConnected'>;
+  readonly status: () => Pick<PaxosCoreStatus, 'role' | 'believedLeader' | 'decidedUpTo' | 'peers' | 'quorumConnected'>;
   /** Whether a quorum has confirmed this node's log. */
   readonly isConfirmed: () => boolean;
   readonly nowMs: () => number;
   readonly sleep: (ms: number) => Promise<unknown>;
 }
 
-export class SnapshotRequests {
-  readonly #parts: SnapshotRequestsParts;
+export class CatchUpSnapshots {
+  readonly #deps: CatchUpSnapshotsDeps;
   readonly #activeAtMs = new Map<MemberSlot, number>();
   #preparing: Promise<void> | null = null;
 
-  constructor(parts: SnapshotRequestsParts) {
-    this.#parts = parts;
+  constructor(deps: CatchUpSnapshotsDeps) {
+    this.#deps = deps;
   }
 
   /** The member needs everything from this slot on; 0: it has asked for a snapshot. */
   onLagging(member: MemberSlot, fromSlot: Slot): void {
-    const nowMs = this.#parts.nowMs();
+    const nowMs = this.#deps.nowMs();
     const isFirst = nowMs - (this.#activeAtMs.get(member) ?? Number.NEGATIVE_INFINITY) > CATCH_UP_GAP_MS;
     this.#activeAtMs.set(member, nowMs);
     if (!isFirst || this.#preparing !== null || !this.#isWorthwhile(fromSlot)) return;
@@ -77,7 +77,7 @@ export class SnapshotRequests {
 
   /** Answers a member's connection for a snapshot. */
   async serve(member: MemberSlot, socket: Socket): Promise<void> {
-    const { snapshots, membership, state, nowMs } = this.#parts;
+    const { snapshots, membership, state, nowMs } = this.#deps;
     let isTransfer = false;
     await snapshots.serve(membership.nameOf(member), socket, {
       shouldFetch: (position) => this.shouldFetch(member, position),
@@ -99,20 +99,20 @@ export class SnapshotRequests {
   }
 
   /** Whether a starting member should fetch a snapshot instead of rebuilding its own state. */
-  shouldFetch(member: MemberSlot, { decidedUpTo, foundUpTo }: StartPosition): boolean {
+  shouldFetch(member: MemberSlot, { decidedUpTo, foundUpTo }: StartupLogPosition): boolean {
     if (!this.#isLeading()) return false;
     // Installing a snapshot adds records to the log. At the member's next start, they could hide the lost ones.
-    if (this.#parts.disks.hasLostRecords(member, foundUpTo)) return false;
+    if (this.#deps.disks.hasLostRecords(member, foundUpTo)) return false;
     const fromSlot = decidedUpTo + 1;
     this.onLagging(member, fromSlot);
     // Logs are compared by the checksums of the last CHECKSUM_SLOTS_KEPT slots. Within that range the member must keep
     // its state, because the comparison may show that it holds the only copy of acknowledged writes.
-    if (this.#parts.state.machine.appliedUpTo - decidedUpTo <= CHECKSUM_SLOTS_KEPT) return false;
+    if (this.#deps.state.machine.appliedUpTo - decidedUpTo <= CHECKSUM_SLOTS_KEPT) return false;
     return (this.#preparing !== null && this.#isWorthwhile(fromSlot)) || this.#sharedCost() < this.#logCost(fromSlot);
   }
 
   async #prepare(member: MemberSlot, fromSlot: Slot): Promise<void> {
-    const { snapshots, state, links, membership, status, nowMs } = this.#parts;
+    const { snapshots, state, links, membership, status, nowMs } = this.#deps;
     const deadlineMs = nowMs() + MAX_WAIT_MS;
     const isReported = this.#reportToLeader(member, fromSlot);
     // A snapshot that is being written may be recent enough.
@@ -133,14 +133,14 @@ export class SnapshotRequests {
 
   /** Returns false if this node leads, or knows no leader that takes requests. */
   #reportToLeader(member: MemberSlot, fromSlot: Slot): boolean {
-    const { role, believedLeader } = this.#parts.status();
+    const { role, believedLeader } = this.#deps.status();
     if (role === 'leader' || believedLeader === 0 || !this.#takesRequests(believedLeader)) return false;
-    this.#parts.links.sendCall(believedLeader, { lagging: member, fromSlot });
+    this.#deps.links.sendCall(believedLeader, { lagging: member, fromSlot });
     return true;
   }
 
   async #followLeader(fromSlot: Slot, deadlineMs: number): Promise<void> {
-    const { snapshots, nowMs } = this.#parts;
+    const { snapshots, nowMs } = this.#deps;
     const within = (ms: number) => Math.min(deadlineMs, nowMs() + ms);
     const startedMs = nowMs();
     await this.#until(() => snapshots.isWriting || !this.#isWorthwhile(fromSlot), within(LEADER_ANSWER_MS));
@@ -149,12 +149,12 @@ export class SnapshotRequests {
   }
 
   #takesRequests(member: MemberSlot): boolean {
-    return supportsFeature(this.#parts.links.releaseOf(member), 'requestedSnapshots');
+    return supportsFeature(this.#deps.links.releaseOf(member), 'requestedSnapshots');
   }
 
   /** Calls `hurry` repeatedly, because a scheduled snapshot may follow the current one and would be paced again. */
   async #finishWriting(deadlineMs: number): Promise<void> {
-    const { snapshots, nowMs, sleep } = this.#parts;
+    const { snapshots, nowMs, sleep } = this.#deps;
     while (snapshots.isWriting && nowMs() < deadlineMs) {
       snapshots.hurry();
       await sleep(POLL_MS);
@@ -162,16 +162,16 @@ export class SnapshotRequests {
   }
 
   async #until(isDone: () => boolean, deadlineMs: number): Promise<void> {
-    while (!isDone() && this.#parts.nowMs() < deadlineMs) await this.#parts.sleep(POLL_MS);
+    while (!isDone() && this.#deps.nowMs() < deadlineMs) await this.#deps.sleep(POLL_MS);
   }
 
   #isLeading(): boolean {
-    const { role, quorumConnected } = this.#parts.status();
-    return role === 'leader' && quorumConnected && this.#parts.isConfirmed();
+    const { role, quorumConnected } = this.#deps.status();
+    return role === 'leader' && quorumConnected && this.#deps.isConfirmed();
   }
 
   #upToDateVoters(): MemberSlot[] {
-    const { membership, links, status } = this.#parts;
+    const { membership, links, status } = this.#deps;
     const { decidedUpTo, peers } = status();
     return peers
       .filter((peer) => !peer.isDiskFull && decidedUpTo - peer.decidedUpTo <= MAX_VOTER_LAG_SLOTS)
@@ -182,29 +182,29 @@ export class SnapshotRequests {
 
   /** Writing a snapshot takes about as long as fetching it. */
   #isWorthwhile(fromSlot: Slot): boolean {
-    const { snapshots, state } = this.#parts;
+    const { snapshots, state } = this.#deps;
     const bytes = (snapshots.shared?.fileBytes ?? 0) + snapshots.grownBytes(state.machine);
     return (
       bytes <= MAX_REQUESTED_SNAPSHOT_BYTES &&
-      2 * (bytes + FETCH_COST_BYTES) < Math.min(this.#logCost(fromSlot), this.#sharedCost())
+      2 * (bytes + SNAPSHOT_FETCH_OVERHEAD_BYTES) < Math.min(this.#logCost(fromSlot), this.#sharedCost())
     );
   }
 
   /** The cost of the shared snapshot and the log after it. */
   #sharedCost(): number {
-    const { shared } = this.#parts.snapshots;
+    const { shared } = this.#deps.snapshots;
     if (shared === null) return Number.POSITIVE_INFINITY;
-    return FETCH_COST_BYTES + shared.fileBytes + this.#logCost(shared.slot + 1);
+    return SNAPSHOT_FETCH_OVERHEAD_BYTES + shared.fileBytes + this.#logCost(shared.slot + 1);
   }
 
   #logCost(fromSlot: Slot): number {
-    const { storage, state } = this.#parts;
+    const { storage, state } = this.#deps;
     const { appliedUpTo } = state.machine;
     if (fromSlot < storage.firstSlot) return Number.POSITIVE_INFINITY;
     // The newest entries may not have reached this node's disk yet, and then the log reports no size.
     let [toSlot, logBytes] = [appliedUpTo, 0];
     for (let step = 1; logBytes === 0 && toSlot > fromSlot; toSlot -= step, step *= 2)
       logBytes = storage.bytesBetween(fromSlot, toSlot);
-    return logCostBytes(appliedUpTo + 1 - fromSlot, logBytes);
+    return logCatchUpCostBytes(appliedUpTo + 1 - fromSlot, logBytes);
   }
 }

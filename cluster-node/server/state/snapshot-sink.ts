@@ -1,16 +1,16 @@
 /** Where the bytes of a peer's snapshot go. */
 import type { NodeWorkProgress } from '../../shared/contract/common/node-work.ts';
 import type { SnapshotSink } from '../peer/snapshot-client.ts';
-import type { BuildFromSnapshot, BuiltSnapshot } from '../../storage/snapshot-file.ts';
+import type { BuildFromSnapshot, SnapshotBuildResult } from '../../storage/snapshot-file.ts';
 import type { IncomingSnapshot, OfferedSnapshot } from '../../storage/snapshot-incoming.ts';
 import type { SnapshotStore } from '../../storage/snapshot-store.ts';
-import { meterChunks, type WorkMeter } from '../telemetry/work-meter.ts';
+import { countChunkProgress, type WorkProgressMeter } from '../telemetry/work-meter.ts';
 
 interface SinkHooks<T> {
-  readonly work: WorkMeter;
+  readonly work: WorkProgressMeter;
   readonly onBegin: (offer: OfferedSnapshot, fromByte: number) => void;
   readonly build: BuildFromSnapshot<T>;
-  readonly onComplete: (snapshot: BuiltSnapshot<T>) => void;
+  readonly onComplete: (snapshot: SnapshotBuildResult<T>) => void;
 }
 
 /** Writes a peer's snapshot to a file that is kept when the transfer is interrupted, and builds the state meanwhile. */
@@ -19,7 +19,7 @@ export function snapshotSinkOf<T>(
   { work, onBegin, build, onComplete }: SinkHooks<T>,
 ): SnapshotSink {
   let incoming: IncomingSnapshot | null = null;
-  let building: Promise<BuiltSnapshot<T>> | null = null;
+  let building: Promise<SnapshotBuildResult<T>> | null = null;
   const fetched: NodeWorkProgress = { kind: 'fetch', done: 0, total: null };
   const loaded: NodeWorkProgress = { ...fetched, kind: 'load' };
   return {
@@ -28,7 +28,7 @@ export function snapshotSinkOf<T>(
       for (const one of [fetched, loaded]) Object.assign(one, { total: offer.fileBytes, slot: offer.slot });
       fetched.done = incoming.offset;
       work.current = fetched;
-      building = incoming.follow((stream, whole) => build(meterChunks(stream, loaded), whole));
+      building = incoming.follow((stream, whole) => build(countChunkProgress(stream, loaded), whole));
       onBegin(offer, incoming.offset);
       return incoming.offset;
     },

@@ -11,8 +11,8 @@ import { KeyValueMachine } from '../../kv/machine.ts';
 import { createHelloFrame } from '../peer/codec.ts';
 import { encodeSnapshotFrame, type SnapshotFrame } from '../peer/snapshot-frames.ts';
 import { openSnapshotStore, SnapshotStore } from '../../storage/snapshot-store.ts';
-import { Alarms } from '../events/alarms.ts';
-import { WorkMeter } from '../telemetry/work-meter.ts';
+import { AlarmRegistry } from '../events/alarms.ts';
+import { WorkProgressMeter } from '../telemetry/work-meter.ts';
 import { SnapshotManager } from './snapshots.ts';
 import { StateAudit } from './state-audit.ts';
 
@@ -27,7 +27,7 @@ async function openSnapshots() {
   const done: string[] = [];
   const snapshots = new SnapshotManager({
     grantors: { save: () => Promise.resolve(), load: () => Promise.resolve() },
-    work: new WorkMeter(),
+    work: new WorkProgressMeter(),
     store: await openSnapshotStore({ dataDir, clusterId }),
     hello: createHelloFrame(self, { clusterId, incarnation: 'first', log: { syncedUpTo: 0 } }),
     tls: { ca: '', cert: '', key: '' },
@@ -36,7 +36,7 @@ async function openSnapshots() {
     recorder: { event: () => undefined },
     peers: () => [],
     audit,
-    alarms: new Alarms({ record: () => undefined }),
+    alarms: new AlarmRegistry({ record: () => undefined }),
     waitForLog: () => Promise.resolve(),
     trim: (slot) => done.push(`trim ${slot}`),
   });

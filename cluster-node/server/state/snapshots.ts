@@ -18,21 +18,21 @@ import type { MachineSnapshot } from '../../kv/snapshot-view.ts';
 import type { HelloFrame } from '../peer/codec.ts';
 import type { PeerTls } from '../peer/identity.ts';
 import { peerAdvisesSnapshot, fetchSnapshot } from '../peer/snapshot-client.ts';
-import type { StartPosition } from '../peer/snapshot-frames.ts';
+import type { StartupLogPosition } from '../peer/snapshot-frames.ts';
 import { type SnapshotSource, serveSnapshot } from '../peer/snapshot-server.ts';
 import type { FlightRecorder } from '../../monitoring/recorder/recorder.ts';
-import { isNoSpace, SnapshotFailedError } from '../../storage/errors.ts';
+import { isNoSpaceError, SnapshotFailedError } from '../../storage/errors.ts';
 import type { WatchedFile } from '../../storage/file-monitor.ts';
 import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
 import type { SnapshotReader, SnapshotStore, SnapshotToWrite } from '../../storage/snapshot-store.ts';
-import type { Alarms } from '../events/alarms.ts';
-import { meterChunks, type WorkMeter } from '../telemetry/work-meter.ts';
+import type { AlarmRegistry } from '../events/alarms.ts';
+import { countChunkProgress, type WorkProgressMeter } from '../telemetry/work-meter.ts';
 import type { LeaseGrantorFile } from './grantor-file.ts';
-import { throttledByLoad } from './load-pace.ts';
+import { throttleSnapshotChunks } from './load-pace.ts';
 import { withPreallocatedSlabs } from './ready-slabs.ts';
 import { snapshotSinkOf } from './snapshot-sink.ts';
 import type { StateAudit } from './state-audit.ts';
-import type { WaitForLog } from './wait-for-log.ts';
+import type { DecidedSlotWaiter } from './wait-for-log.ts';
 
 const MAX_SERVED_TRANSFERS = 2;
 const RETRY_MS = 3000;
@@ -43,7 +43,7 @@ const ADVISER_POLL = { everyMs: 1000, timeoutMs: 2000 };
 /** When and whether a snapshot of about this size is written. */
 type Terms = (bytes: number) => Pick<SnapshotToWrite, 'afterBytes' | 'neededBytes'>;
 
-export interface InstalledState {
+export interface ReplicatedState {
   readonly machine: KeyValueMachine;
   readonly configuration: Configuration;
 }
@@ -83,10 +83,10 @@ interface SlotRange {
   readonly maxSlot: Slot | null;
 }
 
-export interface SnapshotManagerParts {
+export interface SnapshotManagerDeps {
   readonly store: SnapshotStore;
   readonly grantors: Pick<LeaseGrantorFile, 'save' | 'load'>;
-  readonly work: WorkMeter;
+  readonly work: WorkProgressMeter;
   readonly hello: HelloFrame;
   readonly tls: PeerTls;
   /** When restored machines take snapshots; undefined: the default rule. */
@@ -97,14 +97,14 @@ export interface SnapshotManagerParts {
   readonly peers: () => readonly MemberAddress[];
   /** Snapshots of disputed slots are not given to peers, and members whose state differs from the majority's are not asked. */
   readonly audit: Pick<StateAudit, 'isDisputed' | 'isOdd' | 'agreedContentUpTo'>;
-  readonly waitForLog: WaitForLog;
+  readonly waitForLog: DecidedSlotWaiter;
   /** The log may forget what is at or below this slot. */
   readonly trim: (slot: Slot) => void;
-  readonly alarms: Pick<Alarms, 'raise' | 'clear'>;
+  readonly alarms: Pick<AlarmRegistry, 'raise' | 'clear'>;
 }
 
 export class SnapshotManager {
-  readonly #parts: SnapshotManagerParts;
+  readonly #deps: SnapshotManagerDeps;
   readonly #stop = new AbortController();
   #taking: Promise<unknown> | null = null;
   /** The newest snapshot that became due while another was being written. */
@@ -112,7 +112,7 @@ export class SnapshotManager {
   /** The slot of the newest snapshot, not counting extra snapshots. The next snapshot trims the log up to here. */
   #trimSlot: Slot = 0;
   #retryAtMs = Number.POSITIVE_INFINITY;
-  #fetching: Promise<InstalledState | null> | null = null;
+  #fetching: Promise<ReplicatedState | null> | null = null;
   /** Calls of `takeNow` that wait. Their snapshots replace `#waiting`. */
   #hurried = 0;
   /** The last snapshot that was taken in a pause or on request, and the newest one before it. */
@@ -125,8 +125,8 @@ export class SnapshotManager {
   readonly #transfers = new Set<Socket>();
   #newest: SnapshotInfo | null = null;
 
-  constructor(parts: SnapshotManagerParts) {
-    this.#parts = parts;
+  constructor(deps: SnapshotManagerDeps) {
+    this.#deps = deps;
   }
 
   /** The newest undamaged snapshot; null: there is none, or none was read yet. */
@@ -168,12 +168,12 @@ export class SnapshotManager {
    * and sharing it unchecked could spread memory corruption.
    */
   #isUncompared(slot: Slot): boolean {
-    return slot === this.#unscheduled?.slot && slot > this.#parts.audit.agreedContentUpTo;
+    return slot === this.#unscheduled?.slot && slot > this.#deps.audit.agreedContentUpTo;
   }
 
   get newestFile(): WatchedFile | null {
     const newest = this.#newest;
-    return newest && { path: this.#parts.store.pathOf(newest.slot), sizeBytes: newest.fileBytes };
+    return newest && { path: this.#deps.store.pathOf(newest.slot), sizeBytes: newest.fileBytes };
   }
 
   /** Snapshots the current machine, after any write in progress. An extra snapshot is queued only if requested. */
@@ -193,7 +193,7 @@ export class SnapshotManager {
   }
 
   /** Call this often. After a failure it tries again without waiting for the next agreed slot, which may be far away. */
-  retry(state: () => InstalledState, nowMs: number): void {
+  retry(state: () => ReplicatedState, nowMs: number): void {
     if (nowMs < this.#retryAtMs || this.#taking !== null || !state().machine.isSettled) return;
     // Rewriting the newest snapshot's file would be mistaken for the loss of that file.
     if (this.#retryAtMs === 0 && state().machine.appliedUpTo === this.newestSlot) return;
@@ -211,7 +211,7 @@ export class SnapshotManager {
    * Waits for a snapshot that is being written and for an unfinished entry, then writes the state. `onBegin` is called
    * in the event loop iteration in which the state is fixed. Throws SnapshotFailedError, and what `onBegin` throws.
    */
-  async takeNow(current: () => InstalledState, onBegin: (slot: Slot) => void): Promise<void> {
+  async takeNow(current: () => ReplicatedState, onBegin: (slot: Slot) => void): Promise<void> {
     while (this.#taking !== null || !current().machine.isSettled) {
       this.#hurried += 1;
       this.hurry();
@@ -240,9 +240,9 @@ export class SnapshotManager {
     const before = this.#trimSlot;
     const onWritten = (snapshot: SnapshotInfo) => {
       state.onTaken?.(snapshot);
-      if (before > 0 && !state.isExtra) this.#parts.trim(before);
+      if (before > 0 && !state.isExtra) this.#deps.trim(before);
     };
-    const written = this.#parts.waitForLog(state.view.slot, this.#stop.signal).then(() => this.#write(state, terms));
+    const written = this.#deps.waitForLog(state.view.slot, this.#stop.signal).then(() => this.#write(state, terms));
     this.#await(written.then(onWritten, (error: Error) => state.isExtra || this.#onFailed(error)));
   }
 
@@ -259,16 +259,16 @@ export class SnapshotManager {
     { machine, view, configuration, isExtra, isMemoryTight }: FixedState,
     terms: Terms,
   ): Promise<SnapshotInfo> {
-    const { store, logger, alarms } = this.#parts;
+    const { store, logger, alarms } = this.#deps;
     const { slot, estimatedBytes } = view;
     const startedMs = performance.now();
     const wanted = { slot, configuration: encodeConfiguration(configuration), signal: this.#stop.signal };
     const hurry = this.#hurry.signal;
     const mayWait = () => !hurry.aborted && this.#waiting === null && !isMemoryTight?.();
-    const chunks = throttledByLoad(view.chunks(), { machine, totalBytes: estimatedBytes, mayWait });
+    const chunks = throttleSnapshotChunks(view.chunks(), { machine, totalBytes: estimatedBytes, mayWait });
     // An extra snapshot must leave disk space for a required snapshot.
     const room = isExtra && { neededBytes: 2 * estimatedBytes };
-    await this.#parts.grantors.save(machine);
+    await this.#deps.grantors.save(machine);
     const snapshot = await store
       .write({ ...wanted, chunks, hurry, ...terms(estimatedBytes), ...room })
       .catch((error: Error) => {
@@ -280,7 +280,7 @@ export class SnapshotManager {
     const tookMs = Math.round(performance.now() - startedMs);
     logger.info({ slot, bytes: snapshot.fileBytes, tookMs }, 'took a snapshot');
     const text = `took a snapshot of ${snapshot.fileBytes} bytes at slot ${slot}`;
-    this.#parts.recorder.event({ kind: 'snapshotTaken', ms: tookMs, text });
+    this.#deps.recorder.event({ kind: 'snapshotTaken', ms: tookMs, text });
     this.#retryAtMs = Number.POSITIVE_INFINITY;
     alarms.clear({ kind: 'snapshotFailed', text: 'a snapshot was written successfully' });
     return snapshot;
@@ -289,9 +289,9 @@ export class SnapshotManager {
   #onFailed({ message, cause }: Error): void {
     if (this.#stop.signal.aborted) return;
     this.#retryAtMs = performance.now() + RETRY_MS;
-    const next = isNoSpace(cause) ? 'free some space; ' : '';
+    const next = isNoSpaceError(cause) ? 'free some space; ' : '';
     const text = `${message}; ${next}the node retries every few seconds, and keeps the whole log until it succeeds`;
-    this.#parts.alarms.raise({ kind: 'snapshotFailed', text });
+    this.#deps.alarms.raise({ kind: 'snapshotFailed', text });
   }
 
   /**
@@ -299,7 +299,7 @@ export class SnapshotManager {
    * down. Writing one after the other leaves a fast quorum.
    */
   #placeAmong({ members }: Configuration): number {
-    return members.filter(({ memberSlot }) => memberSlot < this.#parts.hello.memberSlot).length;
+    return members.filter(({ memberSlot }) => memberSlot < this.#deps.hello.memberSlot).length;
   }
 
   /** Answers a peer's connection for a snapshot. `prepare` may provide a newer snapshot first. Never rejects. */
@@ -312,7 +312,7 @@ export class SnapshotManager {
       socket.destroy();
       return;
     }
-    const { store, logger } = this.#parts;
+    const { store, logger } = this.#deps;
     const onEnd = (how: string) => logger.info({ peer: from, how }, 'a peer requested a snapshot');
     // Only transfers are limited. A starting node gives up its transfer if its request for advice is refused.
     const open = async (maxSlot: Slot | null) => {
@@ -328,7 +328,7 @@ export class SnapshotManager {
   async #openUndisputed(store: SnapshotStore, maxSlot: Slot | null): Promise<SnapshotReader | null> {
     for (const slot of await store.slots()) {
       if (slot > (maxSlot ?? slot) || this.#isUncompared(slot)) continue;
-      const file = this.#parts.audit.isDisputed(slot) ? null : await store.openForReading(slot);
+      const file = this.#deps.audit.isDisputed(slot) ? null : await store.openForReading(slot);
       if (file !== null) return file;
     }
     return null;
@@ -338,17 +338,17 @@ export class SnapshotManager {
    * Fetches a snapshot from a peer and builds a machine from it; null when no peer could give one. Only one fetch runs
    * at a time: a second call shares the outcome of the first.
    */
-  fetch(wanted: WantedSnapshot): Promise<InstalledState | null> {
+  fetch(wanted: WantedSnapshot): Promise<ReplicatedState | null> {
     this.#fetching ??= this.#fetch(wanted).finally(() => {
       this.#fetching = null;
-      this.#parts.work.current = null;
+      this.#deps.work.current = null;
     });
     return this.#fetching;
   }
 
   /** For a starting node: asks all peers, and calls `onAdvised` if one advises fetching its snapshot. */
-  askForAdvice(position: StartPosition, signal: AbortSignal, onAdvised: (peer: MemberAddress) => void): void {
-    const { hello, tls, peers } = this.#parts;
+  askForAdvice(position: StartupLogPosition, signal: AbortSignal, onAdvised: (peer: MemberAddress) => void): void {
+    const { hello, tls, peers } = this.#deps;
     for (const peer of peers().filter(({ nodeId }) => nodeId !== hello.nodeId))
       void peerAdvisesSnapshot(position, { peer, hello, tls, signal }).then(
         (isAdvised) => isAdvised && onAdvised(peer),
@@ -359,8 +359,8 @@ export class SnapshotManager {
    * Makes one attempt, of limited duration; null if it fails. The attempt ends when the peer stops repeating its advice,
    * because the cluster needs this node's vote if the peer hangs or has lost its quorum.
    */
-  async fetchAsAdvised(peer: MemberAddress, position: StartPosition): Promise<InstalledState | null> {
-    const { hello, tls } = this.#parts;
+  async fetchAsAdvised(peer: MemberAddress, position: StartupLogPosition): Promise<ReplicatedState | null> {
+    const { hello, tls } = this.#deps;
     const attempt = new AbortController();
     const deadline = setTimeout(() => attempt.abort(), MAX_EARLY_FETCH_MS);
     const polling = setInterval(async () => {
@@ -387,8 +387,8 @@ export class SnapshotManager {
   }
 
   /** Finishes a partly fetched snapshot if a peer still has it, because a newer one would have to be fetched from its beginning. */
-  async #fetch({ first, minSlot, begunFrom, onTrouble }: WantedSnapshot): Promise<InstalledState | null> {
-    const begun = await this.#parts.store.begunSlot().catch(() => 0);
+  async #fetch({ first, minSlot, begunFrom, onTrouble }: WantedSnapshot): Promise<ReplicatedState | null> {
+    const begun = await this.#deps.store.begunSlot().catch(() => 0);
     if (begun >= begunFrom) {
       const state = await this.#ask(first, { minSlot: begun, maxSlot: begun }, () => undefined);
       if (state !== null) return state;
@@ -406,8 +406,8 @@ export class SnapshotManager {
     first: MemberSlot,
     range: SlotRange & { readonly isLastResort?: boolean },
     onTrouble: WantedSnapshot['onTrouble'],
-  ): Promise<InstalledState | null> {
-    const { hello, peers, audit } = this.#parts;
+  ): Promise<ReplicatedState | null> {
+    const { hello, peers, audit } = this.#deps;
     const inOrder = peers()
       .filter(({ nodeId, memberSlot }) => nodeId !== hello.nodeId && !audit.isOdd(memberSlot))
       .sort((left, right) => Number(right.memberSlot === first) - Number(left.memberSlot === first));
@@ -423,11 +423,11 @@ export class SnapshotManager {
     peer: MemberAddress,
     request: SlotRange & { readonly isLastResort?: boolean; readonly signal: AbortSignal },
     onTrouble: WantedSnapshot['onTrouble'],
-  ): Promise<InstalledState | null> {
-    const { hello, tls, store, logger, alarms } = this.#parts;
-    let state: InstalledState | null = null;
-    const sink = snapshotSinkOf<InstalledState>(store, {
-      work: this.#parts.work,
+  ): Promise<ReplicatedState | null> {
+    const { hello, tls, store, logger, alarms } = this.#deps;
+    let state: ReplicatedState | null = null;
+    const sink = snapshotSinkOf<ReplicatedState>(store, {
+      work: this.#deps.work,
       onBegin: ({ slot, fileBytes }, fromByte) =>
         logger.info({ slot, fileBytes, fromByte, peer: peer.name }, 'fetching a snapshot'),
       build: (stream, whole) => this.#build(stream, whole),
@@ -441,7 +441,7 @@ export class SnapshotManager {
       const slot = await fetchSnapshot({ peer, hello, tls, ...request, sink });
       logger.info({ slot, peer: peer.name }, 'received a snapshot');
       const text = `fetched the snapshot of slot ${slot} from ${peer.name}`;
-      this.#parts.recorder.event({ kind: 'snapshotFetched', ms: Math.round(performance.now() - startedMs), text });
+      this.#deps.recorder.event({ kind: 'snapshotFetched', ms: Math.round(performance.now() - startedMs), text });
       alarms.clear({ kind: 'fetchFailed', text: 'a snapshot was received from a peer' });
       return state;
     } catch (error) {
@@ -452,23 +452,23 @@ export class SnapshotManager {
   }
 
   /** The state of the newest snapshot that can be read; null when there is none. Throws the signal's reason. */
-  async loadNewest(signal?: AbortSignal): Promise<InstalledState | null> {
-    const { store, logger } = this.#parts;
+  async loadNewest(signal?: AbortSignal): Promise<ReplicatedState | null> {
+    const { store, logger } = this.#deps;
     const onDamaged = (error: Error) =>
       logger.error({ err: error }, 'a snapshot is damaged; continuing with an older snapshot');
-    const loaded = this.#parts.work.begin('load', await store.newestBytes());
+    const loaded = this.#deps.work.begin('load', await store.newestBytes());
     return store.load(async (stream, whole) => {
-      const state = await this.#build(meterChunks(stream, loaded, signal), whole);
+      const state = await this.#build(countChunkProgress(stream, loaded, signal), whole);
       this.#found(whole(), state.machine.storedBytes);
       return state;
     }, onDamaged);
   }
 
-  async #build(stream: AsyncIterable<Uint8Array>, whole: () => SnapshotInfo): Promise<InstalledState> {
-    const machine = await withPreallocatedSlabs(() => KeyValueMachine.restore(stream, this.#parts.rule));
+  async #build(stream: AsyncIterable<Uint8Array>, whole: () => SnapshotInfo): Promise<ReplicatedState> {
+    const machine = await withPreallocatedSlabs(() => KeyValueMachine.restore(stream, this.#deps.rule));
     const { slot, configuration } = whole();
     if (machine.appliedUpTo !== slot) throw new Error(`it holds slot ${machine.appliedUpTo}`);
-    await this.#parts.grantors.load(machine);
+    await this.#deps.grantors.load(machine);
     return { machine, configuration: decodeConfiguration(configuration) };
   }
 
@@ -482,6 +482,6 @@ export class SnapshotManager {
   }
 }
 
-function fix({ machine, configuration }: InstalledState): FixedState {
+function fix({ machine, configuration }: ReplicatedState): FixedState {
   return { machine, view: machine.snapshot(), configuration };
 }

@@ -14,7 +14,7 @@ export interface StateDigest {
   readonly digest: string;
 }
 
-export type AuditFinding =
+export type StateAuditFinding =
   | { readonly kind: 'selfIsOdd'; readonly of: StateDigest; readonly majority: string }
   | { readonly kind: 'peerIsOdd'; readonly member: MemberSlot; readonly of: StateDigest; readonly majority: string }
   /** Members differ, and no digest has a majority. */
@@ -49,7 +49,7 @@ export class StateAudit {
   }
 
   /** Notes a digest of any member, learners and this node (`self`) included. Returns the new findings. */
-  note(from: MemberSlot, of: StateDigest, voters: readonly MemberSlot[]): AuditFinding[] {
+  note(from: MemberSlot, of: StateDigest, voters: readonly MemberSlot[]): StateAuditFinding[] {
     const comparison = this.#comparison(of);
     if (comparison === null) return [];
     if (from === this.#self) this.#ownUpTo = Math.max(of.slot, this.#ownUpTo);
@@ -87,7 +87,7 @@ export class StateAudit {
     return comparison;
   }
 
-  #judge(comparison: Comparison, voters: readonly MemberSlot[]): AuditFinding[] {
+  #judge(comparison: Comparison, voters: readonly MemberSlot[]): StateAuditFinding[] {
     const { slot, byMember, reported } = comparison;
     const voices = voters.filter((member) => byMember.has(member));
     const counts = new Map<string, number>();
@@ -109,7 +109,7 @@ export class StateAudit {
 
   #whoIsOdd({ slot, byMember, reported }: Comparison, majority: string) {
     const odd = [...byMember.keys()].filter((member) => byMember.get(member) !== majority && !reported.has(member));
-    return odd.map((member): AuditFinding => {
+    return odd.map((member): StateAuditFinding => {
       reported.add(member);
       this.#odd.set(member, Math.max(slot, this.#odd.get(member) ?? 0));
       const of = { slot, digest: byMember.get(member) as string };
@@ -117,13 +117,13 @@ export class StateAudit {
     });
   }
 
-  #whatIsOver({ slot, byMember }: Comparison, majority: string): AuditFinding[] {
+  #whatIsOver({ slot, byMember }: Comparison, majority: string): StateAuditFinding[] {
     const of = { slot };
     const back = [...byMember.keys()].filter(
       (member) => byMember.get(member) === majority && (this.#odd.get(member) ?? slot) < slot,
     );
     for (const member of back) this.#odd.delete(member);
-    const findings = back.map((member): AuditFinding => ({ kind: 'agreesAgain', member, of }));
+    const findings = back.map((member): StateAuditFinding => ({ kind: 'agreesAgain', member, of }));
     if (this.#splitAt === 0 || this.#splitAt >= slot) return findings;
     this.#splitAt = 0;
     return [...findings, { kind: 'splitIsOver', of }];
@@ -140,7 +140,7 @@ function leastUseful(slots: readonly Slot[], ownUpTo: Slot): Slot {
 }
 
 /** Describes a finding in a sentence. */
-export function findingText(finding: AuditFinding, nameOf: (member: MemberSlot) => string): string {
+export function describeStateAuditFinding(finding: StateAuditFinding, nameOf: (member: MemberSlot) => string): string {
   const { slot } = finding.of;
   const what = 'the full state checksum';
   switch (finding.kind) {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
-import { Alarms } from '../events/alarms.ts';
+import { AlarmRegistry } from '../events/alarms.ts';
 import { NodeMembership } from '../members/membership.ts';
-import { StateManager, type StateManagerParts } from './state-manager.ts';
+import { StateManager, type StateManagerDeps } from './state-manager.ts';
 
 const configuration = firstConfiguration([
   { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: '127.0.0.1', peerPort: 1, clientPort: 2 },
@@ -16,9 +16,9 @@ function machineAt(slot: number): KeyValueMachine {
 }
 
 const nothing = () => undefined;
-const alarms = new Alarms({ record: () => undefined });
+const alarms = new AlarmRegistry({ record: () => undefined });
 
-function keeperAt(slot: number, parts: Partial<StateManagerParts> = {}): StateManager {
+function keeperAt(slot: number, deps: Partial<StateManagerDeps> = {}): StateManager {
   return new StateManager(machineAt(slot), {
     membership: new NodeMembership(configuration, { named: [], contacts: [] }),
     snapshots: { take: () => undefined },
@@ -26,7 +26,7 @@ function keeperAt(slot: number, parts: Partial<StateManagerParts> = {}): StateMa
     alarms,
     onConfiguration: () => undefined,
     hasOlderMember: () => false,
-    ...parts,
+    ...deps,
   });
 }
 

@@ -2,16 +2,16 @@
  * The replicated state of this node, and what follows from each applied slot: a new configuration, a snapshot that is
  * due, a comparison with the other members. Installing a peer's snapshot replaces the whole machine.
  */
-import { reportViolation } from '../../shared/basics/invariant.ts';
+import { reportInvariantViolation } from '../../shared/basics/invariant.ts';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { Configuration } from '../../shared/contract/cluster/configuration.ts';
 import type { KeyValueMachine, ApplyProgress } from '../../kv/machine.ts';
-import type { Alarms } from '../events/alarms.ts';
+import type { AlarmRegistry } from '../events/alarms.ts';
 import { configurationAfter, type NodeMembership } from '../members/membership.ts';
-import type { ReplicaCheck } from './replica-check.ts';
-import type { InstalledState, SnapshotManager } from './snapshots.ts';
+import type { DivergenceMonitor } from './replica-check.ts';
+import type { ReplicatedState, SnapshotManager } from './snapshots.ts';
 
-export interface StateManagerParts {
+export interface StateManagerDeps {
   readonly membership: NodeMembership;
   readonly snapshots: Pick<SnapshotManager, 'take'>;
   /** Whether a member is known to run a release that takes fewer snapshots. */
@@ -19,22 +19,22 @@ export interface StateManagerParts {
   /** Whether the database is close to its quota. */
   readonly isMemoryTight?: () => boolean;
   /** Compares this node's state with that of the other members. */
-  readonly check: Pick<ReplicaCheck, 'onApplied' | 'onInstalled' | 'onSnapshotDue' | 'onSnapshot'>;
-  readonly alarms: Alarms;
+  readonly check: Pick<DivergenceMonitor, 'onApplied' | 'onInstalled' | 'onSnapshotDue' | 'onSnapshot'>;
+  readonly alarms: AlarmRegistry;
   /** Another configuration may be in force, from this slot on. */
   readonly onConfiguration: (configuration: Configuration, fromSlot: Slot) => void;
 }
 
 export class StateManager {
   #machine: KeyValueMachine;
-  readonly #parts: StateManagerParts;
+  readonly #deps: StateManagerDeps;
   /** States built from peers' snapshots, by slot. */
-  readonly #prepared = new Map<Slot, InstalledState>();
+  readonly #prepared = new Map<Slot, ReplicatedState>();
   #requestedSlot: Slot = 0;
 
-  constructor(machine: KeyValueMachine, parts: StateManagerParts) {
+  constructor(machine: KeyValueMachine, deps: StateManagerDeps) {
     this.#machine = machine;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   get machine(): KeyValueMachine {
@@ -43,9 +43,10 @@ export class StateManager {
 
   /** Executes one step of the next slot. Call this again with the same entry until the entry is finished. */
   apply(slot: Slot, value: Uint8Array): ApplyProgress {
-    const { membership, onConfiguration, alarms, check } = this.#parts;
+    const { membership, onConfiguration, alarms, check } = this.#deps;
     const { appliedUpTo } = this.#machine;
-    if (slot !== appliedUpTo + 1) reportViolation('each slot is applied once, in order', { slot, appliedUpTo });
+    if (slot !== appliedUpTo + 1)
+      reportInvariantViolation('each slot is applied once, in order', { slot, appliedUpTo });
     const applied = this.#machine.isSettled ? this.#machine.begin(slot, value) : this.#machine.goOn();
     if (applied === 'unfinished') return applied;
     // Clear the alarm that no peer could supply a snapshot: receiving the entries from a peer's log also solves the
@@ -72,12 +73,12 @@ export class StateManager {
     if (!machine.isSnapshotDue && !machine.isExtraSnapshotDue) return machine.appliedUpTo === this.#requestedSlot;
     // Skip intermediate snapshots while a member runs an earlier release: they would trim the log past all that such a
     // member can supply.
-    return machine.isSnapshotScheduled || !this.#parts.hasOlderMember();
+    return machine.isSnapshotScheduled || !this.#deps.hasOlderMember();
   }
 
   /** Must not be called while an entry is partly executed. */
   takeSnapshot(): void {
-    const { check, snapshots, membership, isMemoryTight } = this.#parts;
+    const { check, snapshots, membership, isMemoryTight } = this.#deps;
     check.onSnapshotDue();
     snapshots.take(this.#machine, membership.configuration, {
       onTaken: (taken) => check.onSnapshot(taken),
@@ -87,7 +88,7 @@ export class StateManager {
   }
 
   /** Keeps a state built from a peer's snapshot until the core calls for it (`install`). */
-  prepare(state: InstalledState): void {
+  prepare(state: ReplicatedState): void {
     this.#prepared.set(state.machine.appliedUpTo, state);
   }
 
@@ -97,9 +98,9 @@ export class StateManager {
     // Drop only the states up to this slot. After a delay on a slow disk, a later state may already be waiting.
     for (const passed of this.#prepared.keys()) if (passed <= slot) this.#prepared.delete(passed);
     if (slot <= this.#machine.appliedUpTo) return;
-    if (state === undefined) return reportViolation('a snapshot is loaded before it is installed', { slot });
+    if (state === undefined) return reportInvariantViolation('a snapshot is loaded before it is installed', { slot });
     this.#machine = state.machine;
-    this.#parts.onConfiguration(state.configuration, slot + 1);
-    this.#parts.check.onInstalled(slot, state.machine.checksum);
+    this.#deps.onConfiguration(state.configuration, slot + 1);
+    this.#deps.check.onInstalled(slot, state.machine.checksum);
   }
 }

@@ -1,9 +1,9 @@
 /** Prometheus metrics of the client port. No label holds a client's text, so the number of series is bounded. */
-import { outcomeNames, refusalNames } from '../../shared/contract/clients/client-calls.ts';
+import { callOutcomeNames, handshakeRefusalNames } from '../../shared/contract/clients/client-calls.ts';
 import { isProbeFailure, type ProbedPath } from '../../shared/contract/clients/probes.ts';
 import { grpcCode } from '../../kv/errors.ts';
 import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
-import type { MethodMeter } from '../../monitoring/metrics/clients/method-meter.ts';
+import type { GrpcMethodMeter } from '../../monitoring/metrics/clients/method-meter.ts';
 import type { PrometheusExposition } from '../../monitoring/metrics/exposition.ts';
 
 /** As gRPC for Go spells them. */
@@ -14,7 +14,7 @@ const codeNames = Object.entries(grpcCode).map(([name, code]) => {
 /** These series exist from the start, so that a dashboard's sums have a value. */
 const ALWAYS = new Set<number>([grpcCode.ok, grpcCode.unavailable]);
 
-const labelsOf = ({ type, service, method }: MethodMeter) => ({
+const labelsOf = ({ type, service, method }: GrpcMethodMeter) => ({
   grpc_type: type,
   grpc_service: service,
   grpc_method: method,
@@ -25,11 +25,11 @@ export function writeCallMetrics(text: PrometheusExposition, meter: ClientMeter)
   const { calls, refusedHandshakes, receivedBytes, sentBytes } = meter.totals();
   text.samples(
     { name: 'synod_client_calls_total', help: 'Completed requests, by outcome.', type: 'counter' },
-    outcomeNames.map((outcome) => ({ labels: { outcome }, value: calls[outcome] ?? 0 })),
+    callOutcomeNames.map((outcome) => ({ labels: { outcome }, value: calls[outcome] ?? 0 })),
   );
   text.samples(
     { name: 'synod_client_refused_handshakes_total', help: 'Refused connections, by reason.', type: 'counter' },
-    refusalNames.map((reason) => ({ labels: { reason }, value: refusedHandshakes[reason] ?? 0 })),
+    handshakeRefusalNames.map((reason) => ({ labels: { reason }, value: refusedHandshakes[reason] ?? 0 })),
   );
   text.gauge('synod_client_connections', 'Open connections at the client port.', meter.connections);
   text.counter('etcd_network_client_grpc_received_bytes_total', 'Bytes of requests.', receivedBytes);
@@ -46,7 +46,7 @@ export function writeProbeMetrics(text: PrometheusExposition, paths: readonly Pr
   );
 }
 
-function putMethods(text: PrometheusExposition, methods: readonly MethodMeter[]): void {
+function putMethods(text: PrometheusExposition, methods: readonly GrpcMethodMeter[]): void {
   text.samples(
     { name: 'grpc_server_started_total', help: 'Requests started, through gRPC or the gateway.', type: 'counter' },
     methods.map((method) => ({ labels: labelsOf(method), value: method.started })),

@@ -3,8 +3,8 @@
  * figures miss the limits of parent groups, and count a group's page cache as used.
  */
 import { totalmem } from 'node:os';
-import { parseMemory } from '../../monitoring/metrics/proc.ts';
-import { ZFS_ARC_STATS_PATH, readOrEmpty } from '../../monitoring/metrics/read-proc.ts';
+import { parseMeminfo } from '../../monitoring/metrics/proc.ts';
+import { ZFS_ARC_STATS_PATH, readFileOrEmpty } from '../../monitoring/metrics/read-proc.ts';
 
 export interface HostMemory {
   /** The machine's memory, or the lowest limit of a control group. */
@@ -35,8 +35,8 @@ const hierarchies = [
   },
 ];
 
-export function readHostMemory(read: Read = readOrEmpty): HostMemory {
-  const memory = parseMemory(read('/proc/meminfo'), read(`/proc/${ZFS_ARC_STATS_PATH}`));
+export function readHostMemory(read: Read = readFileOrEmpty): HostMemory {
+  const memory = parseMeminfo(read('/proc/meminfo'), read(`/proc/${ZFS_ARC_STATS_PATH}`));
   const totalBytes = memory.totalBytes ?? totalmem();
   const machine = { limitBytes: totalBytes, usedBytes: totalBytes - (memory.availableBytes ?? totalBytes) };
   const groups = [...limitedGroups(read, totalBytes)];

@@ -4,7 +4,7 @@
  * refused while there is still enough memory to compact, to delete, and to restart.
  */
 import { getHeapStatistics } from 'node:v8';
-import { STORE_MEMORY_RATIO, maxStoreBytes } from '../../shared/contract/cluster/store-memory.ts';
+import { MAX_DATABASE_MEMORY_RATIO, maxDatabaseBytes } from '../../shared/contract/cluster/store-memory.ts';
 import { formatBytes } from '../../shared/contract/common/wording.ts';
 import type { StoreMemoryUsage } from '../../kv/memory-usage.ts';
 import { MemoryReleaser } from '../process/memory-return.ts';
@@ -96,8 +96,9 @@ export class MemoryMonitor {
   #quotaFor(held: Pick<StoreMemoryUsage, 'heapBytes' | 'totalBytes'>, nowMs: number) {
     const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
     const { quotaBytes: chosen = Number.POSITIVE_INFINITY } = this.#options;
-    const ofHost = maxStoreBytes(machineBytes, takenBytes);
-    const ofHeap = held.heapBytes === 0 ? ofHost : (held.totalBytes / held.heapBytes) * STORE_MEMORY_RATIO * heapBytes;
+    const ofHost = maxDatabaseBytes(machineBytes, takenBytes);
+    const ofHeap =
+      held.heapBytes === 0 ? ofHost : (held.totalBytes / held.heapBytes) * MAX_DATABASE_MEMORY_RATIO * heapBytes;
     return { quota: Math.min(chosen, ofHost, ofHeap), chosen, ofHost };
   }
 

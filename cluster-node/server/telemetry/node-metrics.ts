@@ -3,12 +3,12 @@
  * mean the same as in etcd have etcd's names, so that its dashboards and alerts work. The number of series depends
  * only on the number of members, of the API's methods, and of the host's drives and sensors.
  */
-import { memberIdOf } from '../api/identity.ts';
+import { etcdMemberIdOf } from '../api/identity.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import type { ProbedPath } from '../../shared/contract/clients/probes.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import { PrometheusExposition } from '../../monitoring/metrics/exposition.ts';
-import type { CoreStatus } from '../../paxos/interface.ts';
+import type { PaxosCoreStatus } from '../../paxos/interface.ts';
 import { writeCallMetrics, writeProbeMetrics } from './client-metrics.ts';
 import type { NodeMeters } from './sample.ts';
 import { VERSION } from '../../shared/basics/version.ts';
@@ -16,10 +16,10 @@ import { writeHostMetrics } from '../../monitoring/hardware/host-metrics.ts';
 import type { HostMonitor } from '../../monitoring/hardware/host-monitor.ts';
 import { residentBytes } from '../process/resident-bytes.ts';
 
-export interface MetricSources {
+export interface NodeMetricSources {
   readonly clusterId: string;
   readonly self: MemberAddress;
-  readonly core: CoreStatus;
+  readonly core: PaxosCoreStatus;
   readonly machine: KeyValueMachine;
   readonly meters: NodeMeters;
   readonly pendingCalls: number;
@@ -32,7 +32,7 @@ export interface MetricSources {
   readonly certificatesEndAtUnixMs: number;
 }
 
-export function nodeMetrics(sources: MetricSources): string {
+export function renderNodeMetrics(sources: NodeMetricSources): string {
   const text = new PrometheusExposition();
   putIdentity(text, sources);
   putConsensus(text, sources);
@@ -48,7 +48,10 @@ export function nodeMetrics(sources: MetricSources): string {
   return text.toString();
 }
 
-function putIdentity(text: PrometheusExposition, { clusterId, self, certificatesEndAtUnixMs }: MetricSources): void {
+function putIdentity(
+  text: PrometheusExposition,
+  { clusterId, self, certificatesEndAtUnixMs }: NodeMetricSources,
+): void {
   const { nodeId, name, memberSlot } = self;
   const labels = { cluster_id: clusterId, node_id: nodeId, node: name, member_slot: memberSlot, version: VERSION };
   text.samples({ name: 'synod_node_info', help: 'Information about this node; always 1.', type: 'gauge' }, [
@@ -58,7 +61,7 @@ function putIdentity(text: PrometheusExposition, { clusterId, self, certificates
   text.gauge('synod_certificates_expiry_timestamp_seconds', help, certificatesEndAtUnixMs / 1000);
 }
 
-function putConsensus(text: PrometheusExposition, { self, core, meters, pendingCalls }: MetricSources): void {
+function putConsensus(text: PrometheusExposition, { self, core, meters, pendingCalls }: NodeMetricSources): void {
   const role = core.configuration.members.find(({ memberSlot }) => memberSlot === self.memberSlot)?.role;
   text.gauge('etcd_server_has_leader', 'Whether this node has a leader.', Number(core.believedLeader !== 0));
   text.gauge('etcd_server_is_leader', 'Whether this node is the leader.', Number(core.role === 'leader'));
@@ -88,7 +91,7 @@ function putConsensus(text: PrometheusExposition, { self, core, meters, pendingC
   text.gauge('synod_configuration_id', 'The configuration in force.', core.configuration.configId);
 }
 
-function putClients(text: PrometheusExposition, { meters, machine, watchers }: MetricSources): void {
+function putClients(text: PrometheusExposition, { meters, machine, watchers }: NodeMetricSources): void {
   text.counter('synod_client_writes_total', 'Writes that this node has acknowledged.', meters.writesTotal);
   text.counter('synod_client_reads_total', 'Reads received by this node and answered.', meters.readsTotal);
   const help = 'Time from a write request to its response.';
@@ -99,8 +102,8 @@ function putClients(text: PrometheusExposition, { meters, machine, watchers }: M
   text.gauge('synod_leases', 'Leases that have not expired or been revoked.', machine.leases.size);
 }
 
-function putPeers(text: PrometheusExposition, { core }: MetricSources): void {
-  const of = (figure: (peer: CoreStatus['peers'][number]) => number | null) =>
+function putPeers(text: PrometheusExposition, { core }: NodeMetricSources): void {
+  const of = (figure: (peer: PaxosCoreStatus['peers'][number]) => number | null) =>
     core.peers.map((peer) => ({ labels: { peer: peer.member }, value: figure(peer) }));
   const seconds = (milliseconds: number | null) => (milliseconds === null ? null : milliseconds / 1000);
   text.samples(
@@ -118,11 +121,11 @@ function putPeers(text: PrometheusExposition, { core }: MetricSources): void {
 }
 
 /** As in etcd, a peer is named by its member id in hexadecimal. Snapshots have connections of their own and are not counted. */
-function putLinks(text: PrometheusExposition, { self, core, meters }: MetricSources): void {
+function putLinks(text: PrometheusExposition, { self, core, meters }: NodeMetricSources): void {
   const peers = core.configuration.members
     .filter(({ memberSlot }) => memberSlot !== self.memberSlot)
     .map(({ nodeId, memberSlot }) => ({
-      id: memberIdOf(nodeId).toString(16),
+      id: etcdMemberIdOf(nodeId).toString(16),
       totals: meters.tally.links.of(memberSlot),
     }));
   const counters = [
@@ -141,7 +144,7 @@ function putLinks(text: PrometheusExposition, { self, core, meters }: MetricSour
   );
 }
 
-function putStorage(text: PrometheusExposition, { meters, dataBytes, isDiskFull }: MetricSources): void {
+function putStorage(text: PrometheusExposition, { meters, dataBytes, isDiskFull }: NodeMetricSources): void {
   const help = 'Time of a group commit to the log: write and sync in one.';
   text.histogram('etcd_disk_wal_fsync_duration_seconds', help, meters.fsyncSinceStart.read());
   const ofState = 'Time of a sync of the applied state: a snapshot is synced after every 4 MiB.';
@@ -151,7 +154,7 @@ function putStorage(text: PrometheusExposition, { meters, dataBytes, isDiskFull 
 }
 
 /** etcd's database is a file, and ours is in memory. Its alerts on size, growth and fragmentation use these names. */
-function putMemory(text: PrometheusExposition, { machine, quotaBytes }: MetricSources): void {
+function putMemory(text: PrometheusExposition, { machine, quotaBytes }: NodeMetricSources): void {
   const { totalBytes, unusedBytes, versions } = machine.held;
   const compacted = Math.max(0, machine.history.compactedUpTo);
   text.gauge('etcd_server_quota_backend_bytes', 'Size of the database above which puts are refused.', quotaBytes);
@@ -166,7 +169,7 @@ function putMemory(text: PrometheusExposition, { machine, quotaBytes }: MetricSo
 }
 
 /** Named as in Prometheus' client libraries. */
-function putProcess(text: PrometheusExposition, { meters }: MetricSources): void {
+function putProcess(text: PrometheusExposition, { meters }: NodeMetricSources): void {
   const { user, system } = process.cpuUsage();
   text.counter('process_cpu_seconds_total', 'CPU time used.', (user + system) / 1e6);
   text.gauge('process_resident_memory_bytes', 'Resident memory.', residentBytes());

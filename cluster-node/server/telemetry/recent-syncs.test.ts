@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { RecentSyncs } from './recent-syncs.ts';
+import { SlowDiskDetector } from './recent-syncs.ts';
 
 it.for([
   { took: [4000], slowMs: undefined },
@@ -7,13 +7,13 @@ it.for([
   { took: [1, 2000, 3000], slowMs: 2500 },
   { took: [2000, 3000, 1], slowMs: undefined },
 ])('syncs of $took ms give $slowMs', ({ took, slowMs }) => {
-  const syncs = new RecentSyncs();
+  const syncs = new SlowDiskDetector();
   for (const ms of took) syncs.record(ms);
   expect(syncs.slowMs).toBe(slowMs);
 });
 
 it('only pauses during the current slow syncs are reported', () => {
-  const syncs = new RecentSyncs();
+  const syncs = new SlowDiskDetector();
   for (const pauseMs of [700, 5]) {
     syncs.record(1);
     syncs.recordPause(9000, 0);
@@ -25,7 +25,7 @@ it('only pauses during the current slow syncs are reported', () => {
 });
 
 it('an old pause is forgotten although the syncs stay slow', () => {
-  const syncs = new RecentSyncs();
+  const syncs = new SlowDiskDetector();
   for (const tookMs of [2000, 2000]) syncs.record(tookMs);
   syncs.recordPause(700, 0);
   syncs.recordPause(1, 10_000);

@@ -8,7 +8,7 @@ const IDLE_MS = 15_000;
 /** An older pause does not explain the current syncs. */
 const MAX_PAUSE_AGE_MS = 15_000;
 
-export class RecentSyncs {
+export class SlowDiskDetector {
   #count = 0;
   #totalMs = 0;
   #lastAtMs = 0;

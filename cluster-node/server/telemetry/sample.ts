@@ -8,20 +8,20 @@ import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/no
 import type {
   LoadedCertificates,
   BriefNodeSample,
-  Percentiles,
+  NodeSamplePercentiles,
   ResourceShortage,
 } from '../../shared/contract/calls/sample.ts';
-import type { ServingReport } from '../../shared/contract/clients/serving.ts';
+import type { ClientServiceReport } from '../../shared/contract/clients/serving.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import { Histogram } from '../../monitoring/metrics/histogram.ts';
 import { LatencyWindow } from '../../monitoring/metrics/latency.ts';
-import type { CoreStatus } from '../../paxos/interface.ts';
-import { SampleCounters } from '../../monitoring/recorder/tally.ts';
-import { damageAlarms } from '../../storage/log/damage.ts';
-import type { Storage } from '../../storage/storage.ts';
+import type { PaxosCoreStatus } from '../../paxos/interface.ts';
+import { RecorderSampleCounters } from '../../monitoring/recorder/tally.ts';
+import { logDamageAlarms } from '../../storage/log/damage.ts';
+import type { NodeStorage } from '../../storage/storage.ts';
 import { generationHasServed } from '../../shared/contract/cluster/generation.ts';
-import { RecentSyncs } from './recent-syncs.ts';
-import { WorkMeter } from './work-meter.ts';
+import { SlowDiskDetector } from './recent-syncs.ts';
+import { WorkProgressMeter } from './work-meter.ts';
 
 export class NodeMeters {
   readonly startedAtUnixMs = Date.now();
@@ -32,11 +32,11 @@ export class NodeMeters {
   readonly fsyncSinceStart = new Histogram();
   /** How late the event loop ran the node's ticks. A node that stalls misses heartbeats. */
   readonly #lag = new LatencyWindow();
-  readonly recentSyncs = new RecentSyncs();
-  readonly work = new WorkMeter();
+  readonly recentSyncs = new SlowDiskDetector();
+  readonly work = new WorkProgressMeter();
   readonly snapshotSyncs = new Histogram();
   /** For the flight recorder, whose intervals are not those of a console. */
-  readonly tally = new SampleCounters();
+  readonly tally = new RecorderSampleCounters();
   writesTotal = 0;
   readsTotal = 0;
   /** Changes of leader that this node has seen. */
@@ -71,7 +71,7 @@ export class NodeMeters {
   }
 
   /** Percentiles of the interval since the previous call. */
-  takePercentiles(): Percentiles {
+  takePercentiles(): NodeSamplePercentiles {
     const eventLoopLagMs = this.#lag.take().p99Ms;
     return {
       commitLatency: this.#commit.take(),
@@ -82,7 +82,7 @@ export class NodeMeters {
   }
 }
 
-export interface SampleSources {
+export interface NodeSampleSources {
   /** Reads kernel files, so it is called only while syncs are slow. */
   readonly readShortage?: () => ResourceShortage | undefined;
   readonly loaded: {
@@ -92,10 +92,10 @@ export interface SampleSources {
   readonly self: MemberAddress;
   readonly version: string;
   readonly process: { readonly pid: number; readonly residentBytes: number };
-  readonly core: CoreStatus;
+  readonly core: PaxosCoreStatus;
   readonly machine: KeyValueMachine;
   readonly storage: Pick<
-    Storage,
+    NodeStorage,
     'damages' | 'writingForMs' | 'syncedUpTo' | 'foundUpTo' | 'unsyncedRecords' | 'dataBytes'
   >;
   readonly meters: NodeMeters;
@@ -113,17 +113,17 @@ export interface SampleSources {
   readonly pathFlaws?: BriefNodeSample['pathFlaws'];
   readonly crashes?: { repeated(): BriefNodeSample['crashes'] };
   readonly faults: readonly ActiveNodeFault[];
-  readonly serving: ServingReport;
+  readonly serving: ClientServiceReport;
   readonly leaderSite?: LeaderSiteReport | undefined;
   readonly maintenance: BriefNodeSample['maintenance'];
   readonly quotaBytes: number | null;
 }
 
-export function briefNodeSample(sources: SampleSources): BriefNodeSample {
+export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
   const { self, core, machine, storage, meters, process } = sources;
   const slotsWith = (role: MemberRole) =>
     core.configuration.members.filter((member) => member.role === role).map(({ memberSlot }) => memberSlot);
-  const activeAlarms = [...(core.faultySlots > 0 ? damageAlarms(storage.damages) : []), ...sources.alarms];
+  const activeAlarms = [...(core.faultySlots > 0 ? logDamageAlarms(storage.damages) : []), ...sources.alarms];
   return {
     nodeId: self.nodeId,
     memberSlot: self.memberSlot,

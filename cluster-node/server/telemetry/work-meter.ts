@@ -1,7 +1,7 @@
 /** Counts the node's long work, so that a console waits for as long as it advances. */
 import type { NodeWorkProgress } from '../../shared/contract/common/node-work.ts';
 
-export class WorkMeter {
+export class WorkProgressMeter {
   current: NodeWorkProgress | null = null;
 
   /** The caller advances `done` of the result. */
@@ -10,7 +10,7 @@ export class WorkMeter {
   }
 }
 
-export async function* meterChunks(
+export async function* countChunkProgress(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   work: Pick<NodeWorkProgress, 'done'>,
   signal?: AbortSignal,

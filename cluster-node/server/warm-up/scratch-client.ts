@@ -1,22 +1,22 @@
 /** A minimal gRPC client for the warm-up. With `node:http2`, much of the CPU time would go into warming the client. */
 import type { Duplex } from 'node:stream';
 import { grpcFrame } from '../api/grpc-frame.ts';
-import { FrameInput } from '../api/http2/frame-input.ts';
-import { headerBlock } from '../api/http2/header-block.ts';
+import { Http2FrameReader } from '../api/http2/frame-input.ts';
+import { encodeHpackHeaders } from '../api/http2/header-block.ts';
 import {
-  FRAME_HEAD_BYTES,
+  HTTP2_FRAME_HEADER_BYTES,
   type Http2Frame,
-  frameFlag,
-  frameType,
-  MAX_FRAME_BYTES,
+  http2FrameFlag,
+  http2FrameType,
+  MAX_HTTP2_FRAME_BYTES,
   HTTP2_PREFACE,
-  uint32,
+  encodeUint32,
 } from '../api/http2/wire.ts';
 
 const PING = Buffer.alloc(8);
 
-export function headersOf(method: string): Buffer {
-  return headerBlock({
+export function encodeGrpcHeaders(method: string): Buffer {
+  return encodeHpackHeaders({
     ':method': 'POST',
     ':scheme': 'http',
     ':path': `/etcdserverpb.${method}`,
@@ -25,7 +25,7 @@ export function headersOf(method: string): Buffer {
   });
 }
 
-export class ScratchClient {
+export class WarmUpClient {
   readonly #socket: Duplex;
   /** Calls that wait for their first response, by stream ID. */
   readonly #calls = new Map<number, PromiseWithResolvers<void>>();
@@ -35,10 +35,10 @@ export class ScratchClient {
 
   constructor(socket: Duplex) {
     this.#socket = socket;
-    const input = new FrameInput(MAX_FRAME_BYTES, (received) => this.#onFrame(received));
+    const input = new Http2FrameReader(MAX_HTTP2_FRAME_BYTES, (received) => this.#onFrame(received));
     socket.on('data', (chunk: Buffer) => input.push(chunk));
     socket.on('error', (error) => this.#calls.forEach((call) => call.reject(error)));
-    this.#queue({ type: frameType.settings, flags: 0, streamId: 0, payload: Buffer.alloc(0) });
+    this.#queue({ type: http2FrameType.settings, flags: 0, streamId: 0, payload: Buffer.alloc(0) });
   }
 
   /** Resolves at the first response. Rejects if the call ends without one. The request must fit into one frame. */
@@ -46,12 +46,12 @@ export class ScratchClient {
     const streamId = (this.#streamId += 2);
     const call = Promise.withResolvers<void>();
     // Send pings as etcd's client does, which uses them to measure the connection.
-    if (this.#calls.size === 0) this.#queue({ type: frameType.ping, flags: 0, streamId: 0, payload: PING });
+    if (this.#calls.size === 0) this.#queue({ type: http2FrameType.ping, flags: 0, streamId: 0, payload: PING });
     this.#calls.set(streamId, call);
-    this.#queue({ type: frameType.headers, flags: frameFlag.endHeaders, streamId, payload: headers });
+    this.#queue({ type: http2FrameType.headers, flags: http2FrameFlag.endHeaders, streamId, payload: headers });
     this.#queue({
-      type: frameType.data,
-      flags: staysOpen ? 0 : frameFlag.endStream,
+      type: http2FrameType.data,
+      flags: staysOpen ? 0 : http2FrameFlag.endStream,
       streamId,
       payload: grpcFrame(request),
     });
@@ -61,18 +61,24 @@ export class ScratchClient {
 
   #onFrame({ type, flags, streamId, payload }: Http2Frame): void {
     const call = this.#calls.get(streamId);
-    if (type === frameType.data && payload.length > 0) {
+    if (type === http2FrameType.data && payload.length > 0) {
       for (const id of call ? [0] : [0, streamId])
-        this.#queue({ type: frameType.windowUpdate, flags: 0, streamId: id, payload: uint32(payload.length) });
+        this.#queue({
+          type: http2FrameType.windowUpdate,
+          flags: 0,
+          streamId: id,
+          payload: encodeUint32(payload.length),
+        });
       this.#calls.delete(streamId);
       call?.resolve();
-    } else if (type === frameType.goaway) this.#socket.destroy(new Error('the scratch node closed the connection'));
-    else if (type === frameType.rstStream || flags & frameFlag.endStream)
+    } else if (type === http2FrameType.goaway)
+      this.#socket.destroy(new Error('the scratch node closed the connection'));
+    else if (type === http2FrameType.rstStream || flags & http2FrameFlag.endStream)
       call?.reject(new Error(`a scratch request failed: ${payload.toString('latin1')}`));
   }
 
   #queue({ type, flags, streamId, payload }: Http2Frame): void {
-    const head = Buffer.allocUnsafe(FRAME_HEAD_BYTES);
+    const head = Buffer.allocUnsafe(HTTP2_FRAME_HEADER_BYTES);
     head.writeUIntBE(payload.length, 0, 3);
     head[3] = type;
     head[4] = flags;

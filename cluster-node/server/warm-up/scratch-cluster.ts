@@ -8,15 +8,15 @@ import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
-import { OWN_RELEASE } from '../../shared/contract/cluster/peer-release.ts';
+import { OWN_PEER_RELEASE } from '../../shared/contract/cluster/peer-release.ts';
 import { isLeaseRenewal } from '../../kv/command.ts';
 import { PaxosCore } from '../../paxos/core.ts';
 import { type ClientServer, createClientServer } from '../api/client-server.ts';
-import { CORE_LIMITS } from '../startup/create-core.ts';
-import { ClientPort } from '../clients/client-port.ts';
-import { PendingCalls } from '../clients/pending.ts';
+import { PAXOS_CORE_LIMITS } from '../startup/create-core.ts';
+import { NodeClientApiBackend } from '../clients/client-port.ts';
+import { PendingClientCalls } from '../clients/pending.ts';
 import { CoreLoop } from '../loop/core-loop.ts';
-import { decodeFrame, encodeFrame } from '../peer/codec.ts';
+import { decodePeerFrame, encodePeerFrame } from '../peer/codec.ts';
 import { FrameSplitter } from '../peer/frame-splitter.ts';
 import { NodeMeters } from '../telemetry/sample.ts';
 
@@ -31,7 +31,7 @@ function unsupported(): never {
   throw new Error('a scratch node serves only keys and watches');
 }
 
-export class ScratchCluster {
+export class WarmUpCluster {
   readonly configuration = firstConfiguration([1, 2].map(scratchMember));
   /** Advances only at ticks, so pauses cause no elections. */
   nowMs = TICK_MS;
@@ -56,13 +56,13 @@ export class ScratchCluster {
 
 class ScratchNode {
   readonly loop: CoreLoop;
-  readonly port: ClientPort;
+  readonly port: NodeClientApiBackend;
   readonly #self: MemberAddress;
-  readonly #cluster: ScratchCluster;
+  readonly #cluster: WarmUpCluster;
   readonly #server: ClientServer;
   readonly #machine = new KeyValueMachine();
   readonly #splitter = new FrameSplitter();
-  readonly #pending = new PendingCalls({
+  readonly #pending = new PendingClientCalls({
     nowMs: () => performance.now(),
     abandon: (sequence) => this.loop.submit({ kind: 'abandon', request: this.port.requestId(sequence) }),
     onWriteFailed: ignore,
@@ -70,7 +70,7 @@ class ScratchNode {
     startRead: (sequence) => this.loop.submit({ kind: 'read', request: this.port.requestId(sequence) }),
   });
 
-  constructor(self: MemberAddress, cluster: ScratchCluster) {
+  constructor(self: MemberAddress, cluster: WarmUpCluster) {
     this.#self = self;
     this.#cluster = cluster;
     this.loop = this.#createLoop();
@@ -92,8 +92,8 @@ class ScratchNode {
   }
 
   #send(to: MemberSlot, sent: PeerMessage): void {
-    for (const body of this.#splitter.push(encodeFrame(sent))) {
-      const message = decodeFrame(body) as PeerMessage;
+    for (const body of this.#splitter.push(encodePeerFrame(sent))) {
+      const message = decodePeerFrame(body) as PeerMessage;
       this.#cluster.nodes[to - 1]?.loop.submit({ kind: 'message', from: this.#self.memberSlot, message });
     }
   }
@@ -103,7 +103,7 @@ class ScratchNode {
     const self = this.#self.memberSlot;
     const machine = this.#machine;
     const pending = this.#pending;
-    const options = { self, configuration, ...TIMING, seed: self, ...CORE_LIMITS, isUrgent: isLeaseRenewal };
+    const options = { self, configuration, ...TIMING, seed: self, ...PAXOS_CORE_LIMITS, isUrgent: isLeaseRenewal };
     let written = 0;
     return new CoreLoop(new PaxosCore(options, null), {
       nowMs: () => this.#cluster.nowMs,
@@ -141,10 +141,10 @@ class ScratchNode {
     });
   }
 
-  #createPort(): ClientPort {
+  #createPort(): NodeClientApiBackend {
     const { configuration } = this.#cluster;
     const { members } = configuration;
-    return new ClientPort({
+    return new NodeClientApiBackend({
       config: { clusterId: 'c-scratch0', ...TIMING, recordChanges: true },
       self: this.#self,
       boot: BOOT,
@@ -159,7 +159,7 @@ class ScratchNode {
       logDisk: { isFull: false, isBacklogged: false },
       memory: { isShort: false, quotaBytes: null },
       links: {
-        releaseOf: () => OWN_RELEASE,
+        releaseOf: () => OWN_PEER_RELEASE,
         isConnected: () => true,
         expectAt: ignore,
         isOvertaken: false,

@@ -7,16 +7,20 @@ import {
   TxnRequest,
   WatchRequest,
 } from '../../shared/contract/etcd/rpc.ts';
-import { headersOf, ScratchClient } from './scratch-client.ts';
-import type { ScratchCluster } from './scratch-cluster.ts';
+import { encodeGrpcHeaders, WarmUpClient } from './scratch-client.ts';
+import type { WarmUpCluster } from './scratch-cluster.ts';
 
 const ROUNDS = 250;
 const OBJECT_BYTES = 4096;
 const SMALL_BYTES = 100;
 
 /** Each step sends a few requests and waits for their responses. Nothing runs between two steps. */
-export async function* scratchRequests(cluster: ScratchCluster): AsyncGenerator<void> {
-  const headers = { put: headersOf('KV/Put'), txn: headersOf('KV/Txn'), range: headersOf('KV/Range') };
+export async function* sendWarmUpRequests(cluster: WarmUpCluster): AsyncGenerator<void> {
+  const headers = {
+    put: encodeGrpcHeaders('KV/Put'),
+    txn: encodeGrpcHeaders('KV/Txn'),
+    range: encodeGrpcHeaders('KV/Range'),
+  };
   const key = Buffer.from('/scratch/watched');
   const put = PutRequest.encode(PutRequest.create({ key, value: Buffer.alloc(SMALL_BYTES) })).finish();
   const range = RangeRequest.encode(RangeRequest.create({ key })).finish();
@@ -27,8 +31,8 @@ export async function* scratchRequests(cluster: ScratchCluster): AsyncGenerator<
     cluster.tick();
     yield await eventLoopTurn();
   }
-  const clients = cluster.nodes.map((node) => new ScratchClient(node.connect()));
-  for (const client of clients) yield await client.call(headersOf('Watch/Watch'), watch, { staysOpen: true });
+  const clients = cluster.nodes.map((node) => new WarmUpClient(node.connect()));
+  for (const client of clients) yield await client.call(encodeGrpcHeaders('Watch/Watch'), watch, { staysOpen: true });
   let objects = 0;
   for (let round = 0; round < ROUNDS; round++)
     for (const client of clients) {

@@ -1,7 +1,7 @@
 import { createHook } from 'node:async_hooks';
 import { expect, onTestFinished, test } from 'vitest';
-import { ScratchCluster } from './scratch-cluster.ts';
-import { WarmUp } from './warm-up.ts';
+import { WarmUpCluster } from './scratch-cluster.ts';
+import { JitWarmUp } from './warm-up.ts';
 
 interface Host {
   readonly isServing?: (nowMs: number) => boolean;
@@ -24,7 +24,7 @@ async function warmUpOn({ isServing = () => false, hasCapacity = () => true, loa
     nowMs += ms;
   };
   const conditions = { isServing: () => isServing(nowMs), hasCapacity: () => hasCapacity(nowMs) };
-  const warmUp: WarmUp = new WarmUp(conditions, { nowMs: () => nowMs, cpuMs, sleep });
+  const warmUp: JitWarmUp = new JitWarmUp(conditions, { nowMs: () => nowMs, cpuMs, sleep });
   const outcome = await warmUp.run();
   return { ...outcome, scratch: warmUp.scratch, writtenAtMs, endMs: nowMs, cpuMs: cpuMs() };
 }
@@ -69,13 +69,13 @@ test('opens no file, socket or thread', async () => {
 });
 
 test('leaves no trace in the data or the metrics of other nodes in the process', async () => {
-  const tracesIn = (cluster: ScratchCluster | null) =>
+  const tracesIn = (cluster: WarmUpCluster | null) =>
     cluster?.nodes.flatMap(({ port: { machine, meter } }) => [
       machine.revision > 1,
       meter.totals().receivedBytes > 0,
       [...meter.methods.values()].some(({ started }) => started > 0),
     ]);
-  const bystanders = new ScratchCluster();
+  const bystanders = new WarmUpCluster();
   onTestFinished(() => bystanders.close());
   const { scratch } = await warmUpOn({});
   expect(new Set(tracesIn(scratch))).toEqual(new Set([true]));

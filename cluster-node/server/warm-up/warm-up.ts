@@ -4,8 +4,8 @@
  * there is none.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ScratchCluster } from './scratch-cluster.ts';
-import { scratchRequests } from './scratch-requests.ts';
+import { WarmUpCluster } from './scratch-cluster.ts';
+import { sendWarmUpRequests } from './scratch-requests.ts';
 
 /** Counted from the node's start. */
 const WINDOW_MS = { from: 5000, until: 28_000 };
@@ -18,7 +18,7 @@ const BUSY_PAUSE_MS = 500;
 /** CPU time above that share. The maximum limits how long a past burst of real work delays the next step. */
 const CPU_DEBT_MS = { tolerated: 5, max: 200 };
 
-export interface WarmUpConditions {
+export interface JitWarmUpConditions {
   /** A real request is in progress. */
   readonly isServing: () => boolean;
   /** The node is in service, and its host has CPU time and memory to spare. */
@@ -34,13 +34,13 @@ const processClock = {
   sleep: (ms: number): Promise<void> => sleep(ms, undefined, { ref: false }),
 };
 
-export class WarmUp {
+export class JitWarmUp {
   /** Kept after the end, because V8 discards compiled code when an object that it refers to is collected. */
-  scratch: ScratchCluster | null = null;
-  readonly #conditions: WarmUpConditions;
+  scratch: WarmUpCluster | null = null;
+  readonly #conditions: JitWarmUpConditions;
   readonly #clock: typeof processClock;
 
-  constructor(conditions: WarmUpConditions, clock = processClock) {
+  constructor(conditions: JitWarmUpConditions, clock = processClock) {
     this.#conditions = conditions;
     this.#clock = clock;
   }
@@ -50,7 +50,7 @@ export class WarmUp {
     let steps = 0;
     try {
       for await (const _ of this.#permits()) {
-        requests ??= scratchRequests((this.scratch = new ScratchCluster()));
+        requests ??= sendWarmUpRequests((this.scratch = new WarmUpCluster()));
         if ((await requests.next()).done) return { steps, isComplete: true };
         steps += 1;
       }

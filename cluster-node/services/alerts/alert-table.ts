@@ -1,25 +1,25 @@
 /** A node's alerts. An alert opens when a problem persists, and ends when no node has seen the problem for a while. */
 import { isOutage } from '../../shared/contract/common/conditions.ts';
 import type { AlertSilence } from '../../shared/contract/services/alert-settings.ts';
-import { conditionNames, healthConditions } from '../../shared/judgement/judge.ts';
+import { healthConditionNames, healthConditions } from '../../shared/judgement/judge.ts';
 import {
-  MAX_OBSERVATION_MS,
+  MAX_OBSERVATION_SPAN_MS,
   type ProblemRecurrence,
   RecurrenceTracker,
-  reportAfterMs,
+  problemReportDelayMs,
 } from '../../shared/judgement/recurrence.ts';
 import {
   type Alert,
-  compareByUrgency,
+  compareAlertsByUrgency,
   alertConditionOf,
-  isSilenced,
+  isAlertSilenced,
   mergeAlerts,
   pendingNotification,
   deliveryStateFor,
 } from './alert.ts';
-import type { Blackout } from './blackout.ts';
-import type { AlertFindings, LocatedProblem } from './findings.ts';
-import { MAX_REPORT_TEXT_LENGTH } from './report.ts';
+import type { AllNodesOutage } from './blackout.ts';
+import type { AlertFindings, LocatedHealthProblem } from './findings.ts';
+import { MAX_VITALS_TEXT_LENGTH } from './report.ts';
 
 const POLLS = 10;
 
@@ -31,7 +31,7 @@ export interface ClockTimes {
 
 export interface AlertTableInput extends ClockTimes {
   readonly findings: AlertFindings;
-  readonly blackout: Blackout | null;
+  readonly blackout: AllNodesOutage | null;
   readonly self: number;
   readonly afterMs: number;
   readonly receivers: readonly string[];
@@ -52,7 +52,7 @@ export class AlertTable {
   readonly #sighted = new Map<string, ClockTimes>();
   /** Problems without an open alert. `lead`: the polls that found the problem, minus those that did not. */
   readonly #suspected = new Map<string, { readonly since: ClockTimes; lead: number }>();
-  readonly #recurrences = new RecurrenceTracker<LocatedProblem>();
+  readonly #recurrences = new RecurrenceTracker<LocatedHealthProblem>();
   readonly #outage = new PrevailingOutage();
   #seen: ReadonlySet<string> = new Set();
 
@@ -62,7 +62,7 @@ export class AlertTable {
   }
 
   get alerts(): Alert[] {
-    return [...this.#alerts.values()].sort(compareByUrgency);
+    return [...this.#alerts.values()].sort(compareAlertsByUrgency);
   }
 
   /** Whether this node saw the problem itself at its last poll. */
@@ -98,7 +98,8 @@ export class AlertTable {
       if (alert.endedAtUnixMs !== null) continue;
       // Receivers are added only while the problem is seen. An alert stays open for a while after that, and a silence that
       // expires in that time must not cause a notification.
-      const audience = found.has(alert.key) && !isSilenced(alert, input.silences) ? input.receivers : alert.audience;
+      const audience =
+        found.has(alert.key) && !isAlertSilenced(alert, input.silences) ? input.receivers : alert.audience;
       const endedAtUnixMs = found.has(alert.key) ? null : this.#endOf(alert, input);
       this.#alerts.set(alert.key, { ...alert, audience: [...audience], endedAtUnixMs });
     }
@@ -107,12 +108,12 @@ export class AlertTable {
   }
 
   /** Adds an outage that is over, unless it was short or an alert covers it. */
-  #addMissed({ trouble, fromUnixMs, toUnixMs }: Blackout, input: AlertTableInput): void {
+  #addMissed({ trouble, fromUnixMs, toUnixMs }: AllNodesOutage, input: AlertTableInput): void {
     const covers = (alert: Alert) =>
       isOutage(alertConditionOf(alert)) && (alert.endedAtUnixMs ?? Infinity) >= fromUnixMs;
     if (toUnixMs - fromUnixMs < input.afterMs || this.alerts.some(covers)) return;
     const alert = this.#open(trouble, fromUnixMs, input);
-    const audience = isSilenced(alert, input.silences) ? alert.audience : [...input.receivers];
+    const audience = isAlertSilenced(alert, input.silences) ? alert.audience : [...input.receivers];
     this.#alerts.set(alert.key, { ...alert, audience, endedAtUnixMs: toUnixMs });
   }
 
@@ -139,19 +140,20 @@ export class AlertTable {
   }
 
   /** An outage keeps its one alert when it changes its kind. */
-  #keyOf(trouble: LocatedProblem): string {
+  #keyOf(trouble: LocatedHealthProblem): string {
     const isOpenOutage = (alert: Alert) => alert.endedAtUnixMs === null && isOutage(alertConditionOf(alert));
     const open = isOutage(trouble) ? this.alerts.find(isOpenOutage) : undefined;
     return open?.key ?? ownKeyOf(trouble);
   }
 
-  #see(key: string, trouble: LocatedProblem, input: AlertTableInput): void {
+  #see(key: string, trouble: LocatedHealthProblem, input: AlertTableInput): void {
     const known = this.#alerts.get(key);
     if (known?.endedAtUnixMs === null && known.recurredAtUnixMs === undefined) {
       // An outage that ends with an election is still recorded as a lost quorum.
       const wasWorse =
         (!isOutage(trouble) || trouble.condition === 'noLeader') &&
-        conditionNames.indexOf(known.finding ?? known.condition) < conditionNames.indexOf(trouble.condition);
+        healthConditionNames.indexOf(known.finding ?? known.condition) <
+          healthConditionNames.indexOf(trouble.condition);
       // A node that has just returned sees only the end of an outage, so it keeps the alert's text.
       const isNewcomer = isOutage(trouble) && !this.#outage.isSettled;
       // A crashing node is also silent after each crash, so the alert keeps the text about crashes.
@@ -179,13 +181,13 @@ export class AlertTable {
   /** Returns whether an alert covers the recurring problem. */
   #seeRecurring(
     key: string,
-    { trouble, beganMsAgo, seenMsAgo }: ProblemRecurrence<LocatedProblem>,
+    { trouble, beganMsAgo, seenMsAgo }: ProblemRecurrence<LocatedHealthProblem>,
     input: AlertTableInput,
   ): boolean {
     const known = this.#alerts.get(key);
     const isOpen = known?.endedAtUnixMs === null;
     // An ongoing episode may still become sustained, and then gets its own alert.
-    const hasJustEnded = seenMsAgo > 0 && seenMsAgo <= MAX_OBSERVATION_MS;
+    const hasJustEnded = seenMsAgo > 0 && seenMsAgo <= MAX_OBSERVATION_SPAN_MS;
     if (isOpen ? known.recurredAtUnixMs === undefined || key !== ownKeyOf(trouble) : !hasJustEnded) return false;
     const alert = isOpen ? known : this.#open(trouble, input.unixMs - beganMsAgo, input);
     this.#sight({ ...alert, ...wordsOf(trouble), recurredAtUnixMs: input.unixMs - seenMsAgo }, input);
@@ -197,7 +199,7 @@ export class AlertTable {
     this.#sighted.set(alert.key, timesOf(now));
   }
 
-  #open(trouble: LocatedProblem, sinceUnixMs: number, input: AlertTableInput): Alert {
+  #open(trouble: LocatedHealthProblem, sinceUnixMs: number, input: AlertTableInput): Alert {
     const key = ownKeyOf(trouble);
     const known = this.#alerts.get(key);
     const unheard = known?.audience.filter((receiver) => pendingNotification(known, receiver) === 'missed') ?? [];
@@ -221,14 +223,14 @@ export class AlertTable {
     return alert;
   }
 
-  #isRipe({ kind, condition, nodeIds }: LocatedProblem, lastedMs: number, afterMs: number): boolean {
+  #isRipe({ kind, condition, nodeIds }: LocatedHealthProblem, lastedMs: number, afterMs: number): boolean {
     const isAboutMissing = (alert: Alert) =>
       alert.endedAtUnixMs === null &&
       (alertConditionOf(alert).kind === 'nodeDown' || alert.condition === 'alarmStopsVotes') &&
       alert.nodeIds.length === 1 &&
       alert.nodeIds.some((nodeId) => nodeIds.includes(nodeId));
     if (kind === 'noMargin') return lastedMs >= afterMs / 2 && this.alerts.some(isAboutMissing);
-    return lastedMs >= reportAfterMs({ condition }, afterMs);
+    return lastedMs >= problemReportDelayMs({ condition }, afterMs);
   }
 
   /** null: the alert stays open. */
@@ -261,12 +263,12 @@ export class AlertTable {
   }
 }
 
-function ownKeyOf({ key, level }: LocatedProblem): string {
+function ownKeyOf({ key, level }: LocatedHealthProblem): string {
   return `${key}/${level}`;
 }
 
 /** All kinds of outage share one waiting period. */
-function suspectOf(trouble: LocatedProblem): string {
+function suspectOf(trouble: LocatedHealthProblem): string {
   return isOutage(trouble) ? 'outage' : ownKeyOf(trouble);
 }
 
@@ -274,8 +276,8 @@ function timesOf({ nowMs, unixMs }: ClockTimes): ClockTimes {
   return { nowMs, unixMs };
 }
 
-function wordsOf({ condition, title, past, text, where, nodeIds, cause, advice }: LocatedProblem) {
-  const short = { text: text.slice(0, MAX_REPORT_TEXT_LENGTH), where: where.slice(0, MAX_REPORT_TEXT_LENGTH) };
+function wordsOf({ condition, title, past, text, where, nodeIds, cause, advice }: LocatedHealthProblem) {
+  const short = { text: text.slice(0, MAX_VITALS_TEXT_LENGTH), where: where.slice(0, MAX_VITALS_TEXT_LENGTH) };
   return {
     condition: healthConditions[condition].formerly ?? condition,
     finding: condition,
@@ -291,7 +293,7 @@ function wordsOf({ condition, title, past, text, where, nodeIds, cause, advice }
 /** An outage's condition and nodes may change between polls. Its alert names those that prevail. */
 class PrevailingOutage {
   /** Newest first. undefined: that poll found no outage. */
-  #seen: readonly (LocatedProblem | undefined)[] = [];
+  #seen: readonly (LocatedHealthProblem | undefined)[] = [];
 
   /** This node has seen the outage for long enough to know which condition prevails. */
   get isSettled(): boolean {
@@ -299,7 +301,7 @@ class PrevailingOutage {
   }
 
   /** Returns a poll's problems, with its outage replaced by the prevailing outage. */
-  take(found: readonly LocatedProblem[]): LocatedProblem[] {
+  take(found: readonly LocatedHealthProblem[]): LocatedHealthProblem[] {
     const outage = found.find(isOutage);
     this.#seen = [outage, ...this.#seen].slice(0, POLLS);
     const outages = this.#seen.filter((one) => one !== undefined);
@@ -308,6 +310,9 @@ class PrevailingOutage {
   }
 }
 
-function mostFrequent(troubles: readonly LocatedProblem[], field: keyof LocatedProblem): LocatedProblem[] {
+function mostFrequent(
+  troubles: readonly LocatedHealthProblem[],
+  field: keyof LocatedHealthProblem,
+): LocatedHealthProblem[] {
   return [...Map.groupBy(troubles, (one) => one[field]).values()].sort((a, b) => b.length - a.length)[0] ?? [];
 }

@@ -4,20 +4,24 @@ import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { singleFlight } from '../../server/process/bounded.ts';
-import { type Receiver, secretNameOf, tokenNameOf } from '../../shared/contract/services/alert-settings.ts';
-import { type AlertTest, SEND_TIMEOUT_MS } from '../../shared/contract/services/alerts.ts';
+import {
+  type AlertReceiver,
+  receiverSecretNameOf,
+  receiverTokenNameOf,
+} from '../../shared/contract/services/alert-settings.ts';
+import { type AlertTestOutcome, ALERT_SEND_TIMEOUT_MS } from '../../shared/contract/services/alerts.ts';
 import { writeFileDurably } from '../../storage/files.ts';
 import { Alerter } from './alerter.ts';
-import type { MaySendCheck, SendFailure } from './dispatcher.ts';
+import type { AlertSendGuard, AlertSendFailure } from './dispatcher.ts';
 import { deliverAlerts } from './deliver.ts';
 import { type AlertItem, alertItemOf, type AlertSender, alertSubject, testAlertItem } from './message.ts';
 import { nodeVitalsOf } from './report.ts';
-import type { ConfigureMessage, FromAlertThread, AlertThreadData, ToAlertThread } from './thread-messages.ts';
+import type { ConfigureAlertsMessage, FromAlertThread, AlertThreadData, ToAlertThread } from './thread-messages.ts';
 
 /** How long the results of a test can still be asked for. */
 const TEST_KEPT_MS = 60_000;
 
-export async function serveAlerts(): Promise<number> {
+export async function runAlertThread(): Promise<number> {
   const parent = parentPort;
   if (parent === null) throw new Error('this command runs only as a thread of a node');
   const data = workerData as AlertThreadData;
@@ -32,10 +36,13 @@ export class AlertThread {
   readonly #data: AlertThreadData;
   readonly #post: (message: FromAlertThread) => void;
   readonly #alerter: Alerter;
-  #configured: Omit<ConfigureMessage, 'kind' | 'revision'> = { settings: { receivers: [], silences: [] }, secrets: {} };
+  #configured: Omit<ConfigureAlertsMessage, 'kind' | 'revision'> = {
+    settings: { receivers: [], silences: [] },
+    secrets: {},
+  };
   #keptVersion: string;
   /** Keyed by the test's id and the receiver. */
-  readonly #tests = new Map<string, Map<string, Promise<AlertTest>>>();
+  readonly #tests = new Map<string, Map<string, Promise<AlertTestOutcome>>>();
 
   // One write at a time, so that writes do not pile up on a hanging disk.
   readonly keep = singleFlight(async () => {
@@ -93,7 +100,9 @@ export class AlertThread {
 
   async #test({ id, testId, receiver: only }: Extract<ToAlertThread, { kind: 'test' }>): Promise<void> {
     const tests = this.#tests.get(testId) ?? this.#beginTest(testId, only);
-    const late = sleep(SEND_TIMEOUT_MS, { failure: 'no response yet', cause: 'waiting' } as const, { ref: false });
+    const late = sleep(ALERT_SEND_TIMEOUT_MS, { failure: 'no response yet', cause: 'waiting' } as const, {
+      ref: false,
+    });
     const results = [...tests].map(async ([receiver, test]) => ({ receiver, ...(await Promise.race([test, late])) }));
     this.#post({ kind: 'tested', id, results: await Promise.all(results) });
   }
@@ -106,7 +115,7 @@ export class AlertThread {
     return tests;
   }
 
-  async #sendTest(receiver: Receiver): Promise<AlertTest> {
+  async #sendTest(receiver: AlertReceiver): Promise<AlertTestOutcome> {
     if (receiver.kind === 'heartbeat' && !this.#alerter.isServed)
       return { receiver: receiver.name, failure: 'heartbeats are not sent while clients are not served' };
     const failure = await this.#send(receiver, [testAlertItem(this.#sender, Date.now())]);
@@ -114,9 +123,13 @@ export class AlertThread {
     return { receiver: receiver.name, failure: failure?.reason ?? null, cause: failure?.cause };
   }
 
-  async #send(receiver: Receiver, items: readonly AlertItem[], maySend?: MaySendCheck): Promise<SendFailure | null> {
+  async #send(
+    receiver: AlertReceiver,
+    items: readonly AlertItem[],
+    maySend?: AlertSendGuard,
+  ): Promise<AlertSendFailure | null> {
     const { secrets, proxy } = this.#configured;
-    const [secret, token] = [secrets[secretNameOf(receiver)], secrets[tokenNameOf(receiver)]];
+    const [secret, token] = [secrets[receiverSecretNameOf(receiver)], secrets[receiverTokenNameOf(receiver)]];
     const failure = await deliverAlerts({ receiver, secret, token, proxy, items, sender: this.#sender, maySend });
     if (failure !== null || items.length > 0)
       this.#post({

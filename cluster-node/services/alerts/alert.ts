@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import type { AlertSilence } from '../../shared/contract/services/alert-settings.ts';
-import { conditionNames, healthConditions } from '../../shared/judgement/judge.ts';
+import { healthConditionNames, healthConditions } from '../../shared/judgement/judge.ts';
 import { incidentKindOf } from '../../shared/judgement/health-problem.ts';
 
 const deliveredSchema = z.object({
@@ -24,11 +24,11 @@ export const alertSchema = z.object({
   round: z.number().int(),
   /** Grows while any node sees the problem. Unlike a time, this needs no clocks that agree. */
   sightings: z.number().int(),
-  condition: z.enum(conditionNames.filter((name) => healthConditions[name].incident !== undefined)),
+  condition: z.enum(healthConditionNames.filter((name) => healthConditions[name].incident !== undefined)),
   /** The detected condition. `condition` holds a substitute if earlier releases do not know the detected one. */
-  finding: z.enum(conditionNames).optional().catch(undefined),
+  finding: z.enum(healthConditionNames).optional().catch(undefined),
   /** The main finding behind an outage. */
-  cause: z.enum(conditionNames).optional().catch(undefined),
+  cause: z.enum(healthConditionNames).optional().catch(undefined),
   /** From the catalog of causes. Missing: no cause is known, or a node of an earlier release has passed the alert on. */
   advice: z.object({ cause: z.string(), text: z.string(), runbook: z.string().optional() }).optional(),
   title: z.string(),
@@ -88,14 +88,14 @@ export function pendingNotification(alert: Alert, receiver: string): 'beginning'
   return isMeant && !isKnown && !alert.wasCutOff ? 'missed' : null;
 }
 
-export function isSilenced({ nodeIds }: Pick<Alert, 'nodeIds'>, silences: readonly AlertSilence[]): boolean {
+export function isAlertSilenced({ nodeIds }: Pick<Alert, 'nodeIds'>, silences: readonly AlertSilence[]): boolean {
   const covers = (nodeId: string | undefined) => silences.some((silence) => silence.nodeId === nodeId);
   return covers(undefined) || (nodeIds.length > 0 && nodeIds.every(covers));
 }
 
 /** Sorts open alerts first, and the most severe first among them. */
-export function compareByUrgency(a: Alert, b: Alert): number {
-  const rank = ({ condition }: Alert) => conditionNames.indexOf(condition);
+export function compareAlertsByUrgency(a: Alert, b: Alert): number {
+  const rank = ({ condition }: Alert) => healthConditionNames.indexOf(condition);
   return Number(a.endedAtUnixMs !== null) - Number(b.endedAtUnixMs !== null) || rank(a) - rank(b);
 }
 

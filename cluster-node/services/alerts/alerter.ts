@@ -7,14 +7,14 @@ import * as z from 'zod';
 import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
 import { type AlertStatus, DEFAULT_ALERT_AFTER_MS } from '../../shared/contract/services/alerts.ts';
-import { type Alert, alertSchema, alertConditionOf, isSilenced } from './alert.ts';
-import { blackoutIn } from './blackout.ts';
+import { type Alert, alertSchema, alertConditionOf, isAlertSilenced } from './alert.ts';
+import { findAllNodesOutage } from './blackout.ts';
 import { AlertTable, type ClockTimes } from './alert-table.ts';
-import { AlertDispatcher, type SendAlerts, type SendFailure } from './dispatcher.ts';
-import { alertFindingsOf, type ClusterReports } from './findings.ts';
+import { AlertDispatcher, type SendAlerts, type AlertSendFailure } from './dispatcher.ts';
+import { alertFindingsOf, type ClusterVitals } from './findings.ts';
 import { type NamedMember, type NodeVitals, type VitalsReport, vitalsReportSchema } from './report.ts';
 
-export interface AlerterOptions extends Pick<ClusterReports, 'cluster' | 'self'> {
+export interface AlerterOptions extends Pick<ClusterVitals, 'cluster' | 'self'> {
   readonly send: SendAlerts;
   /** What `kept` returned in an earlier run. */
   readonly kept: string | null;
@@ -31,7 +31,7 @@ export interface AlerterInput {
 const alertsSchema = z.array(alertSchema.nullable().catch(null)).transform((all) => all.filter((one) => one !== null));
 const gossipSchema = z.object({ report: vitalsReportSchema, alerts: alertsSchema });
 
-export type ReportChannel = 'peerLink' | 'clientPort';
+export type VitalsChannel = 'peerLink' | 'clientPort';
 
 const FRESH_MS = 5000;
 const FETCHED_FRESH_MS = 3000;
@@ -49,7 +49,7 @@ export class Alerter {
   readonly #board: AlertTable;
   readonly #heard = new Map<
     number,
-    { readonly report: VitalsReport; readonly atMs: number; readonly way: ReportChannel }
+    { readonly report: VitalsReport; readonly atMs: number; readonly way: VitalsChannel }
   >();
   #settings: AlertSettings = { receivers: [], silences: [] };
   #revision = 0;
@@ -78,7 +78,7 @@ export class Alerter {
   }
 
   /** Takes what `poll` has returned on another member. */
-  hear(from: number, gossip: string, way: ReportChannel = 'peerLink'): void {
+  hear(from: number, gossip: string, way: VitalsChannel = 'peerLink'): void {
     const { report, alerts } = tryParseJson(gossipSchema, gossip) ?? {};
     if (report === undefined || alerts === undefined || this.#checkedAtMs === null) return;
     this.#heard.set(from, { report, atMs: this.#now.nowMs, way });
@@ -122,7 +122,7 @@ export class Alerter {
     this.unheard = this.isServed ? [] : others.filter((slot) => !vitals.hears.includes(slot));
     const priority = { ...this.#now, afterMs, silences: this.#silences(), isServed: this.isServed };
     // After `FRESH_MS`, this node has received the other nodes' reports and alerts.
-    const blackout = this.isServed && nowMs >= FRESH_MS ? blackoutIn({ cluster, members, reports }) : null;
+    const blackout = this.isServed && nowMs >= FRESH_MS ? findAllNodesOutage({ cluster, members, reports }) : null;
     this.#board.take({ ...priority, findings, blackout, self, receivers: receivers.map(({ name }) => name) });
     if (vitals.hears.length === 0) this.#aloneAtMs = nowMs;
     const hasRejoined = vitals.hears.length > 0 && nowMs - this.#aloneAtMs <= MAX_STEP_MS;
@@ -168,7 +168,7 @@ export class Alerter {
             title,
             sinceUnixMs,
             level: alertConditionOf(alert).level,
-            isSilenced: isSilenced(alert, silences),
+            isSilenced: isAlertSilenced(alert, silences),
             ...(alert.recurredAtUnixMs !== undefined && { isRecurring: true }),
           };
         }),
@@ -191,7 +191,7 @@ export class Alerter {
     return { version: JSON.stringify(facts), text: () => JSON.stringify(alerts) };
   }
 
-  noteTest(receiver: string, failure: SendFailure | null): void {
+  noteTest(receiver: string, failure: AlertSendFailure | null): void {
     this.#couriers.find((one) => one.receiver.name === receiver)?.noteOutcome(failure, this.#now.unixMs);
   }
 

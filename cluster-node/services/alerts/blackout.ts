@@ -1,20 +1,20 @@
 /** While every node is down, none can send an alert. Afterwards, the nodes find that outage by comparing their downtimes. */
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import { healthProblemOf } from '../../shared/judgement/health-problem.ts';
-import type { ClusterReports, LocatedProblem } from './findings.ts';
+import type { ClusterVitals, LocatedHealthProblem } from './findings.ts';
 
-export interface Blackout {
-  readonly trouble: LocatedProblem;
+export interface AllNodesOutage {
+  readonly trouble: LocatedHealthProblem;
   readonly fromUnixMs: number;
   readonly toUnixMs: number;
 }
 
 /** null: too few nodes report, or one of them was running and could judge that time itself. */
-export function blackoutIn({
+export function findAllNodesOutage({
   cluster,
   members,
   reports,
-}: Pick<ClusterReports, 'cluster' | 'members' | 'reports'>): Blackout | null {
+}: Pick<ClusterVitals, 'cluster' | 'members' | 'reports'>): AllNodesOutage | null {
   const voters = members.filter(({ role }) => role === 'voter');
   const reporting = voters.flatMap(({ memberSlot }) => reports.get(memberSlot) ?? []);
   const crashes = reporting.flatMap(({ lastCrash }) => lastCrash ?? []);

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { Receiver } from '../../shared/contract/services/alert-settings.ts';
-import type { SendFailure } from './dispatcher.ts';
+import type { AlertReceiver } from '../../shared/contract/services/alert-settings.ts';
+import type { AlertSendFailure } from './dispatcher.ts';
 import { deliverAlerts } from './deliver.ts';
 import { smtpGreetingName } from './mail.ts';
 import { testAlertItem } from './message.ts';
@@ -20,7 +20,7 @@ async function serve(onSocket: (socket: Socket) => void): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-const reasonOf = (failure: SendFailure | null) => failure?.reason ?? null;
+const reasonOf = (failure: AlertSendFailure | null) => failure?.reason ?? null;
 
 const post = (port: number, withinMs = PATIENT_MS) =>
   deliverAlerts(
@@ -34,7 +34,7 @@ const post = (port: number, withinMs = PATIENT_MS) =>
   ).then(reasonOf);
 
 function mail(port: number, withinMs = PATIENT_MS) {
-  const receiver: Receiver = {
+  const receiver: AlertReceiver = {
     name: 'mail',
     kind: 'mail',
     to: ['a@b'],
@@ -61,7 +61,7 @@ test('a redirect is not followed, and an answer is never quoted', async () => {
 test.each(['webhook', 'mail'] as const)('a %s that is held back gets no byte', async (kind) => {
   const got = Promise.withResolvers<number>();
   const port = await serve((socket) => socket.on('close', () => got.resolve(socket.bytesRead)).write('220 ready\r\n'));
-  const receiver: Receiver =
+  const receiver: AlertReceiver =
     kind === 'mail'
       ? { name: kind, kind, to: ['a@b'], from: 'a@b', host: '127.0.0.1', port, tls: 'none' }
       : { name: kind, kind, origin: '' };
@@ -147,7 +147,7 @@ test('a relay may take minutes to greet, and a repeated mail has the same id', a
         else if (/^(EHLO |MAIL |RCPT |QUIT$|\.$)/.test(line)) socket.write('250 ok\r\n');
       });
   });
-  const receiver: Receiver = {
+  const receiver: AlertReceiver = {
     name: 'mail',
     kind: 'mail',
     to: ['a@b'],

@@ -3,20 +3,20 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   detectWebhookFormat,
   type HttpReceiver,
-  type Receiver,
+  type AlertReceiver,
 } from '../../shared/contract/services/alert-settings.ts';
-import { type DeliveryFailureCause, SEND_TIMEOUT_MS } from '../../shared/contract/services/alerts.ts';
+import { type DeliveryFailureCause, ALERT_SEND_TIMEOUT_MS } from '../../shared/contract/services/alerts.ts';
 import type { ProxyWithLogin } from '../../shared/contract/services/outbound.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { OutboundError, outboundErrorOf } from '../../server/net/outbound-error.ts';
-import { type OutboundRequest, outboundRequest } from '../../server/net/outbound-http.ts';
+import { type OutboundRequest, sendOutboundRequest } from '../../server/net/outbound-http.ts';
 import { shouldUseProxy } from '../../server/net/proxy-exceptions.ts';
-import { type MaySendCheck, type SendFailure, sendFailure } from './dispatcher.ts';
+import { type AlertSendGuard, type AlertSendFailure, alertSendFailure } from './dispatcher.ts';
 import {
   alertmanagerBody,
   alertFingerprint,
   type AlertItem,
-  messageIdOf,
+  mailMessageIdOf,
   type AlertSender,
   alertSubject,
   alertText,
@@ -24,7 +24,7 @@ import {
 import { webhookFormatters } from './webhook-forms.ts';
 
 export interface AlertDelivery {
-  readonly receiver: Receiver;
+  readonly receiver: AlertReceiver;
   /** The URL, or the password for mail. */
   readonly secret: string | undefined;
   readonly token?: string | undefined;
@@ -32,7 +32,7 @@ export interface AlertDelivery {
   readonly proxy?: ProxyWithLogin | undefined;
   readonly items: readonly AlertItem[];
   readonly sender: AlertSender;
-  readonly maySend?: MaySendCheck | undefined;
+  readonly maySend?: AlertSendGuard | undefined;
 }
 
 const HTTP_WITHIN_MS = 30_000;
@@ -45,23 +45,23 @@ const RATE_LIMIT_WAITS_MS = 10_000;
 export async function deliverAlerts(
   delivery: AlertDelivery,
   withinMs = delivery.receiver.kind === 'mail' ? MAIL_WITHIN_MS : HTTP_WITHIN_MS,
-): Promise<SendFailure | null> {
+): Promise<AlertSendFailure | null> {
   const { receiver, secret, items, sender } = delivery;
   const signal = AbortSignal.timeout(withinMs);
   try {
     if (receiver.kind !== 'mail') return await call(receiver, delivery, signal);
     const { sendMail } = await import('./mail.ts');
     const mail = {
-      id: messageIdOf(items, receiver.name),
+      id: mailMessageIdOf(items, receiver.name),
       thread: items[0] && alertFingerprint(items[0]),
       subject: alertSubject(items),
       text: alertText(items, sender),
     };
     return await sendMail(receiver, { ...mail, password: secret, onConnected: checkOnConnection(delivery) }, signal);
   } catch (error) {
-    if (signal.aborted) return sendFailure('silent', `no response within ${formatDuration(withinMs)}`);
+    if (signal.aborted) return alertSendFailure('silent', `no response within ${formatDuration(withinMs)}`);
     const { kind, message } = outboundErrorOf(error);
-    return sendFailure(kind, message);
+    return alertSendFailure(kind, message);
   }
 }
 
@@ -74,9 +74,13 @@ function checkOnConnection({ maySend }: AlertDelivery): () => void {
   };
 }
 
-async function call(receiver: HttpReceiver, delivery: AlertDelivery, signal: AbortSignal): Promise<SendFailure | null> {
+async function call(
+  receiver: HttpReceiver,
+  delivery: AlertDelivery,
+  signal: AbortSignal,
+): Promise<AlertSendFailure | null> {
   const { secret = '', token = '', proxy } = delivery;
-  if (!URL.canParse(secret)) return sendFailure('wrongUrl', 'its URL is missing');
+  if (!URL.canParse(secret)) return alertSendFailure('wrongUrl', 'its URL is missing');
   const { url, json } = contentFor(receiver, new URL(secret), delivery);
   const body = json && Buffer.from(JSON.stringify(json));
   const headers = {
@@ -88,7 +92,7 @@ async function call(receiver: HttpReceiver, delivery: AlertDelivery, signal: Abo
   const channel = {
     ca: receiver.ca,
     proxy,
-    connectMs: SEND_TIMEOUT_MS,
+    connectMs: ALERT_SEND_TIMEOUT_MS,
     signal,
     onConnected: checkOnConnection(delivery),
   };
@@ -96,8 +100,8 @@ async function call(receiver: HttpReceiver, delivery: AlertDelivery, signal: Abo
   if (status >= 200 && status < 300) return null;
   // Plain HTTP is not tunnelled, so the status may come from the proxy or from the receiver.
   if (proxy && url.protocol === 'http:' && shouldUseProxy(url, proxy) && (status === 403 || status >= 500))
-    return sendFailure('proxyRefused', `it or the proxy ${proxy.url} responded with HTTP status ${status}`);
-  return sendFailure(causeOf(status, receiver), `it responded with HTTP status ${status}`);
+    return alertSendFailure('proxyRefused', `it or the proxy ${proxy.url} responded with HTTP status ${status}`);
+  return alertSendFailure(causeOf(status, receiver), `it responded with HTTP status ${status}`);
 }
 
 function contentFor(receiver: HttpReceiver, url: URL, { items, sender }: AlertDelivery): { url: URL; json?: object } {
@@ -115,7 +119,7 @@ function contentFor(receiver: HttpReceiver, url: URL, { items, sender }: AlertDe
 async function statusOf(url: URL, request: OutboundRequest): Promise<number> {
   for (let waitedMs = 0; ; ) {
     // Destroy the response without reading it, because its body may never end.
-    const { statusCode = 0, headers } = (await outboundRequest(url, request)).destroy();
+    const { statusCode = 0, headers } = (await sendOutboundRequest(url, request)).destroy();
     const waitMs = Math.max(250, 1000 * (Number(headers['retry-after']) || 1));
     waitedMs += waitMs;
     if (statusCode !== 429 || waitedMs > RATE_LIMIT_WAITS_MS) return statusCode;

@@ -2,9 +2,13 @@
  * Brings one receiver up to date. There is no queue: each attempt sends all pending notifications, in one
  * message. So memory does not grow while the receiver is down.
  */
-import type { Receiver, AlertSilence } from '../../shared/contract/services/alert-settings.ts';
-import { type AlertStatus, type DeliveryFailureCause, SEND_TIMEOUT_MS } from '../../shared/contract/services/alerts.ts';
-import { type Alert, isSilenced, pendingNotification, deliveryStateFor } from './alert.ts';
+import type { AlertReceiver, AlertSilence } from '../../shared/contract/services/alert-settings.ts';
+import {
+  type AlertStatus,
+  type DeliveryFailureCause,
+  ALERT_SEND_TIMEOUT_MS,
+} from '../../shared/contract/services/alerts.ts';
+import { type Alert, isAlertSilenced, pendingNotification, deliveryStateFor } from './alert.ts';
 import type { AlertTable, ClockTimes } from './alert-table.ts';
 
 export interface AlertNotice {
@@ -13,7 +17,7 @@ export interface AlertNotice {
   readonly of: 'beginning' | 'end' | 'missed';
 }
 
-export interface SendFailure {
+export interface AlertSendFailure {
   /** `partial`: some recipients of a mail have got it. Another attempt would send it to them again. */
   readonly kind: 'undelivered' | 'partial';
   readonly cause: DeliveryFailureCause;
@@ -22,21 +26,21 @@ export interface SendFailure {
   readonly deferred?: string[];
 }
 
-export function sendFailure(cause: DeliveryFailureCause, reason: string): SendFailure {
+export function alertSendFailure(cause: DeliveryFailureCause, reason: string): AlertSendFailure {
   return { kind: 'undelivered', cause, reason };
 }
 
 /** Called once connected, with the time that connecting took. false: disconnect, send nothing, and fail. */
-export type MaySendCheck = (connectMs: number) => boolean;
+export type AlertSendGuard = (connectMs: number) => boolean;
 
 /** Resolves with the failure, or null. Never rejects, and may take minutes. A heartbeat has no notices. */
 export type SendAlerts = (
-  receiver: Receiver,
+  receiver: AlertReceiver,
   notices: readonly AlertNotice[],
-  maySend?: MaySendCheck,
-) => Promise<SendFailure | null>;
+  maySend?: AlertSendGuard,
+) => Promise<AlertSendFailure | null>;
 
-export interface SenderPriority extends ClockTimes {
+export interface AlertSenderPriority extends ClockTimes {
   /** How many nodes precede this node in the sending order. */
   readonly rank: number;
   /** Every preceding node that this node hears is failing to reach the receiver. */
@@ -51,7 +55,7 @@ export interface SenderPriority extends ClockTimes {
 }
 
 /** Each node waits long enough for the preceding node to make one attempt. */
-const PRIORITY_MS = SEND_TIMEOUT_MS + 4000;
+const PRIORITY_MS = ALERT_SEND_TIMEOUT_MS + 4000;
 /** Time for the others to hear that a node has begun an attempt. */
 const ANNOUNCE_MS = 2500;
 /** A node whose delivery failed ranks after all others, or its long attempts would block them for ever. */
@@ -68,12 +72,12 @@ const PROMPT_CONNECTION_MS = 500;
 const REJOIN_MS = 5000;
 
 interface Deferred {
-  readonly receiver: Receiver;
+  readonly receiver: AlertReceiver;
   readonly notices: readonly AlertNotice[];
 }
 
 export class AlertDispatcher {
-  readonly receiver: Receiver;
+  readonly receiver: AlertReceiver;
   failure: Omit<AlertStatus['failures'][number], 'receiver'> | null = null;
   readonly #board: AlertTable;
   readonly #send: SendAlerts;
@@ -94,7 +98,7 @@ export class AlertDispatcher {
   #heldUntilMs: number | null = null;
   #now: ClockTimes = { nowMs: 0, unixMs: 0 };
 
-  constructor(receiver: Receiver, board: AlertTable, send: SendAlerts) {
+  constructor(receiver: AlertReceiver, board: AlertTable, send: SendAlerts) {
     this.receiver = receiver;
     this.#board = board;
     this.#send = send;
@@ -104,7 +108,7 @@ export class AlertDispatcher {
     return this.#sendingSinceMs !== null && this.#tried.size > 0;
   }
 
-  tick(priority: SenderPriority): void {
+  tick(priority: AlertSenderPriority): void {
     this.#now = priority;
     const isSlow = priority.nowMs - (this.#sendingSinceMs ?? Infinity) > PRIORITY_MS;
     if (priority.isPeerSending || isSlow) this.#busyAtMs = priority.nowMs;
@@ -128,13 +132,13 @@ export class AlertDispatcher {
   }
 
   /** Records the outcome of a message without retries, such as a test. A failure shows until a delivery succeeds. */
-  noteOutcome(failure: SendFailure | null, unixMs: number): void {
+  noteOutcome(failure: AlertSendFailure | null, unixMs: number): void {
     this.#keepsFailure = failure !== null;
     this.#show(failure, unixMs);
     if (failure === null) this.#retry = { atMs: 0, afterMs: 0 };
   }
 
-  #show(failure: SendFailure | null, unixMs: number): void {
+  #show(failure: AlertSendFailure | null, unixMs: number): void {
     const sinceUnixMs = this.failure?.sinceUnixMs ?? unixMs;
     this.failure = failure && { sinceUnixMs, reason: failure.reason, cause: failure.cause };
   }
@@ -143,17 +147,17 @@ export class AlertDispatcher {
    * Whether to wait for other nodes, so that only one sends at a time. The delays restart after a long attempt, because
    * all of them would have expired during it.
    */
-  #yields({ nowMs, rank }: SenderPriority): boolean {
+  #yields({ nowMs, rank }: AlertSenderPriority): boolean {
     const place = rank + (this.#retry.afterMs > 0 ? FAILED_RANKS : 0);
     return nowMs - this.#busyAtMs <= place * ANNOUNCE_MS;
   }
 
   /** All pending notices, once this node's delay has passed for any of them. */
-  #due({ nowMs, unixMs, rank, afterMs, silences }: SenderPriority): AlertNotice[] {
+  #due({ nowMs, unixMs, rank, afterMs, silences }: AlertSenderPriority): AlertNotice[] {
     const { name, kind } = this.receiver;
     const notices = this.#board.alerts.flatMap((alert): AlertNotice[] => {
       const of = pendingNotification(alert, name);
-      if (of === null || (of !== 'end' && isSilenced(alert, silences))) return [];
+      if (of === null || (of !== 'end' && isAlertSilenced(alert, silences))) return [];
       // Delay the end of a just-delivered alert: Alertmanager notifies nobody of an alert that ends during its group wait.
       const deliveredAtUnixMs = deliveryStateFor(alert, name)?.atUnixMs ?? 0;
       const isJustDelivered =
@@ -175,14 +179,14 @@ export class AlertDispatcher {
   }
 
   /** Alertmanager forgets an alert that is not repeated. It deduplicates the same alert from several nodes. */
-  #repeated({ isFirst }: SenderPriority): AlertNotice[] {
+  #repeated({ isFirst }: AlertSenderPriority): AlertNotice[] {
     const isDelivered = (alert: Alert) => deliveryStateFor(alert, this.receiver.name)?.of === 'beginning';
     return this.#board.alerts
       .filter((alert) => isFirst && alert.endedAtUnixMs === null && isDelivered(alert))
       .map((alert) => ({ alert, of: 'beginning' }));
   }
 
-  #deferredBy(failure: SendFailure | null, notices: readonly AlertNotice[]): Deferred[] {
+  #deferredBy(failure: AlertSendFailure | null, notices: readonly AlertNotice[]): Deferred[] {
     const { receiver } = this;
     return failure?.deferred && receiver.kind === 'mail'
       ? [{ receiver: { ...receiver, to: failure.deferred }, notices }]
@@ -206,7 +210,7 @@ export class AlertDispatcher {
    * A node without peers that reaches the receiver again may have been cut off itself. It holds the notices back once,
    * so that its peers' reports can arrive.
    */
-  async #sendOrHold(notices: readonly AlertNotice[], isAlone: boolean): Promise<SendFailure | 'held' | null> {
+  async #sendOrHold(notices: readonly AlertNotice[], isAlone: boolean): Promise<AlertSendFailure | 'held' | null> {
     const wasUnreachable = this.#hasFailedToConnect;
     let isHeld = false;
     this.#hasFailedToConnect = true;
@@ -221,7 +225,7 @@ export class AlertDispatcher {
   async #attempt(
     due: readonly AlertNotice[],
     repeated: readonly AlertNotice[],
-    { isAlone }: SenderPriority,
+    { isAlone }: AlertSenderPriority,
   ): Promise<void> {
     const { name, kind } = this.receiver;
     const others = repeated.filter(({ alert }) => !due.some((notice) => notice.alert.key === alert.key));

@@ -4,26 +4,26 @@
  */
 import type { TLSSocket } from 'node:tls';
 import { clientAddressOf } from '../../shared/contract/cluster/node-addresses.ts';
-import { REPORT_PROTOCOL } from '../../shared/contract/clients/probes.ts';
+import { VITALS_ALPN_PROTOCOL } from '../../shared/contract/clients/probes.ts';
 import { parseCertificates, isSignedByAny } from '../../server/net/current-tls.ts';
 import { peerNodeIds } from '../../server/peer/identity.ts';
-import type { LoadedConfig } from '../../server/startup/load-config.ts';
+import type { LoadedNodeConfig } from '../../server/startup/load-config.ts';
 import { probeConnector } from '../../server/clients/port-probes.ts';
 import type { NodeMembership } from '../../server/members/membership.ts';
 
 const WITHIN_MS = 2500;
 const MAX_CHARACTERS = 65_536;
 
-export class FallbackReportChannel {
-  readonly #loaded: LoadedConfig;
+export class FallbackVitalsChannel {
+  readonly #loaded: LoadedNodeConfig;
   readonly #membership: Pick<NodeMembership, 'members'>;
   readonly #connect: ReturnType<typeof probeConnector>;
   readonly #asking = new Set<number>();
 
-  constructor({ loaded, membership }: { loaded: LoadedConfig; membership: Pick<NodeMembership, 'members'> }) {
+  constructor({ loaded, membership }: { loaded: LoadedNodeConfig; membership: Pick<NodeMembership, 'members'> }) {
     this.#loaded = loaded;
     this.#membership = membership;
-    this.#connect = probeConnector(loaded, REPORT_PROTOCOL);
+    this.#connect = probeConnector(loaded, VITALS_ALPN_PROTOCOL);
   }
 
   /** Only members get an answer, because reports name clients and receivers. */

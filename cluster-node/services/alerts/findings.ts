@@ -9,21 +9,21 @@ import { backupAlertIn } from '../../shared/contract/services/backups.ts';
 import { adviceOnDiagnosis } from '../../shared/judgement/causes/diagnosis.ts';
 import { nodeNameLookup } from '../../shared/judgement/condition.ts';
 import type { HealthEvidence, NodeEvidence } from '../../shared/judgement/evidence.ts';
-import { describeCauseBehind, describeMainCause, mainCauseOf } from '../../shared/judgement/headline.ts';
+import { describeFindingCause, describeMainCause, mainCauseOf } from '../../shared/judgement/headline.ts';
 import {
-  type ConditionName,
+  type HealthConditionName,
   healthConditions,
   type HealthFinding,
   judgeHealth,
   type HealthVerdict,
 } from '../../shared/judgement/judge.ts';
-import { pathConditions } from '../../shared/judgement/link-conditions.ts';
-import { nodesAtFault } from '../../shared/judgement/peer-refusals.ts';
+import { networkPathConditions } from '../../shared/judgement/link-conditions.ts';
+import { nodesCausingRefusals } from '../../shared/judgement/peer-refusals.ts';
 import { type HealthProblem, healthProblemsOf } from '../../shared/judgement/health-problem.ts';
 import type { Alert } from './alert.ts';
 import type { NamedMember, NodeVitals } from './report.ts';
 
-export interface ClusterReports {
+export interface ClusterVitals {
   readonly cluster: {
     readonly clusterId: string;
     readonly name: string;
@@ -38,18 +38,18 @@ export interface ClusterReports {
   readonly atUnixMs: number;
 }
 
-export interface LocatedProblem extends HealthProblem {
+export interface LocatedHealthProblem extends HealthProblem {
   /** The affected nodes. Empty: the whole cluster. */
   readonly nodeIds: readonly string[];
   /** Names and addresses of those nodes, or for an outage, who hears whom. */
   readonly where: string;
-  readonly cause?: ConditionName | undefined;
+  readonly cause?: HealthConditionName | undefined;
   /** Missing: no cause is known. */
   readonly advice?: Alert['advice'];
 }
 
 export interface AlertFindings {
-  readonly found: readonly LocatedProblem[];
+  readonly found: readonly LocatedHealthProblem[];
   /** Clients can write, at this node or at others. */
   readonly isServed: boolean;
   /** Whether this node cannot evaluate the alert now. Such an alert keeps its state. */
@@ -61,9 +61,9 @@ const underLeader: ReadonlySet<IncidentKind> = new Set(['nodeDown', 'noMargin', 
 /** A leader that has waited this long for a commit has not shown that an outage is over. */
 const UNPROVEN_MS = 1500;
 
-export function alertFindingsOf(known: ClusterReports): AlertFindings {
+export function alertFindingsOf(known: ClusterVitals): AlertFindings {
   const { members, reports } = known;
-  const verdict = judgeHealth(reportedEvidence(known));
+  const verdict = judgeHealth(healthEvidenceFromVitals(known));
   const { hasQuorum } = verdict.situation.quorum;
   const isStalled = verdict.findings[0]?.condition === 'notCommitting';
   // During an outage, missing nodes get no alert of their own. State that this node cannot observe gets no alert either.
@@ -96,22 +96,22 @@ export function alertFindingsOf(known: ClusterReports): AlertFindings {
  */
 function isReportedByPeers(
   { situation: { voters, refusedLinks, quorum } }: HealthVerdict,
-  { self, reports }: ClusterReports,
+  { self, reports }: ClusterVitals,
 ): boolean {
-  if (quorum.hasQuorum || !nodesAtFault(refusedLinks).has(self)) return false;
+  if (quorum.hasQuorum || !nodesCausingRefusals(refusedLinks).has(self)) return false;
   const refusals = reports.get(self)?.refusals?.filter(({ memberSlot }) => voters.includes(memberSlot)) ?? [];
   const alike = Map.groupBy(refusals, ({ isOneSided, flaw, foreignCa }) => (isOneSided ? flaw : foreignCa));
   return [...alike].some(([shared, { length }]) => shared !== undefined && isMajority(length, voters.length));
 }
 
-export function reportedEvidence({
+export function healthEvidenceFromVitals({
   cluster,
   self,
   members,
   reports,
   hasStoodStill,
   atUnixMs,
-}: ClusterReports): HealthEvidence {
+}: ClusterVitals): HealthEvidence {
   const voters = members.filter(({ role }) => role === 'voter').map(({ memberSlot }) => memberSlot);
   const all = [...reports.values()];
   const nodes = members.map(({ memberSlot, nodeId, name, address }): NodeEvidence => {
@@ -168,7 +168,7 @@ export function reportedEvidence({
   };
 }
 
-function placed(trouble: HealthProblem, verdict: HealthVerdict, known: ClusterReports): LocatedProblem {
+function placed(trouble: HealthProblem, verdict: HealthVerdict, known: ClusterVitals): LocatedHealthProblem {
   const { members, self } = known;
   const about = members.find(({ nodeId }) => nodeId === trouble.hostId);
   const alike = verdict.findings.filter(({ condition }) => condition === trouble.condition);
@@ -179,7 +179,7 @@ function placed(trouble: HealthProblem, verdict: HealthVerdict, known: ClusterRe
       : members.filter(({ nodeId }) => finding.diagnosis?.nodes.some((node) => node.nodeId === nodeId));
     return {
       ...trouble,
-      text: [trouble.text, ...describeCauseBehind(finding)].join(' '),
+      text: [trouble.text, ...describeFindingCause(finding)].join(' '),
       advice: adviceIn(finding),
       nodeIds: blamed.map(({ nodeId }) => nodeId),
       where: formatList(blamed.map(placeOf)),
@@ -193,7 +193,7 @@ function placed(trouble: HealthProblem, verdict: HealthVerdict, known: ClusterRe
     : [self, ...(nodes.find(({ memberSlot }) => memberSlot === self)?.report?.hears ?? [])];
   const missing = members.filter(({ role, memberSlot }) => role === 'voter' && !present.includes(memberSlot));
   // With bad network paths, each node sees different nodes as missing, so an alert about the quorum names no nodes.
-  const hasBadPaths = verdict.findings.some(({ condition }) => condition in pathConditions);
+  const hasBadPaths = verdict.findings.some(({ condition }) => condition in networkPathConditions);
   const namesMissing =
     missing.length > 0 && (trouble.kind === 'noMargin' || (trouble.condition === 'noQuorum' && !hasBadPaths));
   return {
@@ -205,7 +205,7 @@ function placed(trouble: HealthProblem, verdict: HealthVerdict, known: ClusterRe
 }
 
 /** A node that hears nobody cannot tell whose fault that is, so it blames nobody. */
-function asAlone(verdict: HealthVerdict, { members, self, reports }: ClusterReports) {
+function asAlone(verdict: HealthVerdict, { members, self, reports }: ClusterVitals) {
   const own = members.find(({ memberSlot }) => memberSlot === self);
   const isAlone = reports.size === 1 && reports.get(self)?.hears.length === 0;
   if (!own || !isAlone || mainCauseOf(verdict)?.condition !== 'nodeSilent') return null;
@@ -218,7 +218,10 @@ function asAlone(verdict: HealthVerdict, { members, self, reports }: ClusterRepo
   } as const;
 }
 
-function explained({ text }: HealthProblem, verdict: HealthVerdict): Pick<LocatedProblem, 'text' | 'cause' | 'advice'> {
+function explained(
+  { text }: HealthProblem,
+  verdict: HealthVerdict,
+): Pick<LocatedHealthProblem, 'text' | 'cause' | 'advice'> {
   const main = mainCauseOf(verdict);
   if (main === undefined) {
     // The alert's own text already says why clients are refused.
@@ -226,7 +229,7 @@ function explained({ text }: HealthProblem, verdict: HealthVerdict): Pick<Locate
     const advice = refusal && verdict.situation.quorum.hasQuorum ? adviceIn(refusal) : undefined;
     return { text: [text, ...circumstancesIn(verdict)].join(' '), advice };
   }
-  const behind = main.diagnosis?.isShared ? [] : describeCauseBehind(main);
+  const behind = main.diagnosis?.isShared ? [] : describeFindingCause(main);
   const label = main.diagnosis && behind.length === 0 ? 'Main cause' : 'Main symptom';
   const sentences = [text, `${label}: ${describeMainCause(verdict)}.`, ...behind, ...circumstancesIn(verdict)];
   const alike = verdict.findings.filter(({ diagnosis }) => diagnosis?.name === main.diagnosis?.name);

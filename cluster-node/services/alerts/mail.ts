@@ -8,8 +8,8 @@ import SMTPConnection from 'nodemailer/lib/smtp-connection';
 import { OutboundError, outboundErrorOf } from '../../server/net/outbound-error.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import type { MailReceiver } from '../../shared/contract/services/alert-settings.ts';
-import { type DeliveryFailureCause, SEND_TIMEOUT_MS } from '../../shared/contract/services/alerts.ts';
-import { type SendFailure, sendFailure } from './dispatcher.ts';
+import { type DeliveryFailureCause, ALERT_SEND_TIMEOUT_MS } from '../../shared/contract/services/alerts.ts';
+import { type AlertSendFailure, alertSendFailure } from './dispatcher.ts';
 
 const LOOKUP_MS = 1000;
 
@@ -48,7 +48,11 @@ const refusals: Readonly<Record<string, readonly [DeliveryFailureCause, string]>
 };
 
 /** Resolves with the failure of the SMTP session, or null. Rejects if connecting fails or the signal aborts. */
-export async function sendMail(receiver: MailReceiver, mail: Mail, signal: AbortSignal): Promise<SendFailure | null> {
+export async function sendMail(
+  receiver: MailReceiver,
+  mail: Mail,
+  signal: AbortSignal,
+): Promise<AlertSendFailure | null> {
   const { host, port, tls, ca, user, from, to } = receiver;
   const name = await fullHostName();
   const socket = await connectTo(receiver, signal);
@@ -108,27 +112,27 @@ export async function sendMail(receiver: MailReceiver, mail: Mail, signal: Abort
  */
 async function connectTo({ host, port }: MailReceiver, signal: AbortSignal): Promise<Socket> {
   const socket = connect({ host, port, signal });
-  const late = new OutboundError('unreachable', `no connection within ${formatDuration(SEND_TIMEOUT_MS)}`);
-  const timer = setTimeout(() => socket.destroy(late), SEND_TIMEOUT_MS);
+  const late = new OutboundError('unreachable', `no connection within ${formatDuration(ALERT_SEND_TIMEOUT_MS)}`);
+  const timer = setTimeout(() => socket.destroy(late), ALERT_SEND_TIMEOUT_MS);
   await once(socket, 'connect').finally(() => clearTimeout(timer));
   return socket;
 }
 
-function failureOf(error: MailError): SendFailure {
+function failureOf(error: MailError): AlertSendFailure {
   const { code = '', originalCode, command, response, responseCode } = error;
   if (response !== undefined) {
     const other =
       command === 'EHLO' || command === 'HELO' ? 'it refused the greeting' : 'it sent an unexpected response';
     const [cause, words] = refusals[code] ?? ['unknown', other];
-    return sendFailure(
+    return alertSendFailure(
       responseCode === 530 ? 'mailLogin' : cause,
       responseCode ? `${words} (SMTP ${responseCode})` : words,
     );
   }
-  if (code === 'ETIMEDOUT') return sendFailure('silent', `no response for ${formatDuration(GREETING_MS)} or more`);
-  if (code === 'ECONNECTION') return sendFailure('closed', 'it closed the connection');
+  if (code === 'ETIMEDOUT') return alertSendFailure('silent', `no response for ${formatDuration(GREETING_MS)} or more`);
+  if (code === 'ECONNECTION') return alertSendFailure('closed', 'it closed the connection');
   const { kind, message } = outboundErrorOf(originalCode === undefined ? error : { code: originalCode });
-  return sendFailure(kind, message);
+  return alertSendFailure(kind, message);
 }
 
 /** RFC 2047. Nine characters always fit into an encoded word. */

@@ -1,9 +1,9 @@
 /** The texts of alerts, and their request bodies. Each text says what, where, since when and what to do. */
 import { createHash } from 'node:crypto';
-import { printable } from '../../shared/basics/printable.ts';
+import { escapeUnprintable } from '../../shared/basics/printable.ts';
 import { type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
 import { formatDuration, roundDuration } from '../../shared/contract/common/wording.ts';
-import { adviceOnFinding, type ConditionName, healthConditions } from '../../shared/judgement/judge.ts';
+import { adviceOnFinding, type HealthConditionName, healthConditions } from '../../shared/judgement/judge.ts';
 import { alertConditionOf } from './alert.ts';
 import type { AlertNotice } from './dispatcher.ts';
 
@@ -36,7 +36,7 @@ const NO_TIME = '0001-01-01T00:00:00Z';
 
 /** Without a known cause, the advice is about the symptom. */
 function adviceOf({ advice, cause, finding, condition }: AlertNotice['alert']) {
-  const textFor = (name: ConditionName) =>
+  const textFor = (name: HealthConditionName) =>
     healthConditions[name].alertAdvice ?? adviceOnFinding({ condition: name }, []).text;
   const own = finding ?? condition;
   return {
@@ -78,10 +78,10 @@ export function alertItemOf({ alert, of }: AlertNotice, { cluster, clusterId }: 
       severity: isOutage({ kind }) ? 'critical' : 'warning',
       cluster,
       cluster_id: clusterId,
-      subject: printable(key.slice(kind.length + 1, -level.length - 1)),
+      subject: escapeUnprintable(key.slice(kind.length + 1, -level.length - 1)),
     },
-    summary: printable(endedAtUnixMs === null ? alert.title : alert.pastTitle),
-    lines: lines.filter((line) => line !== '').map(printable),
+    summary: escapeUnprintable(endedAtUnixMs === null ? alert.title : alert.pastTitle),
+    lines: lines.filter((line) => line !== '').map(escapeUnprintable),
     sinceUnixMs,
     endedAtUnixMs,
   };
@@ -129,7 +129,7 @@ export function alertFingerprint({ labels }: AlertItem): string {
 }
 
 /** The same from every node and in every attempt, so that a mailbox can drop a copy whose confirmation was lost. */
-export function messageIdOf(items: readonly AlertItem[], receiver: string): string {
+export function mailMessageIdOf(items: readonly AlertItem[], receiver: string): string {
   const facts = items.map(({ labels, sinceUnixMs, endedAtUnixMs }) => [labels, sinceUnixMs, endedAtUnixMs]);
   return createHash('sha256')
     .update(JSON.stringify([receiver, facts]))

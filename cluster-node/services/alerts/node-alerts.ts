@@ -6,21 +6,25 @@ import { Worker } from 'node:worker_threads';
 import type { Logger } from 'pino';
 import type { CrashHistory } from '../../monitoring/recorder/crash-history.ts';
 import type { ClientServer } from '../../server/api/client-server.ts';
-import { type AlertStatus, type AlertTest, DEFAULT_ALERT_AFTER_MS } from '../../shared/contract/services/alerts.ts';
+import {
+  type AlertStatus,
+  type AlertTestOutcome,
+  DEFAULT_ALERT_AFTER_MS,
+} from '../../shared/contract/services/alerts.ts';
 import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
-import { proxyOf } from '../../shared/contract/services/outbound.ts';
+import { proxyWithLoginOf } from '../../shared/contract/services/outbound.ts';
 import type { BriefNodeSample } from '../../shared/contract/calls/sample.ts';
-import type { DutiesMonitor } from '../../server/startup/duties-monitor.ts';
-import type { LoadedConfig } from '../../server/startup/load-config.ts';
+import type { DutiesFileMonitor } from '../../server/startup/duties-monitor.ts';
+import type { LoadedNodeConfig } from '../../server/startup/load-config.ts';
 import type { PeerLinks } from '../../server/loop/peer-links.ts';
 import type { NodeMembership } from '../../server/members/membership.ts';
-import { FallbackReportChannel } from './fallback-channel.ts';
-import type { ConfigureMessage, FromAlertThread, AlertThreadData, ToAlertThread } from './thread-messages.ts';
+import { FallbackVitalsChannel } from './fallback-channel.ts';
+import type { ConfigureAlertsMessage, FromAlertThread, AlertThreadData, ToAlertThread } from './thread-messages.ts';
 
-export interface NodeAlertsParts {
-  readonly loaded: LoadedConfig;
-  readonly duties: DutiesMonitor;
+export interface NodeAlertsDeps {
+  readonly loaded: LoadedNodeConfig;
+  readonly duties: DutiesFileMonitor;
   readonly membership: NodeMembership;
   readonly logger: Logger;
   readonly glance: () => BriefNodeSample;
@@ -40,29 +44,29 @@ const THREAD_LIMITS = { maxOldGenerationSizeMb: 64, maxYoungGenerationSizeMb: 4 
 export class NodeAlerts {
   /** undefined: there are no receivers. */
   status: AlertStatus | undefined;
-  readonly #parts: NodeAlertsParts;
-  readonly #tests = new Map<number, (results: AlertTest[]) => void>();
+  readonly #deps: NodeAlertsDeps;
+  readonly #tests = new Map<number, (results: AlertTestOutcome[]) => void>();
   /** The last message that was logged about each receiver. */
   readonly #logged = new Map<string, string>();
-  readonly #fallback: FallbackReportChannel;
+  readonly #fallback: FallbackVitalsChannel;
   #gossip: string | null = null;
-  #configured: ConfigureMessage | null = null;
+  #configured: ConfigureAlertsMessage | null = null;
   #worker: Worker | null = null;
   #timer: NodeJS.Timeout | undefined;
   #unanswered = 0;
   #lastTest = 0;
   #isClosed = false;
 
-  constructor(parts: NodeAlertsParts) {
-    this.#parts = parts;
-    this.#fallback = new FallbackReportChannel(parts);
-    parts.clients.onReportAsked((socket) =>
+  constructor(deps: NodeAlertsDeps) {
+    this.#deps = deps;
+    this.#fallback = new FallbackVitalsChannel(deps);
+    deps.clients.onReportAsked((socket) =>
       this.#fallback.answer(socket, this.#worker !== null && this.#unanswered <= FRESH_POLLS ? this.#gossip : null),
     );
   }
 
   open(): void {
-    this.#parts.duties.follow((file) => this.#configure(file));
+    this.#deps.duties.follow((file) => this.#configure(file));
   }
 
   close(): void {
@@ -75,11 +79,13 @@ export class NodeAlerts {
   }
 
   /** Sends a test message to one receiver, or to all. With the id of an earlier call, only waits for that test. */
-  test(receiver: string | null, testId: string = randomUUID()): Promise<AlertTest[]> {
+  test(receiver: string | null, testId: string = randomUUID()): Promise<AlertTestOutcome[]> {
     if (this.#worker === null) return Promise.resolve([]);
     const id = ++this.#lastTest;
     this.#post({ kind: 'test', id, receiver, testId });
-    return new Promise<AlertTest[]>((resolve) => this.#tests.set(id, resolve)).finally(() => this.#tests.delete(id));
+    return new Promise<AlertTestOutcome[]>((resolve) => this.#tests.set(id, resolve)).finally(() =>
+      this.#tests.delete(id),
+    );
   }
 
   #configure(file: DutiesFile | null): void {
@@ -90,7 +96,7 @@ export class NodeAlerts {
         kind: 'configure',
         settings,
         secrets: file.secrets,
-        proxy: proxyOf(file),
+        proxy: proxyWithLoginOf(file),
         revision: file.duties.revision,
       };
       this.#post(this.#configured);
@@ -117,9 +123,9 @@ export class NodeAlerts {
     else
       this.#post({
         kind: 'look',
-        glance: this.#parts.glance(),
-        lastCrash: this.#parts.crashes.lastCrash(),
-        members: this.#parts.membership.members,
+        glance: this.#deps.glance(),
+        lastCrash: this.#deps.crashes.lastCrash(),
+        members: this.#deps.membership.members,
       });
   }
 
@@ -128,8 +134,8 @@ export class NodeAlerts {
   }
 
   /** The node is shipped as one file, so the thread runs this same program. */
-  #start(configured: ConfigureMessage): Worker {
-    const { config, self, firstStartPath } = this.#parts.loaded;
+  #start(configured: ConfigureAlertsMessage): Worker {
+    const { config, self, firstStartPath } = this.#deps.loaded;
     const workerData: AlertThreadData = {
       cluster: {
         clusterId: config.clusterId,
@@ -157,7 +163,7 @@ export class NodeAlerts {
 
   #onEnded(cause: unknown): void {
     const reason = 'the alert thread exited and is restarting';
-    this.#parts.logger.error({ err: cause }, reason);
+    this.#deps.logger.error({ err: cause }, reason);
     const receivers = this.#configured?.settings.receivers ?? [];
     this.status = {
       firing: [],
@@ -169,7 +175,7 @@ export class NodeAlerts {
   }
 
   #take(message: FromAlertThread): void {
-    const { membership, loaded, links, logger } = this.#parts;
+    const { membership, loaded, links, logger } = this.#deps;
     if (message.kind === 'tested') return this.#tests.get(message.id)?.(message.results);
     if (message.kind === 'looked') {
       this.#unanswered = 0;

@@ -1,6 +1,6 @@
 /** The report that a node sends to its peers, so that each node can evaluate the whole cluster. */
 import * as z from 'zod';
-import { pathProblemsSchema, peerRefusalSchema } from '../../shared/contract/cluster/link-problems.ts';
+import { networkPathProblemsSchema, peerRefusalSchema } from '../../shared/contract/cluster/link-problems.ts';
 import { alarmSchema } from '../../shared/contract/common/alarms.ts';
 import { storageGrowthSchema } from '../../shared/contract/common/growth.ts';
 import { backupReportSchema } from '../../shared/contract/services/backups.ts';
@@ -10,8 +10,8 @@ import {
   repeatedCrashesSchema,
   resourceShortageSchema,
 } from '../../shared/contract/calls/sample.ts';
-import { servingReportSchema } from '../../shared/contract/clients/serving.ts';
-import { longSilentPeers, silenceLimitMs } from '../../shared/judgement/evidence.ts';
+import { clientServiceReportSchema } from '../../shared/contract/clients/serving.ts';
+import { longSilentPeers, peerSilenceLimitMs } from '../../shared/judgement/evidence.ts';
 
 const vitalsSchema = z.object({
   believedLeader: z.number().int(),
@@ -21,7 +21,7 @@ const vitalsSchema = z.object({
   inMaintenance: z.string().optional(),
   alarms: z.array(alarmSchema),
   refusals: z.array(peerRefusalSchema).optional(),
-  pathFlaws: pathProblemsSchema,
+  pathFlaws: networkPathProblemsSchema,
   longSilent: z.array(z.number().int()).optional(),
   crashes: repeatedCrashesSchema.optional(),
   /** The period in which the node was down. Reported for a few minutes after a crash. */
@@ -32,7 +32,7 @@ const vitalsSchema = z.object({
   slowSyncShortage: resourceShortageSchema.optional().catch(undefined),
   isHostBusy: z.boolean().optional(),
   holdsFault: z.boolean().optional(),
-  serving: servingReportSchema.optional(),
+  serving: clientServiceReportSchema.optional(),
   store: z.object({ bytes: z.number(), quotaBytes: z.number().nullable() }).optional(),
   certificatesExpireAtUnixMs: z.number().optional(),
   growth: storageGrowthSchema.optional(),
@@ -57,13 +57,13 @@ export type VitalsReport = z.infer<typeof vitalsReportSchema>;
 export type NamedMember = Pick<Member, 'memberSlot' | 'nodeId' | 'name' | 'address' | 'role'>;
 
 const MAX_FINDINGS = 6;
-export const MAX_REPORT_TEXT_LENGTH = 600;
+export const MAX_VITALS_TEXT_LENGTH = 600;
 
 export function nodeVitalsOf(glance: BriefNodeSample, electionTimeoutMs: number): NodeVitals {
   const host = (glance.host?.findings ?? []).flatMap(({ level, ...rest }) =>
     level === 'bad' ? { level, ...rest } : [],
   );
-  const silenceMs = silenceLimitMs(electionTimeoutMs);
+  const silenceMs = peerSilenceLimitMs(electionTimeoutMs);
   return {
     believedLeader: glance.believedLeader,
     hears: glance.peers
@@ -91,5 +91,5 @@ export function nodeVitalsOf(glance: BriefNodeSample, electionTimeoutMs: number)
 }
 
 function shortened<T extends { text: string }>(one: T): T {
-  return { ...one, text: one.text.slice(0, MAX_REPORT_TEXT_LENGTH) };
+  return { ...one, text: one.text.slice(0, MAX_VITALS_TEXT_LENGTH) };
 }

@@ -2,7 +2,7 @@
 import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import { Alerter } from './alerter.ts';
-import { type AlertNotice, type SendFailure, sendFailure } from './dispatcher.ts';
+import { type AlertNotice, type AlertSendFailure, alertSendFailure } from './dispatcher.ts';
 import type { NamedMember, NodeVitals } from './report.ts';
 
 export const START_UNIX_MS = Date.UTC(2026, 5, 10);
@@ -58,12 +58,12 @@ export class Site {
       kept: this.#alerters.get(self)?.kept.text() ?? null,
       send: ({ name: receiver }, notices, maySend) => {
         this.attempts += 1;
-        const answer = (failure: SendFailure | null) =>
-          new Promise<SendFailure | null>((resolve) => {
+        const answer = (failure: AlertSendFailure | null) =>
+          new Promise<AlertSendFailure | null>((resolve) => {
             this.#answers.set(() => resolve(failure), this.nowMs + this.answersAfterMs(self, receiver));
           });
-        if (!this.takes(self, receiver)) return answer(sendFailure('refused', 'refused'));
-        if (maySend?.(this.connectMs) === false) return answer(sendFailure('closed', 'held back'));
+        if (!this.takes(self, receiver)) return answer(alertSendFailure('refused', 'refused'));
+        if (maySend?.(this.connectMs) === false) return answer(alertSendFailure('closed', 'held back'));
         this.messages.push({ atMs: this.nowMs, from: self, receiver, notices });
         return answer(
           this.refusesOneRecipient ? { kind: 'partial', cause: 'mailAddresses', reason: 'refused one' } : null,

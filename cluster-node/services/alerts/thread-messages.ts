@@ -1,11 +1,11 @@
 /** The messages between a node and its alert thread. */
 import type { CapacitySettings } from '../../shared/contract/cluster/cluster-settings.ts';
 import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
-import type { AlertStatus, AlertTest } from '../../shared/contract/services/alerts.ts';
-import type { Secrets } from '../../shared/contract/services/duties.ts';
+import type { AlertStatus, AlertTestOutcome } from '../../shared/contract/services/alerts.ts';
+import type { DutySecrets } from '../../shared/contract/services/duties.ts';
 import type { ProxyWithLogin } from '../../shared/contract/services/outbound.ts';
 import type { BriefNodeSample } from '../../shared/contract/calls/sample.ts';
-import type { ReportChannel } from './alerter.ts';
+import type { VitalsChannel } from './alerter.ts';
 import type { NamedMember, NodeVitals } from './report.ts';
 
 export interface AlertThreadData {
@@ -16,23 +16,23 @@ export interface AlertThreadData {
   readonly keptPath: string;
 }
 
-export interface ConfigureMessage {
+export interface ConfigureAlertsMessage {
   readonly kind: 'configure';
   readonly settings: AlertSettings;
-  readonly secrets: Secrets;
+  readonly secrets: DutySecrets;
   readonly proxy?: ProxyWithLogin | undefined;
   readonly revision: number;
 }
 
 export type ToAlertThread =
-  | ConfigureMessage
+  | ConfigureAlertsMessage
   | {
       readonly kind: 'look';
       readonly glance: BriefNodeSample;
       readonly lastCrash?: NodeVitals['lastCrash'];
       readonly members: readonly NamedMember[];
     }
-  | { readonly kind: 'hear'; readonly from: number; readonly gossip: string; readonly way: ReportChannel }
+  | { readonly kind: 'hear'; readonly from: number; readonly gossip: string; readonly way: VitalsChannel }
   | { readonly kind: 'test'; readonly id: number; readonly receiver: string | null; readonly testId: string };
 
 export type FromAlertThread =
@@ -43,4 +43,4 @@ export type FromAlertThread =
       readonly unheard: readonly number[];
     }
   | { readonly kind: 'sent'; readonly receiver: string; readonly subject: string; readonly failure: string | null }
-  | { readonly kind: 'tested'; readonly id: number; readonly results: AlertTest[] };
+  | { readonly kind: 'tested'; readonly id: number; readonly results: AlertTestOutcome[] };

@@ -5,23 +5,23 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type BackupMetadata, backupName } from '../../shared/contract/services/backups.ts';
 import { restorableRangesOf } from '../../shared/contract/services/periods.ts';
-import { segmentName } from '../../shared/contract/services/segments.ts';
+import { archivedSegmentName } from '../../shared/contract/services/segments.ts';
 import { ArchivedSegmentWriter } from '../../shared/formats/segment-format.ts';
 import { parseSegmentListing } from '../../shared/formats/segment-listing.ts';
 import {
-  compareArchive,
+  compareArchiveWithLog,
   findArchiveResumePoints,
-  failingOnReadErrors,
-  type ArchiveHistoryPort,
+  strictArchiveSearch,
+  type ArchiveHistoryDeps,
   assignBackupHistories,
-  withKnownPoints,
+  withLogPointChecksums,
 } from './archive-history.ts';
-import { findArchiveEnds } from './archive-points.ts';
+import { findArchiveExtent } from './archive-points.ts';
 import { checkBackupChain } from './check-chain.ts';
-import { FolderStore } from './folder-store.ts';
-import { withoutForkBackups, pruneReceipts, putSegment } from './segment-jobs.ts';
-import { listSegments } from './read-many.ts';
-import { S3Store } from './s3-store.ts';
+import { FolderBackupStorage } from './folder-store.ts';
+import { withoutForkBackups, pruneSegmentReceipts, putArchivedSegment } from './segment-jobs.ts';
+import { listArchivedSegments } from './read-many.ts';
+import { S3BackupStorage } from './s3-store.ts';
 import { S3_LOGIN, StrictS3 } from './s3-under-test.ts';
 import { listValidBackups, putBackup, type BackupStorage, sizeAndDigestOf } from './store.ts';
 
@@ -31,16 +31,16 @@ const bytes = [Buffer.from('bytes')];
 async function directory(): Promise<BackupStorage> {
   const path = mkdtempSync(join(tmpdir(), 'sy-fork-'));
   onTestFinished(() => rmSync(path, { recursive: true }));
-  return new FolderStore(path);
+  return new FolderBackupStorage(path);
 }
 
 async function bucket(): Promise<BackupStorage> {
   const url = `http://127.0.0.1:${(await new StrictS3().start()).port}/bucket/prefix`;
-  return new S3Store({ kind: 's3', url, region: 'eu-central-1', ...S3_LOGIN }, { onProgress: () => undefined });
+  return new S3BackupStorage({ kind: 's3', url, region: 'eu-central-1', ...S3_LOGIN }, { onProgress: () => undefined });
 }
 
 /** Slot N makes revision N + 1, and no checksum occurs twice. */
-class Node implements ArchiveHistoryPort {
+class Node implements ArchiveHistoryDeps {
   readonly generationId = CLUSTER;
   readonly store: BackupStorage;
   disk = { checksums: [0], notes: [] as BackupMetadata[] };
@@ -62,8 +62,8 @@ class Node implements ArchiveHistoryPort {
   });
 
   catchUp = async () => {};
-  find: ArchiveHistoryPort['find'] = failingOnReadErrors((search) =>
-    findArchiveEnds(this.store, { ...search, generationId: CLUSTER }),
+  find: ArchiveHistoryDeps['find'] = strictArchiveSearch((search) =>
+    findArchiveExtent(this.store, { ...search, generationId: CLUSTER }),
   );
 
   write(slots: number): this {
@@ -101,7 +101,7 @@ class Node implements ArchiveHistoryPort {
     const segment = { generationId: CLUSTER, firstSlot, lastSlot, revision: lastSlot + 1, untilUnixMs: ++this.#clock };
     const link = hasLink ? { before: checksums[firstSlot - 1], after: checksums[lastSlot] ?? 0 } : undefined;
     const sender = { sentBy: 1, keyId: 'none', link };
-    await putSegment(this.store, { name: segmentName(segment, { isEncrypted: true }), sender }, bytes);
+    await putArchivedSegment(this.store, { name: archivedSegmentName(segment, { isEncrypted: true }), sender }, bytes);
   }
 
   /** Returns whether it has found a point to continue. */
@@ -113,19 +113,19 @@ class Node implements ArchiveHistoryPort {
     const place = { generationId: after.historyId ?? '', firstSlot: after.slot + 1, lastSlot, revision: lastSlot + 1 };
     const head = { ...place, untilUnixMs: ++this.#clock, checksum: this.disk.checksums[lastSlot] ?? 0 };
     const link = hasLink ? { before: after.checksum, after: head.checksum } : undefined;
-    const order = { name: segmentName(head, { isEncrypted }), sender: { sentBy: 1, keyId: 'none', link } };
-    await putSegment(this.store, order, [new ArchivedSegmentWriter(head).start]);
+    const order = { name: archivedSegmentName(head, { isEncrypted }), sender: { sentBy: 1, keyId: 'none', link } };
+    await putArchivedSegment(this.store, order, [new ArchivedSegmentWriter(head).start]);
     return true;
   }
 
   async verify(): Promise<string> {
     const found = await checkBackupChain(this.store, { generationId: CLUSTER, keyId: 'none', known: null });
     if (found.kind !== 'intact') return found.kind;
-    return found.isJoined ? compareArchive(this, found.points) : 'notJoined';
+    return found.isJoined ? compareArchiveWithLog(this, found.points) : 'notJoined';
   }
 
   async periods(): Promise<string[]> {
-    const segments = parseSegmentListing(await listSegments(this.store, { clusterId: CLUSTER }));
+    const segments = parseSegmentListing(await listArchivedSegments(this.store, { clusterId: CLUSTER }));
     const { periods, gaps } = restorableRangesOf(await listValidBackups(this.store, CLUSTER), segments);
     return [
       ...periods.map(
@@ -243,7 +243,7 @@ it('shows no unbroken period across a fork that it cannot see, also after receip
   await node.backUp();
   await node.write(1).archive();
   const [oldest, newest] = [node.disk.notes.at(-1), node.disk.notes[0]] as [BackupMetadata, BackupMetadata];
-  await pruneReceipts(node.store, { oldest, previous: { ...newest, createdAtUnixMs: 10 ** 9 } });
+  await pruneSegmentReceipts(node.store, { oldest, previous: { ...newest, createdAtUnixMs: 10 ** 9 } });
   expect(await node.periods()).toEqual(['1-8', '8-16 unverified', '16-17']);
 });
 
@@ -335,7 +335,7 @@ it('joins the next segment to one that these nodes wrote, also if they have forg
   const node = await begun(await directory());
   const [{ log: written }, ownLog] = [await findArchiveResumePoints(node, 0), node.log];
   node.write(3).firstKnownSlot = 6;
-  node.log = () => withKnownPoints(ownLog(), [written]);
+  node.log = () => withLogPointChecksums(ownLog(), [written]);
   expect([await node.archive(), await node.verify()]).toEqual([true, 'same']);
 });
 
@@ -351,7 +351,7 @@ it('refuses a segment that follows by its slots, but not by its checksum', async
   const node = await begun(await directory());
   const segment = { generationId: CLUSTER, firstSlot: 5, lastSlot: 5, revision: 6, untilUnixMs: 9000 };
   const sender = { sentBy: 1, keyId: 'none', link: { before: 1, after: 2 } };
-  await putSegment(node.store, { name: segmentName(segment, { isEncrypted: true }), sender }, bytes);
+  await putArchivedSegment(node.store, { name: archivedSegmentName(segment, { isEncrypted: true }), sender }, bytes);
   expect(await node.verify()).toBe('broken');
 });
 

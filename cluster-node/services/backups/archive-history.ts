@@ -7,18 +7,18 @@ import type { ArchiveExtent, BackupJobOf } from '../../shared/contract/services/
 import type { BackupMetadata } from '../../shared/contract/services/backups.ts';
 import {
   type ChecksumComparison,
-  comparePoints,
-  compareWithLog,
+  compareLogPoints,
+  comparePointsWithLog,
   type HistoryFork,
   historyIdOf,
-  historyStartOf,
+  historyStartUnixMs,
   type LocalLogChecksums,
 } from '../../shared/contract/services/histories.ts';
-import type { LogPoint, ArchiveEnds } from '../../shared/contract/services/archiving.ts';
+import type { LogPoint, ArchiveHeads } from '../../shared/contract/services/archiving.ts';
 
 export type ArchiveSearch = Pick<BackupJobOf<'findEnds'>, 'sinceUnixMs' | 'skipsUnreadable' | 'sharedUpTo'>;
 
-export interface ArchiveHistoryPort {
+export interface ArchiveHistoryDeps {
   readonly generationId: string;
   log(): LocalLogChecksums;
   /** Resolves when this node has applied all that a quorum had decided. Rejects while its log is in doubt. */
@@ -38,7 +38,7 @@ export function logPointOfBackup({
 }
 
 /** Extends `log` with the checksums of points known to be in it, because a busy node forgets its checksums within seconds. */
-export function withKnownPoints(
+export function withLogPointChecksums(
   log: LocalLogChecksums,
   points: readonly (LogPoint | null | undefined)[],
 ): LocalLogChecksums {
@@ -53,7 +53,7 @@ const MAX_FAILED_SEARCHES = 3;
  * Makes a search fail if it has skipped an unreadable file, because it may name the wrong history. After
  * `MAX_FAILED_SEARCHES` failures the result is accepted, so that one bad file cannot stop backups.
  */
-export function failingOnReadErrors(find: ArchiveHistoryPort['find']): ArchiveHistoryPort['find'] {
+export function strictArchiveSearch(find: ArchiveHistoryDeps['find']): ArchiveHistoryDeps['find'] {
   const failures = new Map<string, number>();
   return async (search) => {
     const found = await find(search);
@@ -66,35 +66,35 @@ export function failingOnReadErrors(find: ArchiveHistoryPort['find']): ArchiveHi
 }
 
 /** Rejects if the points seem to differ, and no quorum confirms this node's log. */
-export async function compareArchive(
-  port: Pick<ArchiveHistoryPort, 'log' | 'catchUp'>,
+export async function compareArchiveWithLog(
+  port: Pick<ArchiveHistoryDeps, 'log' | 'catchUp'>,
   points: readonly LogPoint[],
 ): Promise<ChecksumComparison> {
-  const comparison = compareWithLog(points, port.log());
+  const comparison = comparePointsWithLog(points, port.log());
   if (comparison !== 'differs') return comparison;
   await port.catchUp().catch((cause: unknown) => {
     throw new Error('it needs a quorum to compare its log with the archive', { cause });
   });
-  return compareWithLog(points, port.log());
+  return comparePointsWithLog(points, port.log());
 }
 
 /** An archive that contradicts itself has forked, even if this node has forgotten all its checksums. */
-async function hasForked(port: ArchiveHistoryPort, { points, abandoned }: ArchiveExtent): Promise<boolean> {
-  return (await compareArchive(port, points)) === 'differs' || abandoned !== undefined;
+async function hasForked(port: ArchiveHistoryDeps, { points, abandoned }: ArchiveExtent): Promise<boolean> {
+  return (await compareArchiveWithLog(port, points)) === 'differs' || abandoned !== undefined;
 }
 
 /** The points at which this node may continue the archive; none after a fork, until a backup begins the new history. */
-export async function findArchiveResumePoints(port: ArchiveHistoryPort, sinceUnixMs: number): Promise<ArchiveEnds> {
+export async function findArchiveResumePoints(port: ArchiveHistoryDeps, sinceUnixMs: number): Promise<ArchiveHeads> {
   const archived = await port.find({ sinceUnixMs });
   if (await hasForked(port, archived)) return { backup: null, log: null };
-  const log = withKnownPoints(port.log(), [archived.fork?.shared]);
+  const log = withLogPointChecksums(port.log(), [archived.fork?.shared]);
   // Drop a checksum that this node's log does not confirm. The next segment is then marked as unverified, and the verifier
   // asks for a backup.
   const withChecksumIfOwn = (point: LogPoint | null) =>
     point && {
       ...point,
       historyId: point.historyId ?? port.generationId,
-      checksum: compareWithLog([point], log) === 'same' ? point.checksum : undefined,
+      checksum: comparePointsWithLog([point], log) === 'same' ? point.checksum : undefined,
     };
   return { backup: withChecksumIfOwn(archived.backup), log: withChecksumIfOwn(archived.log) };
 }
@@ -104,7 +104,7 @@ export async function findArchiveResumePoints(port: ArchiveHistoryPort, sinceUni
  * backup that is newer than every backup at the destination begins a new history.
  */
 export async function assignBackupHistories(
-  port: ArchiveHistoryPort,
+  port: ArchiveHistoryDeps,
   notes: readonly BackupMetadata[],
 ): Promise<BackupMetadata[]> {
   const [newest] = notes;
@@ -114,31 +114,31 @@ export async function assignBackupHistories(
   if (!(await hasForked(port, archived))) {
     const generationId = backup?.historyId;
     if (fork === undefined || generationId === undefined) return [...notes];
-    const own = notes.filter(({ createdAtUnixMs }) => createdAtUnixMs >= historyStartOf(generationId));
+    const own = notes.filter(({ createdAtUnixMs }) => createdAtUnixMs >= historyStartUnixMs(generationId));
     return own.map((note) => ({ ...note, generationId, fork }));
   }
-  const isOwn = compareWithLog([logPointOfBackup(newest)], port.log()) !== 'differs';
+  const isOwn = comparePointsWithLog([logPointOfBackup(newest)], port.log()) !== 'differs';
   if (!isOwn || newest.createdAtUnixMs <= (backup?.untilUnixMs ?? 0)) return [];
   // The segments after an abandoned point are not part of the discarded history, and not shared with it.
-  const left = abandoned && compareWithLog([abandoned], port.log()) !== 'same' ? abandoned : undefined;
+  const left = abandoned && comparePointsWithLog([abandoned], port.log()) !== 'same' ? abandoned : undefined;
   const begun: HistoryFork = {
     generationId: port.generationId,
     shared: await sharedPoint(port, { notes, upTo: Math.min(newest.slot ?? 0, left?.slot ?? Infinity) }),
-    discarded: left ?? points.reduce((a, b) => (comparePoints(a, b) > 0 ? a : b)),
+    discarded: left ?? points.reduce((a, b) => (compareLogPoints(a, b) > 0 ? a : b)),
   };
   return [{ ...newest, generationId: historyIdOf(port.generationId, newest.createdAtUnixMs), fork: begun }];
 }
 
 /** A backup that is in the node's own data directory is part of its history, even if it is too old for a comparison. */
 async function sharedPoint(
-  port: ArchiveHistoryPort,
+  port: ArchiveHistoryDeps,
   { notes, upTo }: { notes: readonly BackupMetadata[]; upTo: number },
 ): Promise<LogPoint | null> {
   const { points } = await port.find({ sinceUnixMs: 0, skipsUnreadable: true, sharedUpTo: upTo });
   const isHeld = ({ slot, untilUnixMs }: LogPoint) =>
     notes.some((note) => note.slot === slot && note.createdAtUnixMs === untilUnixMs);
   const isShared = (point: LogPoint) => {
-    const comparison = compareWithLog([point], port.log());
+    const comparison = comparePointsWithLog([point], port.log());
     return comparison === 'same' || (comparison === 'unknown' && isHeld(point));
   };
   return points.findLast(isShared) ?? null;

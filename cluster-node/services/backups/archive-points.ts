@@ -4,25 +4,25 @@ import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import type { ArchiveExtent, BackupJobOf } from '../../shared/contract/services/backup-jobs.ts';
 import type { BackupMetadata } from '../../shared/contract/services/backups.ts';
 import {
-  comparePoints,
+  compareLogPoints,
   conflictingSegments,
-  segmentContradicts,
+  segmentContradictsPoint,
   generationOfBackup,
   withHistoryIds,
 } from '../../shared/contract/services/histories.ts';
-import { segmentsAfter } from '../../shared/contract/services/periods.ts';
+import { segmentChainAfter } from '../../shared/contract/services/periods.ts';
 import {
-  type NamedSegment,
-  segmentFolderOf,
+  type NamedArchivedSegment,
+  archivedSegmentFolderOf,
   segmentNamePrefix,
-  readSegmentName,
+  parseArchivedSegmentName,
 } from '../../shared/contract/services/segments.ts';
 import type { LogPoint } from '../../shared/contract/services/archiving.ts';
 import { PieceError, ArchivedSegmentReader } from '../../shared/formats/segment-format.ts';
 import { withSegmentChecksums } from '../../shared/formats/receipt-name.ts';
 import { logPointOfBackup } from './archive-history.ts';
-import { readBackupMetadata, segmentOfFileName, MAX_CLOCK_SKEW_MS } from './segment-jobs.ts';
-import { listReceipts } from './receipts.ts';
+import { readBackupMetadata, segmentOfFileName, MAX_ARCHIVE_CLOCK_SKEW_MS } from './segment-jobs.ts';
+import { listSegmentReceipts } from './receipts.ts';
 import { backupsNewestFirst } from './retention.ts';
 import { isPermanentReadError, backupsWithMetadata, listValidBackups, type BackupStorage } from './store.ts';
 
@@ -33,18 +33,18 @@ type OnError = (error: unknown) => void;
 /** How many of the newest backups are searched for this generation's. Nodes of an earlier generation may still send backups. */
 const NOTES_TRIED = 3;
 /** Several points are compared: nodes resumed from memory may have added segments before they noticed a fork. */
-export const MAX_COMPARED_POINTS = 32;
+export const MAX_COMPARED_LOG_POINTS = 32;
 const MAX_SEARCHED_POINTS = 2000;
 /** Earlier releases store a segment's checksum only inside the file, so reading each checksum costs a request. */
 const MAX_READ_HEADS = 32;
 
-export function logPointOfSegment(segment: NamedSegment, checksum: number | undefined): LogPoint {
+export function logPointOfSegment(segment: NamedArchivedSegment, checksum: number | undefined): LogPoint {
   const { lastSlot: slot, revision, untilUnixMs, generationId: historyId } = segment;
   return { slot, revision, untilUnixMs, checksum, historyId };
 }
 
 /** Lists only segments since the given time or the newest backup. Deletes interrupted jobs' leftovers among them. */
-export async function findArchiveEnds(store: BackupStorage, order: Order): Promise<ArchiveExtent> {
+export async function findArchiveExtent(store: BackupStorage, order: Order): Promise<ArchiveExtent> {
   const { generationId, sinceUnixMs, sharedUpTo } = order;
   const { clusterId } = parseGenerationId(generationId);
   let readError: string | undefined;
@@ -52,24 +52,27 @@ export async function findArchiveEnds(store: BackupStorage, order: Order): Promi
     if (!isPermanentReadError(error)) readError ??= (error as Error).message;
   };
   const note = await newestNoteOf(store, order, onError);
-  const unixMs = Math.max(0, Math.min(sinceUnixMs, note?.createdAtUnixMs ?? Infinity) - MAX_CLOCK_SKEW_MS);
-  const names = await store.namesIn(segmentFolderOf(clusterId), { after: segmentNamePrefix(clusterId, unixMs) });
+  const unixMs = Math.max(0, Math.min(sinceUnixMs, note?.createdAtUnixMs ?? Infinity) - MAX_ARCHIVE_CLOCK_SKEW_MS);
+  const names = await store.namesIn(archivedSegmentFolderOf(clusterId), {
+    after: segmentNamePrefix(clusterId, unixMs),
+  });
   const named = names
-    .flatMap((name) => readSegmentName(name) ?? [])
+    .flatMap((name) => parseArchivedSegmentName(name) ?? [])
     .sort((a, b) => a.lastSlot - b.lastSlot || a.untilUnixMs - b.untilUnixMs);
-  const linked = withSegmentChecksums(named, await listReceipts(store, clusterId, unixMs));
+  const linked = withSegmentChecksums(named, await listSegmentReceipts(store, clusterId, unixMs));
   const all = withHistoryIds({ backups: note ? [note] : [], pieces: linked }).pieces;
   const segments = all.filter((one) => one.generationId === (note?.generationId ?? generationId));
   const { slot = Infinity, fork } = note ?? {};
-  const last = (note && segmentsAfter(note, segments).at(-1)) ?? segments.findLast(({ lastSlot }) => lastSlot <= slot);
-  for (const name of names.filter((one) => readSegmentName(one) === null))
+  const last =
+    (note && segmentChainAfter(note, segments).at(-1)) ?? segments.findLast(({ lastSlot }) => lastSlot <= slot);
+  for (const name of names.filter((one) => parseArchivedSegmentName(one) === null))
     if ((segmentOfFileName(name)?.untilUnixMs ?? Infinity) < (last?.untilUnixMs ?? 0))
       await store.remove(name).catch(() => undefined);
   const checksums = new Map(all.flatMap(({ name, link }) => (link ? [[name, link.after] as const] : [])));
-  const pointOf = (segment: NamedSegment) => logPointOfSegment(segment, checksums.get(segment.name));
+  const pointOf = (segment: NamedArchivedSegment) => logPointOfSegment(segment, checksums.get(segment.name));
   const [backups, compared] =
     sharedUpTo === undefined
-      ? [note ? [note] : [], segments.slice(-MAX_COMPARED_POINTS)]
+      ? [note ? [note] : [], segments.slice(-MAX_COMPARED_LOG_POINTS)]
       : await filesUpTo(store, { generationId, sharedUpTo, pieces: all }, onError);
   for (const segment of compared.slice(sharedUpTo === undefined ? -1 : -MAX_READ_HEADS)) {
     const checksum = checksums.get(segment.name) ?? (await checksumInside(store, segment.name, onError));
@@ -80,23 +83,27 @@ export async function findArchiveEnds(store: BackupStorage, order: Order): Promi
   const points = [...backups.map(logPointOfBackup), ...compared.map(pointOf)];
   const [contradiction] = conflictingSegments(segments);
   const ofBackup =
-    note && segments.some((segment) => segmentContradicts(segment, note)) ? logPointOfBackup(note) : undefined;
+    note && segments.some((segment) => segmentContradictsPoint(segment, note)) ? logPointOfBackup(note) : undefined;
   return {
     abandoned: contradiction ? pointOf(contradiction.ended) : ofBackup,
     readError,
     backup: note && logPointOfBackup(note),
     log: last ? pointOf(last) : start,
     fork,
-    points: points.sort((a, b) => a.slot - b.slot || comparePoints(a, b)),
+    points: points.sort((a, b) => a.slot - b.slot || compareLogPoints(a, b)),
   };
 }
 
 /** The backups and segments of all the generation's histories, up to a slot. */
 async function filesUpTo(
   store: BackupStorage,
-  { generationId, sharedUpTo, pieces }: { generationId: string; sharedUpTo: number; pieces: readonly NamedSegment[] },
+  {
+    generationId,
+    sharedUpTo,
+    pieces,
+  }: { generationId: string; sharedUpTo: number; pieces: readonly NamedArchivedSegment[] },
   onError: OnError,
-): Promise<[BackupMetadata[], NamedSegment[]]> {
+): Promise<[BackupMetadata[], NamedArchivedSegment[]]> {
   const notes = await readNotes(store, parseGenerationId(generationId).clusterId, onError);
   const own = notes.filter((one) => generationOfBackup(one) === generationId);
   const histories = new Set(own.map((one) => one.generationId));
@@ -108,7 +115,7 @@ async function filesUpTo(
 
 /** undefined: the segment is encrypted, damaged or unreadable. */
 async function checksumInside(store: BackupStorage, name: string, onError: OnError): Promise<number | undefined> {
-  const segment = readSegmentName(name);
+  const segment = parseArchivedSegmentName(name);
   if (segment === null || segment.isEncrypted) return undefined;
   const reader = new ArchivedSegmentReader(segment);
   try {

@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest';
 import { Random } from '../../shared/basics/random.ts';
 import { backupProblemIn } from '../../shared/contract/services/backups.ts';
-import { segmentsAfter, restorableRangesOf } from '../../shared/contract/services/periods.ts';
+import { segmentChainAfter, restorableRangesOf } from '../../shared/contract/services/periods.ts';
 import type { ArchivedSegment } from '../../shared/contract/services/segments.ts';
-import { LogArchiver, type ArchiverPort } from './archiver.ts';
+import { LogArchiver, type LogArchiverDeps } from './archiver.ts';
 
 const [SECOND, MINUTE, HOUR] = [1000, 60_000, 3_600_000];
 const START = Date.parse('2026-11-02T00:00:00Z');
@@ -89,7 +89,7 @@ class Site {
     return { periods: periods.length, gaps: gaps.length, backups: this.backups.length };
   }
 
-  #portOf(slot: number): ArchiverPort {
+  #portOf(slot: number): LogArchiverDeps {
     const host = this.host(slot);
     const reach = () => {
       if (!this.isStoreUp || !host.reachesStore) throw new Error('the store is down');
@@ -115,7 +115,7 @@ class Site {
         reach();
         const note = this.backups.at(-1);
         const before = this.pieces.findLast(({ lastSlot }) => lastSlot <= (note?.slot ?? Infinity));
-        const last = (note && segmentsAfter(note, this.pieces).at(-1)) ?? before;
+        const last = (note && segmentChainAfter(note, this.pieces).at(-1)) ?? before;
         return {
           backup: note ? { ...note, untilUnixMs: note.createdAtUnixMs, historyId: generationId } : null,
           log: last ? { ...last, slot: last.lastSlot, historyId: generationId } : null,

@@ -10,19 +10,19 @@ import type {
   LogPoint,
   ArchivingProgress,
   ArchiverState,
-  ArchiveEnds,
+  ArchiveHeads,
 } from '../../shared/contract/services/archiving.ts';
-import { type PeerLinks, PeerStates } from './peer-states.ts';
+import { type PeerGossipLinks, PeerStateGossip } from './peer-states.ts';
 import {
-  backupWantedAfter,
-  IDLE_SEGMENT_INTERVAL_MS,
-  lastFailureOf,
-  SEGMENT_INTERVAL_MS,
+  backupNeededAfterUnixMs,
+  IDLE_ARCHIVE_INTERVAL_MS,
+  lastArchiverFailure,
+  ARCHIVE_INTERVAL_MS,
   latestRestorablePoint,
   nextSegmentStart,
   type ArchivingState,
   type ArchiverStep,
-  sentUnixMsOf,
+  lastArchivedUnixMs,
   nextArchiverStep,
 } from './archiving-plan.ts';
 
@@ -32,7 +32,7 @@ export interface SegmentBoundary extends Omit<LogPoint, 'historyId'> {
 }
 
 /** The archiver's dependencies. Calls reject with a reason for the operator. */
-export interface ArchiverPort extends PeerLinks<ArchiverState> {
+export interface LogArchiverDeps extends PeerGossipLinks<ArchiverState> {
   readonly self: { readonly memberSlot: number; readonly name: string };
   nowUnixMs(): number;
   /** `location` null: there is no backup destination. null: the duties are not known. */
@@ -43,7 +43,7 @@ export interface ArchiverPort extends PeerLinks<ArchiverState> {
   /** Covers every write that was acknowledged before the call. Rejects while this node's log is in doubt. */
   cut(): Promise<SegmentBoundary>;
   /** Finds only the archive ends that this log may continue. Ignores segments before `sinceUnixMs`. */
-  list(sinceUnixMs: number, options?: { readonly isStopping: boolean }): Promise<ArchiveEnds>;
+  list(sinceUnixMs: number, options?: { readonly isStopping: boolean }): Promise<ArchiveHeads>;
   /** `isFirst`: the segment follows a backup, not another segment. */
   send(after: LogPoint, cut: SegmentBoundary, isFirst: boolean): Promise<void>;
   /** The log should be kept from this slot on. null: none of it is needed. */
@@ -60,8 +60,8 @@ const FAILURE_KEPT_MS = 3_600_000;
 const TROUBLE_AFTER_MS = 120_000;
 
 export class LogArchiver {
-  readonly #port: ArchiverPort;
-  readonly #peers: PeerStates<ArchiverState>;
+  readonly #port: LogArchiverDeps;
+  readonly #peers: PeerStateGossip<ArchiverState>;
   #revision = 0;
   #progress: ArchivingProgress | null = null;
   /** The boundaries that divide the unarchived log into segments, ascending. */
@@ -72,9 +72,9 @@ export class LogArchiver {
   #lateSinceMs: number;
   #trouble: BackupProblem | null = null;
 
-  constructor(port: ArchiverPort) {
+  constructor(port: LogArchiverDeps) {
     this.#port = port;
-    this.#peers = new PeerStates(port);
+    this.#peers = new PeerStateGossip(port);
     this.#lateSinceMs = port.nowMs();
   }
 
@@ -132,7 +132,7 @@ export class LogArchiver {
 
   /** See `backupWantedAfter`. */
   get backupWantedAfter(): number | null {
-    return backupWantedAfter(this.#situation());
+    return backupNeededAfterUnixMs(this.#situation());
   }
 
   /** Where the archived log ends. The point has a checksum only if a node has found that checksum in its own log. */
@@ -198,7 +198,7 @@ export class LogArchiver {
 
   async #list(location: string): Promise<Omit<ArchivingProgress, 'version'>> {
     const { archivers, progress: before, nowUnixMs } = this.#situation();
-    const listed = { atUnixMs: nowUnixMs, sentUnixMs: sentUnixMsOf(archivers) };
+    const listed = { atUnixMs: nowUnixMs, sentUnixMs: lastArchivedUnixMs(archivers) };
     const ends = await this.#port.list((before?.log ?? before?.backup)?.untilUnixMs ?? 0);
     const { misses = 0 } = before ?? {};
     const isNewMiss =
@@ -224,9 +224,9 @@ export class LogArchiver {
     const { appliedUpTo, isAble } = this.#port.standing();
     const log = progress?.log ?? null;
     const allowedMs =
-      SEGMENT_INTERVAL_MS + (log !== null && appliedUpTo <= log.slot ? IDLE_SEGMENT_INTERVAL_MS : SEGMENT_INTERVAL_MS);
+      ARCHIVE_INTERVAL_MS + (log !== null && appliedUpTo <= log.slot ? IDLE_ARCHIVE_INTERVAL_MS : ARCHIVE_INTERVAL_MS);
     const isInTime = log !== null && nowUnixMs - log.untilUnixMs < allowedMs;
-    const failure = lastFailureOf(archivers);
+    const failure = lastArchiverFailure(archivers);
     const hasFailed = failure !== null && failure.version >= (progress?.version ?? 0);
     const isStuck = progress !== null && nextSegmentStart(progress, archivers) === null;
     // The first backup may take long, and its problems are reported separately.

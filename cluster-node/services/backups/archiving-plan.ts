@@ -3,14 +3,14 @@ import type {
   LogPoint,
   ArchivingProgress,
   ArchiverState,
-  ArchiveEnds,
+  ArchiveHeads,
 } from '../../shared/contract/services/archiving.ts';
-import { followersFirst } from './peer-states.ts';
+import { compareFollowersFirst } from './peer-states.ts';
 
 /** Half of the minute by which the archive may lag. The rest is for the transfer, and for another node to take over. */
-export const SEGMENT_INTERVAL_MS = 30_000;
+export const ARCHIVE_INTERVAL_MS = 30_000;
 /** How often an idle cluster records that nothing was written, and any cluster checks that the archive still exists. */
-export const IDLE_SEGMENT_INTERVAL_MS = 600_000;
+export const IDLE_ARCHIVE_INTERVAL_MS = 600_000;
 const RETRY_MS = 10_000;
 /** Each attempt briefly pauses its node. So while the destination is unreachable, the leader tries only this often. */
 const LEADER_REST_MS = 300_000;
@@ -31,7 +31,7 @@ export interface ArchivingState {
 const hasPassed = (ms: number, sinceUnixMs: number, nowUnixMs: number) => Math.abs(nowUnixMs - sinceUnixMs) >= ms;
 
 /** The latest point that can be restored from the backup destination. */
-export function latestRestorablePoint({ backup, log }: ArchiveEnds): LogPoint | null {
+export function latestRestorablePoint({ backup, log }: ArchiveHeads): LogPoint | null {
   if (backup === null || log === null) return backup;
   return (log.slot - backup.slot || log.untilUnixMs - backup.untilUnixMs) >= 0 ? log : backup;
 }
@@ -40,7 +40,7 @@ export function latestRestorablePoint({ backup, log }: ArchiveEnds): LogPoint | 
  * The next segment starts at the last segment's end or, if no node still has the log from there, at the backup. null:
  * neither is possible.
  */
-export function nextSegmentStart({ backup, log }: ArchiveEnds, archivers: readonly ArchiverPeer[]): LogPoint | null {
+export function nextSegmentStart({ backup, log }: ArchiveHeads, archivers: readonly ArchiverPeer[]): LogPoint | null {
   if (backup === null) return null;
   const holders = archivers.some(({ isAble }) => isAble) ? archivers.filter(({ isAble }) => isAble) : archivers;
   const isHeld = (point: LogPoint | null) => point !== null && holders.some((one) => one.firstSlot <= point.slot + 1);
@@ -53,14 +53,14 @@ export function preferredArchiver({ archivers, progress }: ArchivingState): Arch
   const placeOf = ({ failure, leads }: ArchiverPeer) => (failure ? failure.atUnixMs + (leads ? LEADER_REST_MS : 0) : 0);
   return archivers
     .filter(({ isAble, firstSlot }) => isAble && (from === null || firstSlot <= from.slot + 1))
-    .sort((a, b) => placeOf(a) - placeOf(b) || followersFirst(a, b))[0];
+    .sort((a, b) => placeOf(a) - placeOf(b) || compareFollowersFirst(a, b))[0];
 }
 
-export function sentUnixMsOf(archivers: readonly ArchiverPeer[]): number {
+export function lastArchivedUnixMs(archivers: readonly ArchiverPeer[]): number {
   return Math.max(0, ...archivers.map(({ sentUnixMs }) => sentUnixMs));
 }
 
-export function lastFailureOf(archivers: readonly ArchiverPeer[]): ArchiverPeer['failure'] {
+export function lastArchiverFailure(archivers: readonly ArchiverPeer[]): ArchiverPeer['failure'] {
   return archivers.flatMap(({ failure }) => failure ?? []).sort((a, b) => b.atUnixMs - a.atUnixMs)[0] ?? null;
 }
 
@@ -74,7 +74,7 @@ export function nextArchiverStep(
   const { archivers, progress, nowUnixMs } = situation;
   const first = preferredArchiver(situation);
   if (first?.memberSlot !== own.memberSlot || archivers.some(({ isBusy }) => isBusy)) return null;
-  const failure = lastFailureOf(archivers);
+  const failure = lastArchiverFailure(archivers);
   if (first.failure !== null && !hasPassed(RETRY_MS, failure?.atUnixMs ?? 0, nowUnixMs)) return null;
   if (progress === null) return { kind: 'list' };
   const { listed, version, misses } = progress;
@@ -83,12 +83,13 @@ export function nextArchiverStep(
   // the destination is back.
   const isInDoubt = archivers.some((one) => one.failure !== null && one.failure.version >= version);
   const isOutdated =
-    sentUnixMsOf(archivers) > listed.sentUnixMs || hasPassed(IDLE_SEGMENT_INTERVAL_MS, listed.atUnixMs, nowUnixMs);
+    lastArchivedUnixMs(archivers) > listed.sentUnixMs ||
+    hasPassed(IDLE_ARCHIVE_INTERVAL_MS, listed.atUnixMs, nowUnixMs);
   if (isInDoubt || isOutdated || (after === null && misses === 0)) return { kind: 'list' };
   if (after === null) return null;
   // A node of an earlier release has not compared the archive with its log.
   if (after.historyId === undefined) return { kind: 'list' };
-  const everyMs = own.appliedUpTo > after.slot ? SEGMENT_INTERVAL_MS : IDLE_SEGMENT_INTERVAL_MS;
+  const everyMs = own.appliedUpTo > after.slot ? ARCHIVE_INTERVAL_MS : IDLE_ARCHIVE_INTERVAL_MS;
   const isDue =
     after !== progress.log || own.fullAtSlot > after.slot || hasPassed(everyMs, after.untilUnixMs, nowUnixMs);
   return isDue ? { kind: 'send', after } : null;
@@ -99,7 +100,7 @@ export function nextArchiverStep(
  * that time. If new backups do not help, for example because the log grows faster than it is archived, the wait doubles
  * each time.
  */
-export function backupWantedAfter({ archivers, progress, nowUnixMs }: ArchivingState): number | null {
+export function backupNeededAfterUnixMs({ archivers, progress, nowUnixMs }: ArchivingState): number | null {
   if (progress === null || progress.misses === 0 || nextSegmentStart(progress, archivers) !== null) return null;
   const { sentUnixMs } = progress.listed;
   const waitMs = progress.misses === 1 ? 0 : FIRST_BACKOFF_MS * 2 ** (progress.misses - 2);

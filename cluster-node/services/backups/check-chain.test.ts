@@ -3,34 +3,34 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type BackupMetadata, backupName } from '../../shared/contract/services/backups.ts';
-import { segmentName } from '../../shared/contract/services/segments.ts';
+import { archivedSegmentName } from '../../shared/contract/services/segments.ts';
 import type { BackupChain } from '../../shared/contract/services/verification.ts';
 import { checkBackupChain } from './check-chain.ts';
-import { FolderStore } from './folder-store.ts';
-import { pruneReceipts, putSegment } from './segment-jobs.ts';
-import { keyIdOf } from './receipts.ts';
-import { S3Store } from './s3-store.ts';
+import { FolderBackupStorage } from './folder-store.ts';
+import { pruneSegmentReceipts, putArchivedSegment } from './segment-jobs.ts';
+import { encryptionKeyIdOf } from './receipts.ts';
+import { S3BackupStorage } from './s3-store.ts';
 import { S3_LOGIN, StrictS3 } from './s3-under-test.ts';
 import { putBackup, type BackupStorage, sizeAndDigestOf } from './store.ts';
 
 const [CLUSTER, HOUR_MS] = ['c-test0001', 3_600_000];
-const keyId = keyIdOf(['age1a', 'age1b']);
+const keyId = encryptionKeyIdOf(['age1a', 'age1b']);
 const bytes = [Buffer.from('bytes')];
 
 function directory(): BackupStorage {
   const path = mkdtempSync(join(tmpdir(), 'sy-chain-'));
   onTestFinished(() => rmSync(path, { recursive: true }));
-  return new FolderStore(path);
+  return new FolderBackupStorage(path);
 }
 
 async function bucket(): Promise<BackupStorage> {
   const url = `http://127.0.0.1:${(await new StrictS3().start()).port}/bucket/prefix`;
-  return new S3Store({ kind: 's3', url, region: 'eu-central-1', ...S3_LOGIN }, { onProgress: () => undefined });
+  return new S3BackupStorage({ kind: 's3', url, region: 'eu-central-1', ...S3_LOGIN }, { onProgress: () => undefined });
 }
 
 /** Slot N is written in hour N. */
 const segment = (slot: number) =>
-  segmentName(
+  archivedSegmentName(
     { generationId: CLUSTER, firstSlot: slot, lastSlot: slot, revision: slot, untilUnixMs: slot * HOUR_MS },
     { isEncrypted: true },
   );
@@ -46,7 +46,8 @@ async function backUp(store: BackupStorage, slot: number, more: Partial<BackupMe
 /** A backup at slot 1, and segments 2 and 3, each from the member with that number. */
 async function fill(store: BackupStorage): Promise<BackupChain> {
   const { name } = await backUp(store, 1);
-  for (const slot of [2, 3]) await putSegment(store, { name: segment(slot), sender: { sentBy: slot, keyId } }, bytes);
+  for (const slot of [2, 3])
+    await putArchivedSegment(store, { name: segment(slot), sender: { sentBy: slot, keyId } }, bytes);
   return { backup: name, end: { slot: 3, revision: 3, untilUnixMs: 3 * HOUR_MS, historyId: CLUSTER }, lastWriter: 3 };
 }
 
@@ -61,13 +62,18 @@ const harms: [what: string, kind: string, Harm][] = [
   ['a truncated backup', 'broken', (store, { backup }) => store.write(backup, [Buffer.from('byte')])],
   ['a deleted backup', 'broken', (store, { backup }) => store.remove(backup)],
   ['a damaged note', 'broken', (store, { backup }) => store.write(`${backup}.json`, bytes)],
-  ['a segment without a receipt', 'outdated', (store) => putSegment(store, { name: segment(4) }, bytes)],
+  ['a segment without a receipt', 'outdated', (store) => putArchivedSegment(store, { name: segment(4) }, bytes)],
   [
     'a segment for other keys',
     'outdated',
-    (store) => putSegment(store, { name: segment(4), sender: { sentBy: 1, keyId: keyIdOf(['age1a']) } }, bytes),
+    (store) =>
+      putArchivedSegment(
+        store,
+        { name: segment(4), sender: { sentBy: 1, keyId: encryptionKeyIdOf(['age1a']) } },
+        bytes,
+      ),
   ],
-  ['a backup for other keys', 'outdated', (store) => backUp(store, 1, { keyId: keyIdOf() })],
+  ['a backup for other keys', 'outdated', (store) => backUp(store, 1, { keyId: encryptionKeyIdOf() })],
   ['a backup of 0.4.0', 'outdated', (store) => backUp(store, 1, { keyId: undefined, sentBy: undefined })],
   ['a backup of another generation', 'outdated', (store) => backUp(store, 1, { generationId: `${CLUSTER}/2/5` })],
 ];
@@ -96,7 +102,7 @@ describe.for([
     const store = await open();
     await fill(store);
     const previous = await backUp(store, 3);
-    expect(await pruneReceipts(store, { oldest: previous, previous })).toBeNull();
+    expect(await pruneSegmentReceipts(store, { oldest: previous, previous })).toBeNull();
     expect(await store.namesIn(`${CLUSTER}.log-receipts`)).toEqual([expect.stringContaining('.s3-3.')]);
     expect(await store.namesIn(`${CLUSTER}.log`)).toHaveLength(2);
   });
@@ -135,11 +141,11 @@ it('gives a group that may only read no right to delete', async () => {
 it('keeps a segment that another node has replaced before it was read back', async () => {
   const store = directory();
   await fill(store);
-  const overtaken = new FolderStore(store.location);
+  const overtaken = new FolderBackupStorage(store.location);
   overtaken.read = async function* (name) {
-    await putSegment(store, { name, sender: { sentBy: 2, keyId } }, [Buffer.from('other')]);
+    await putArchivedSegment(store, { name, sender: { sentBy: 2, keyId } }, [Buffer.from('other')]);
     yield* store.read(name);
   };
-  await putSegment(overtaken, { name: segment(4), sender: { sentBy: 1, keyId } }, bytes);
+  await putArchivedSegment(overtaken, { name: segment(4), sender: { sentBy: 1, keyId } }, bytes);
   expect(await check(store)).toMatchObject({ chain: { end: { slot: 4 }, lastWriter: 2 } });
 });

@@ -3,20 +3,24 @@
 import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import type { BackupJobOf } from '../../shared/contract/services/backup-jobs.ts';
 import { type BackupMetadata, backupCopyMismatch } from '../../shared/contract/services/backups.ts';
-import { segmentContradicts, generationOfBackup, withHistoryIds } from '../../shared/contract/services/histories.ts';
-import { segmentsAfter } from '../../shared/contract/services/periods.ts';
 import {
-  type NamedSegment,
-  segmentFolderOf,
+  segmentContradictsPoint,
+  generationOfBackup,
+  withHistoryIds,
+} from '../../shared/contract/services/histories.ts';
+import { segmentChainAfter } from '../../shared/contract/services/periods.ts';
+import {
+  type NamedArchivedSegment,
+  archivedSegmentFolderOf,
   segmentNamePrefix,
-  readSegmentName,
+  parseArchivedSegmentName,
 } from '../../shared/contract/services/segments.ts';
 import type { BackupChain, BackupChainCheck } from '../../shared/contract/services/verification.ts';
 import type { SegmentReceipt } from '../../shared/formats/receipt-name.ts';
 import { logPointOfBackup } from './archive-history.ts';
-import { withHistoryId, MAX_COMPARED_POINTS, logPointOfSegment } from './archive-points.ts';
-import { readBackupMetadata, MAX_CLOCK_SKEW_MS, StreamChecksum } from './segment-jobs.ts';
-import { listReceipts } from './receipts.ts';
+import { withHistoryId, MAX_COMPARED_LOG_POINTS, logPointOfSegment } from './archive-points.ts';
+import { readBackupMetadata, MAX_ARCHIVE_CLOCK_SKEW_MS, StreamChecksum } from './segment-jobs.ts';
+import { listSegmentReceipts } from './receipts.ts';
 import { backupsNewestFirst } from './retention.ts';
 import { backupsWithMetadata, type BackupStorage, sizeAndDigestOf } from './store.ts';
 
@@ -72,22 +76,24 @@ async function checkLog(
   order: Order,
 ): Promise<Intact | Flaw> {
   const { clusterId } = note;
-  const unixMs = Math.max(0, note.createdAtUnixMs - MAX_CLOCK_SKEW_MS);
+  const unixMs = Math.max(0, note.createdAtUnixMs - MAX_ARCHIVE_CLOCK_SKEW_MS);
   // List the segments before the receipts, because a receipt is written before its segment.
-  const names = await store.namesIn(segmentFolderOf(clusterId), { after: segmentNamePrefix(clusterId, unixMs) });
-  const receipts = Map.groupBy(await listReceipts(store, clusterId, unixMs), ({ name }) => name);
-  const named = names.flatMap((name) => readSegmentName(name) ?? []);
+  const names = await store.namesIn(archivedSegmentFolderOf(clusterId), {
+    after: segmentNamePrefix(clusterId, unixMs),
+  });
+  const receipts = Map.groupBy(await listSegmentReceipts(store, clusterId, unixMs), ({ name }) => name);
+  const named = names.flatMap((name) => parseArchivedSegmentName(name) ?? []);
   const segments = withHistoryIds({ backups: [note], pieces: named }).pieces.filter(
     (one) => one.generationId === note.generationId,
   );
   let chain = start;
   let isJoined = start.end.checksum !== undefined;
   const points = [start.end];
-  for (const piece of segmentsAfter(note, segments)) {
+  for (const piece of segmentChainAfter(note, segments)) {
     const found = await checkSegment(store, { piece, receipts: receipts.get(piece.name) ?? [] }, order);
     if ('kind' in found) return found;
     const { before, after } = found.link ?? {};
-    if (found.link && segmentContradicts({ ...piece, link: found.link }, chain.end))
+    if (found.link && segmentContradictsPoint({ ...piece, link: found.link }, chain.end))
       return broken(`${piece.name} does not continue the file before it: their running checksums differ`);
     // A sender records `before` only after it has found the previous file's end in its own log.
     isJoined &&= before !== undefined;
@@ -97,13 +103,13 @@ async function checkLog(
   const { slot, revision } = chain.end;
   return segments.some(({ lastSlot }) => lastSlot > slot)
     ? broken(`the archived log has a gap after revision ${revision}`)
-    : { kind: 'intact', chain, points: points.slice(-MAX_COMPARED_POINTS), isJoined };
+    : { kind: 'intact', chain, points: points.slice(-MAX_COMPARED_LOG_POINTS), isJoined };
 }
 
 /** A segment that was sent twice has two receipts. Returns the receipt that matches. */
 async function checkSegment(
   store: BackupStorage,
-  { piece, receipts }: { piece: NamedSegment; receipts: readonly SegmentReceipt[] },
+  { piece, receipts }: { piece: NamedArchivedSegment; receipts: readonly SegmentReceipt[] },
   { keyId, known }: Order,
 ): Promise<SegmentReceipt | Flaw> {
   const { name, lastSlot, untilUnixMs } = piece;

@@ -11,7 +11,7 @@ import { backupMetadataSchema } from '../../shared/contract/services/backups.ts'
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import { connectTls, type TlsPems } from '../../server/net/current-tls.ts';
 import { checkNodeIdentity } from '../../server/peer/identity.ts';
-import { BACKUPS_PROTOCOL, releaseAlpnOptions } from '../../server/peer/release.ts';
+import { BACKUPS_ALPN_PROTOCOL, releaseAlpnOptions } from '../../server/peer/release.ts';
 import { type BackupInventory, backupInventorySchema } from './needs.ts';
 import { readBoundedText } from './store.ts';
 
@@ -28,7 +28,7 @@ const questionSchema = z.union([
 
 type Peer = Pick<MemberAddress, 'nodeId' | 'address' | 'peerPort'>;
 
-export async function* requestFromPeer(
+export async function* requestPeerBackupData(
   peer: Peer,
   tls: TlsPems,
   question: z.infer<typeof questionSchema>,
@@ -37,7 +37,7 @@ export async function* requestFromPeer(
     host: peer.address,
     port: peer.peerPort,
     // With these protocols, a node of an earlier release finishes the handshake, and logs no refusal.
-    ALPNProtocols: [BACKUPS_PROTOCOL, ...releaseAlpnOptions.ALPNProtocols],
+    ALPNProtocols: [BACKUPS_ALPN_PROTOCOL, ...releaseAlpnOptions.ALPNProtocols],
     minVersion: 'TLSv1.3',
     checkServerIdentity: checkNodeIdentity(peer.nodeId),
   });
@@ -45,7 +45,7 @@ export async function* requestFromPeer(
   socket.setTimeout('name' in question ? STALLED_MS : ANSWER_MS, () => socket.destroy(new Error('no response')));
   try {
     await once(socket, 'secureConnect');
-    if (socket.alpnProtocol !== BACKUPS_PROTOCOL) throw new Error('it runs an earlier release');
+    if (socket.alpnProtocol !== BACKUPS_ALPN_PROTOCOL) throw new Error('it runs an earlier release');
     socket.write(`${JSON.stringify(question)}\n`);
     yield* socket;
   } finally {
@@ -61,7 +61,7 @@ export async function fetchBackupInventory(
 ): Promise<BackupInventory | null> {
   try {
     return backupInventorySchema.parse(
-      JSON.parse((await readBoundedText(requestFromPeer(peer, tls, { lastAtUnixMs }), MAX_HOLDING_BYTES)) ?? ''),
+      JSON.parse((await readBoundedText(requestPeerBackupData(peer, tls, { lastAtUnixMs }), MAX_HOLDING_BYTES)) ?? ''),
     );
   } catch {
     return null;

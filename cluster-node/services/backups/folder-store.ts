@@ -3,9 +3,13 @@ import { randomBytes } from 'node:crypto';
 import { access, constants, type FileHandle, lstat, mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ParsedBackupName, METADATA_SUFFIX, readBackupName } from '../../shared/contract/services/backups.ts';
+import {
+  type ParsedBackupName,
+  BACKUP_METADATA_SUFFIX,
+  parseBackupName,
+} from '../../shared/contract/services/backups.ts';
 import { makeFolder, renameDurably, syncFolder } from '../../storage/files.ts';
-import { type ByteChunks, isInRange, type NameRange, type BackupStorage } from './store.ts';
+import { type ByteChunks, isInFileNameRange, type FileNameRange, type BackupStorage } from './store.ts';
 
 const BYTES_PER_MS = 32 * 1024;
 const SYNC_EVERY_BYTES = 2 ** 20;
@@ -16,13 +20,13 @@ const SETGID = 0o2000;
 const PERMISSIONS = 0o777;
 
 /** The final name of an unfinished file, without the suffix of a metadata file. */
-export function finishedNameOf(name: string): string {
+export function finalFileNameOf(name: string): string {
   return name.replace(UNFINISHED, '');
 }
 
 /** The backup that an unfinished file belongs to. null: the name is of another kind. */
-export function parsePartialBackupName(name: string): ReturnType<typeof readBackupName> {
-  return UNFINISHED.test(name) ? readBackupName(finishedNameOf(name)) : null;
+export function parsePartialBackupName(name: string): ReturnType<typeof parseBackupName> {
+  return UNFINISHED.test(name) ? parseBackupName(finalFileNameOf(name)) : null;
 }
 
 /**
@@ -35,13 +39,15 @@ export function staleBackupFiles(
   good: readonly ParsedBackupName[],
 ): string[] {
   return names.filter((name) => {
-    const backup = parsePartialBackupName(name) ?? readBackupName(name);
+    const backup = parsePartialBackupName(name) ?? parseBackupName(name);
     if (backup?.clusterId !== clusterId || good.some((one) => one.name === name)) return false;
-    return !names.includes(name + METADATA_SUFFIX) || good.some((one) => one.createdAtUnixMs > backup.createdAtUnixMs);
+    return (
+      !names.includes(name + BACKUP_METADATA_SUFFIX) || good.some((one) => one.createdAtUnixMs > backup.createdAtUnixMs)
+    );
   });
 }
 
-export class FolderStore implements BackupStorage {
+export class FolderBackupStorage implements BackupStorage {
   readonly location: string;
   readonly #keepFreeBytes: number;
 
@@ -61,14 +67,14 @@ export class FolderStore implements BackupStorage {
     return readdir(this.location);
   }
 
-  async namesIn(folder: string, range: NameRange = {}): Promise<string[]> {
+  async namesIn(folder: string, range: FileNameRange = {}): Promise<string[]> {
     const names = await readdir(join(this.location, folder)).catch(async (error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
       // A missing destination must not be reported as empty.
       await access(this.location);
       return [];
     });
-    return names.map((name) => `${folder}/${name}`).filter((name) => isInRange(name, range));
+    return names.map((name) => `${folder}/${name}`).filter((name) => isInFileNameRange(name, range));
   }
 
   /** Opens the file, so it also rejects if that is not permitted. */

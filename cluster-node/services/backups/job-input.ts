@@ -1,8 +1,10 @@
 /** The input of a job or of the sender: one line, followed by raw bytes. */
-import { FILE_END_MARKER, FileStreamReader, partHeader } from '../../shared/formats/file-stream.ts';
+import { FILE_END_MARKER, MultiFileStreamReader, fileStreamPartHeader } from '../../shared/formats/file-stream.ts';
 import type { ByteChunks } from './store.ts';
 
-export async function firstLine(input: AsyncIterable<Buffer>): Promise<{ line: string; rest: AsyncIterable<Buffer> }> {
+export async function splitOffFirstLine(
+  input: AsyncIterable<Buffer>,
+): Promise<{ line: string; rest: AsyncIterable<Buffer> }> {
   const chunks = input[Symbol.asyncIterator]();
   let head = Buffer.alloc(0);
   while (!head.includes('\n')) {
@@ -20,13 +22,13 @@ export async function firstLine(input: AsyncIterable<Buffer>): Promise<{ line: s
 
 /** Marks the end of the bytes, so that the receiver notices if their sender dies. */
 export async function* withEndMarker(bytes: ByteChunks): AsyncIterable<Uint8Array> {
-  for await (const chunk of bytes) if (chunk.length > 0) yield* [partHeader(chunk.length), chunk];
+  for await (const chunk of bytes) if (chunk.length > 0) yield* [fileStreamPartHeader(chunk.length), chunk];
   yield FILE_END_MARKER;
 }
 
 /** Inverse of `withEndMarker`. Throws if the end is missing. */
 export async function* readToEndMarker(input: ByteChunks): AsyncIterable<Uint8Array> {
-  const reader = new FileStreamReader();
+  const reader = new MultiFileStreamReader();
   for await (const chunk of input)
     for (const bytes of reader.add(chunk)) {
       if (bytes === null) return;

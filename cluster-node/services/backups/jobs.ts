@@ -14,22 +14,26 @@ import {
   type BackupJob,
   backupJobSchema,
   type BackupJobOf,
-  jobExitCodeOf,
+  backupJobExitCodeOf,
   type DestinationWithLogin,
   type UnreadableBackup,
 } from '../../shared/contract/services/backup-jobs.ts';
 import type { BackupMetadata } from '../../shared/contract/services/backups.ts';
-import { type ArchivedSegment, segmentFolderOf, segmentName } from '../../shared/contract/services/segments.ts';
+import {
+  type ArchivedSegment,
+  archivedSegmentFolderOf,
+  archivedSegmentName,
+} from '../../shared/contract/services/segments.ts';
 import type { BackupChainCheck } from '../../shared/contract/services/verification.ts';
-import { BACKUP_END_MAGIC, BACKUP_MAGIC, manifestBytes } from '../../shared/formats/backup-format.ts';
-import { findArchiveEnds } from './archive-points.ts';
+import { BACKUP_END_MAGIC, BACKUP_MAGIC, encodeBackupManifest } from '../../shared/formats/backup-format.ts';
+import { findArchiveExtent } from './archive-points.ts';
 import { checkBackupChain } from './check-chain.ts';
-import { requestFromPeer, writeAndWait } from './exchange.ts';
-import { FolderStore, parsePartialBackupName } from './folder-store.ts';
-import { firstLine, readToEndMarker } from './job-input.ts';
-import { withoutForkBackups, pruneSegments, pruneReceipts, putSegment } from './segment-jobs.ts';
-import { listSegments, readManyFiles } from './read-many.ts';
-import { keyIdOf } from './receipts.ts';
+import { requestPeerBackupData, writeAndWait } from './exchange.ts';
+import { FolderBackupStorage, parsePartialBackupName } from './folder-store.ts';
+import { splitOffFirstLine, readToEndMarker } from './job-input.ts';
+import { withoutForkBackups, pruneArchivedSegments, pruneSegmentReceipts, putArchivedSegment } from './segment-jobs.ts';
+import { listArchivedSegments, streamBackupFiles } from './read-many.ts';
+import { encryptionKeyIdOf } from './receipts.ts';
 import { expiredBackups } from './retention.ts';
 import {
   type ByteChunks,
@@ -49,7 +53,7 @@ export async function runBackupJob(): Promise<number> {
   process.umask(0);
   const onProgress = watchOver();
   try {
-    const { line, rest } = await firstLine(process.stdin);
+    const { line, rest } = await splitOffFirstLine(process.stdin);
     const job = jobIn(line);
     // Archiving jobs keep their priority: they are short, and must keep up even on a busy host.
     if (!['sendPiece', 'findEnds', 'checkChain'].includes(job.kind)) lowerPriority();
@@ -57,7 +61,7 @@ export async function runBackupJob(): Promise<number> {
     return 0;
   } catch (error) {
     writeSync(process.stderr.fd, `${(error as Error).message}\n`);
-    return jobExitCodeOf(error);
+    return backupJobExitCodeOf(error);
   }
 }
 
@@ -118,7 +122,7 @@ async function carryOut(
     writeAndWait(process.stdout, Buffer.from(`${JSON.stringify(result)}\n`));
   switch (job.kind) {
     case 'take': {
-      const own = new FolderStore(job.folder, job.keepFreeBytes);
+      const own = new FolderBackupStorage(job.folder, job.keepFreeBytes);
       const note = await take(job, moving(input), own);
       await verifyStoredBackup(watched(own), note);
       return print(note);
@@ -126,9 +130,9 @@ async function carryOut(
     case 'copy': {
       const { folder, keepFreeBytes, note, peer, tls } = job;
       return putBackup(
-        watched(new FolderStore(folder, keepFreeBytes)),
+        watched(new FolderBackupStorage(folder, keepFreeBytes)),
         note,
-        requestFromPeer(peer, tls, { name: note.name }),
+        requestPeerBackupData(peer, tls, { name: note.name }),
       );
     }
     case 'send':
@@ -138,12 +142,12 @@ async function carryOut(
       const [store, isEncrypted] = [await toWrite(job), recipients.length > 0];
       if (job.store.kind === 'folder' && !job.isFirst) await refuseEmptied(job.store.path, piece);
       const bytes = isEncrypted ? await encrypted(readToEndMarker(input), recipients) : readToEndMarker(input);
-      const sender = sentBy === undefined ? undefined : { sentBy, keyId: keyIdOf(recipients), link };
-      return putSegment(store, { name: segmentName(piece, { isEncrypted }), sender }, bytes);
+      const sender = sentBy === undefined ? undefined : { sentBy, keyId: encryptionKeyIdOf(recipients), link };
+      return putArchivedSegment(store, { name: archivedSegmentName(piece, { isEncrypted }), sender }, bytes);
     }
     case 'findEnds':
       if (job.store.kind === 'folder') await deviceOf(job.store.path);
-      return print(await findArchiveEnds(watched(await storeOf(job.store, onProgress)), job));
+      return print(await findArchiveExtent(watched(await storeOf(job.store, onProgress)), job));
     case 'checkChain':
       if (job.store.kind === 'folder') await deviceOf(job.store.path);
       return print(await checkBackupChain(watched(await storeOf(job.store, onProgress)), job));
@@ -158,17 +162,17 @@ async function carryOut(
       return;
     case 'listPieces': {
       const store = watched(await storeOf(job.store, onProgress));
-      return writeAndWait(process.stdout, Buffer.from(await listSegments(store, job)));
+      return writeAndWait(process.stdout, Buffer.from(await listArchivedSegments(store, job)));
     }
     case 'readPieces':
-      for await (const bytes of readManyFiles(watched(await storeOf(job.store, onProgress)), job.names))
+      for await (const bytes of streamBackupFiles(watched(await storeOf(job.store, onProgress)), job.names))
         await writeAndWait(process.stdout, bytes);
   }
 }
 
 async function storeOf(store: DestinationWithLogin, onProgress: () => void, keepFreeBytes = 0): Promise<BackupStorage> {
-  if (store.kind === 'folder') return new FolderStore(store.path, keepFreeBytes);
-  return new (await import('./s3-store.ts')).S3Store(store, { onProgress });
+  if (store.kind === 'folder') return new FolderBackupStorage(store.path, keepFreeBytes);
+  return new (await import('./s3-store.ts')).S3BackupStorage(store, { onProgress });
 }
 
 /** The destination can end up on the log's disk, for example when its mount is missing. */
@@ -181,7 +185,7 @@ async function isOnLogDisk({ kind, store, folder }: BackupJobOf<'send' | 'sendPi
 
 /** Without this check, segments would be written under the mount point of a missing mount, and seem to be safe. */
 async function refuseEmptied(path: string, { generationId }: ArchivedSegment): Promise<void> {
-  await stat(join(path, segmentFolderOf(parseGenerationId(generationId).clusterId))).catch((cause: unknown) => {
+  await stat(join(path, archivedSegmentFolderOf(parseGenerationId(generationId).clusterId))).catch((cause: unknown) => {
     throw new Error(`the earlier archived segments are not in ${path}; check its mount`, { cause });
   });
 }
@@ -196,7 +200,7 @@ async function deviceOf(path: string): Promise<number> {
   return dev;
 }
 
-async function take(job: BackupJobOf<'take'>, snapshot: ByteChunks, own: FolderStore): Promise<BackupMetadata> {
+async function take(job: BackupJobOf<'take'>, snapshot: ByteChunks, own: FolderBackupStorage): Promise<BackupMetadata> {
   const { about, nodeVersion, slot, recipients } = job;
   const { name, isEncrypted: _, generationId: __, ...origin } = about;
   const [ofSnapshot, ofWhole, ofFile] = [createHash('sha256'), createHash('sha256'), createHash('sha256')];
@@ -213,7 +217,9 @@ async function take(job: BackupJobOf<'take'>, snapshot: ByteChunks, own: FolderS
       yield counted(segment);
     }
     const snapshotSha256 = ofSnapshot.digest('hex');
-    yield counted(manifestBytes({ formatVersion: 1, ...origin, nodeVersion, slot, snapshotBytes, snapshotSha256 }));
+    yield counted(
+      encodeBackupManifest({ formatVersion: 1, ...origin, nodeVersion, slot, snapshotBytes, snapshotSha256 }),
+    );
     yield Buffer.concat([ofWhole.digest(), Buffer.from(BACKUP_END_MAGIC)]);
   }
   async function* file() {
@@ -224,7 +230,7 @@ async function take(job: BackupJobOf<'take'>, snapshot: ByteChunks, own: FolderS
     }
   }
   await own.write(name, file());
-  return { ...about, keyId: keyIdOf(recipients), snapshotBytes, fileBytes, fileSha256: ofFile.digest('hex') };
+  return { ...about, keyId: encryptionKeyIdOf(recipients), snapshotBytes, fileBytes, fileSha256: ofFile.digest('hex') };
 }
 
 async function encrypted(bytes: AsyncIterable<Uint8Array>, recipients: readonly string[]): Promise<ByteChunks> {
@@ -243,7 +249,7 @@ async function send({ folder, clusterId, notes, keep }: BackupJobOf<'send'>, sto
   const sent: BackupMetadata[] = [];
   for (const note of missing) {
     try {
-      await putBackup(store, note, new FolderStore(folder).read(note.name));
+      await putBackup(store, note, new FolderBackupStorage(folder).read(note.name));
       sent.push(note);
     } catch (error) {
       // An older backup may be damaged here, and is tried again with the next backup.
@@ -263,7 +269,7 @@ async function send({ folder, clusterId, notes, keep }: BackupJobOf<'send'>, sto
   const [oldest, previous] = [kept[0], kept.at(-2)];
   const reason =
     (await pruneBackups(store, [...old, ...unfinished])) ??
-    (oldest ? await pruneSegments(store, oldest) : null) ??
-    (oldest && previous ? await pruneReceipts(store, { oldest, previous }) : null);
+    (oldest ? await pruneArchivedSegments(store, oldest) : null) ??
+    (oldest && previous ? await pruneSegmentReceipts(store, { oldest, previous }) : null);
   if (reason !== null) await writeAndWait(process.stdout, Buffer.from(reason));
 }

@@ -2,7 +2,7 @@
 import { stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { BACKUP_FOLDER, type BackupMetadata } from '../../shared/contract/services/backups.ts';
-import { FolderStore, staleBackupFiles } from './folder-store.ts';
+import { FolderBackupStorage, staleBackupFiles } from './folder-store.ts';
 import { listValidBackups, removeBackup } from './store.ts';
 
 const MIB = 2 ** 20;
@@ -17,14 +17,14 @@ const FREE_RATIO = 0.2;
 const MAX_FREE_BYTES = 8192 * MIB;
 
 export class LocalBackups {
-  readonly store: FolderStore;
+  readonly store: FolderBackupStorage;
   readonly #dataDir: string;
   readonly #clusterId: string;
   readonly #stateBytes: () => number;
   #notes: BackupMetadata[] = [];
 
   constructor(dataDir: string, clusterId: string, stateBytes: () => number) {
-    this.store = new FolderStore(join(dataDir, BACKUP_FOLDER));
+    this.store = new FolderBackupStorage(join(dataDir, BACKUP_FOLDER));
     this.#dataDir = dataDir;
     this.#clusterId = clusterId;
     this.#stateBytes = stateBytes;

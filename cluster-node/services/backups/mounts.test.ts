@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, it, onTestFinished } from 'vitest';
-import { isOnOwnDisk, missingMount } from './mounts.ts';
+import { isOnLocalDisk, findMissingMount } from './mounts.ts';
 
 const fstab = 'UUID=1 / ext4 defaults\n#nas:/old /srv nfs\nnas:/export\t/mnt/nas/  nfs nofail\n/dev/sdb none swap\n';
 
@@ -13,7 +13,7 @@ it.each([
   ['/mnt/nas2', '', null],
   ['/srv/backups', '', null],
 ])('%s with "%s" mounted lacks the mount %s', (path, mounted, missing) => {
-  expect(missingMount(path, { fstab, mounts: `/dev/sda / ext4 rw\n${mounted}\n` })).toBe(missing);
+  expect(findMissingMount(path, { fstab, mounts: `/dev/sda / ext4 rw\n${mounted}\n` })).toBe(missing);
 });
 
 it('notices a missing mount whose mount point is on a third file system', async ({ signal }) => {
@@ -22,5 +22,5 @@ it('notices a missing mount whose mount point is on a third file system', async 
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const fstabPath = `${folder}/fstab`;
   writeFileSync(fstabPath, `nas:/export ${path} nfs\n`);
-  await expect(isOnOwnDisk(path, { dataDir: '/', signal, fstabPath })).rejects.toThrow('is not mounted');
+  await expect(isOnLocalDisk(path, { dataDir: '/', signal, fstabPath })).rejects.toThrow('is not mounted');
 });

@@ -11,7 +11,7 @@ const ANSWER_MS = 30_000;
 const LOCAL_FILE_SYSTEMS = new Set(['ext2/ext3', 'xfs', 'btrfs', 'zfs', 'f2fs']);
 
 /** Whether the folder's file system is local, or holds the node's data or `/`. Rejects if it hangs or is unmounted. */
-export async function isOnOwnDisk(
+export async function isOnLocalDisk(
   path: string,
   { dataDir, signal, fstabPath = '/etc/fstab' }: { dataDir: string; signal: AbortSignal; fstabPath?: string },
 ): Promise<boolean> {
@@ -32,7 +32,7 @@ export async function isOnOwnDisk(
   const type = await ask('stat', '--file-system', '--format=%T');
   await ask('touch', '--no-create');
   await ask('sync');
-  const missing = missingMount((await ask('realpath', '--canonicalize-missing')) ?? path, {
+  const missing = findMissingMount((await ask('realpath', '--canonicalize-missing')) ?? path, {
     fstab: await readFile(fstabPath, 'utf8').catch(() => ''),
     mounts: await readFile('/proc/self/mounts', 'utf8'),
   });
@@ -43,7 +43,7 @@ export async function isOnOwnDisk(
 }
 
 /** The mount point that should hold the path, if nothing is mounted there or further down. */
-export function missingMount(path: string, { fstab, mounts }: { fstab: string; mounts: string }): string | null {
+export function findMissingMount(path: string, { fstab, mounts }: { fstab: string; mounts: string }): string | null {
   const deepestIn = (table: string) =>
     [...table.matchAll(/^[ \t]*[^#\s]\S*[ \t]+(\/\S*)/gm)]
       .map(([, point = '']) => point.replace(/\/+$/, ''))

@@ -4,10 +4,10 @@ import {
   type BackupMetadata,
   type BackupSettings,
   backupMetadataSchema,
-  DEFAULT_RETENTION,
+  DEFAULT_BACKUP_RETENTION,
 } from '../../shared/contract/services/backups.ts';
-import { followersFirst } from './peer-states.ts';
-import { keyIdOf } from './receipts.ts';
+import { compareFollowersFirst } from './peer-states.ts';
+import { encryptionKeyIdOf } from './receipts.ts';
 import { expiredBackups, backupsNewestFirst } from './retention.ts';
 
 /** `copy`: the newest backup to a second host. `send`: to the destination. `spread`: an old backup that lost a host. */
@@ -70,7 +70,9 @@ export function nextDueUnixMs(lastUnixMs: number, everyMs: number): number {
  */
 export function matchesBackupPolicy(note: BackupMetadata, { recipients, generationId }: BackupPolicy): boolean {
   const hasKeys =
-    note.keyId === undefined ? note.isEncrypted || recipients === undefined : note.keyId === keyIdOf(recipients);
+    note.keyId === undefined
+      ? note.isEncrypted || recipients === undefined
+      : note.keyId === encryptionKeyIdOf(recipients);
   return hasKeys && (note.generationId ?? generationId) === generationId;
 }
 
@@ -85,7 +87,7 @@ export function dueBackupTasks(
   const newest = all.find((one) => matchesBackupPolicy(one, policy));
   // A node with outdated settings might not encrypt, or might send to a former destination.
   const latest = Math.max(...holdings.map(({ revision }) => revision));
-  const able = holdings.filter(({ revision }) => revision === latest).sort(followersFirst);
+  const able = holdings.filter(({ revision }) => revision === latest).sort(compareFollowersFirst);
   const isDue =
     newest === undefined ||
     nowUnixMs >= nextDueUnixMs(newest.createdAtUnixMs, policy.everyMs) ||
@@ -98,7 +100,7 @@ export function dueBackupTasks(
     by: able.filter((one) => backups.some((backup) => !hasBackup(one, backup))),
     backups,
   });
-  const expired = expiredBackups(all, policy.keep ?? DEFAULT_RETENTION, nowUnixMs);
+  const expired = expiredBackups(all, policy.keep ?? DEFAULT_BACKUP_RETENTION, nowUnixMs);
   // Do not spread backups while a voter is unreachable, because that voter still has its copies.
   const lone = holdings.length < voters ? [] : all.filter((one) => !expired.has(one.name) && isAlone(one));
   const older = lone.filter((one) => one !== newest);

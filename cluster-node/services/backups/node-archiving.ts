@@ -2,23 +2,23 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PaxosEntry } from '../../shared/contract/cluster/peer.ts';
 import type { BackupJobOf, DestinationWithLogin } from '../../shared/contract/services/backup-jobs.ts';
-import { compareWithLog } from '../../shared/contract/services/histories.ts';
+import { comparePointsWithLog } from '../../shared/contract/services/histories.ts';
 import type { LogPoint, ArchiverState } from '../../shared/contract/services/archiving.ts';
-import { type SegmentHeader, ArchivedSegmentWriter } from '../../shared/formats/segment-format.ts';
+import { type ArchivedSegmentHeader, ArchivedSegmentWriter } from '../../shared/formats/segment-format.ts';
 import { EntryDamagedError } from '../../storage/errors.ts';
-import type { Storage } from '../../storage/storage.ts';
-import { findArchiveResumePoints, type ArchiveHistoryPort } from './archive-history.ts';
-import { type JobLimits, jobTimeoutError } from './run-job.ts';
-import { sendToDestination } from './sender.ts';
-import { type SegmentBoundary, LogArchiver, type ArchiverPort } from './archiver.ts';
+import type { NodeStorage } from '../../storage/storage.ts';
+import { findArchiveResumePoints, type ArchiveHistoryDeps } from './archive-history.ts';
+import { type BackupJobLimits, backupJobTimeoutError } from './run-job.ts';
+import { sendToBackupDestination } from './sender.ts';
+import { type SegmentBoundary, LogArchiver, type LogArchiverDeps } from './archiver.ts';
 
 /** The archiver's access to the running node's log. */
-export interface LogSource extends Pick<ArchiverPort, 'nowUnixMs' | 'tell' | 'cut'> {
+export interface ArchiverLogSource extends Pick<LogArchiverDeps, 'nowUnixMs' | 'tell' | 'cut'> {
   /** What this node has applied, without asking a quorum. */
   readonly applied: () => Promise<Omit<SegmentBoundary, 'untilUnixMs'>>;
   /** A majority has confirmed this node's log. */
   readonly isAgreed: () => boolean;
-  readonly log: Pick<Storage, 'firstSlot' | 'bytesBetween' | 'readEntries'>;
+  readonly log: Pick<NodeStorage, 'firstSlot' | 'bytesBetween' | 'readEntries'>;
   readonly standing: () => Pick<ArchiverState, 'leads' | 'isAble'> & { readonly appliedUpTo: number };
   /** Requests that the log be kept from `fromSlot` on, up to `mostBytes`. null: nothing is needed. */
   readonly keep: (retention: { readonly fromSlot: number; readonly mostBytes: number } | null) => void;
@@ -26,8 +26,10 @@ export interface LogSource extends Pick<ArchiverPort, 'nowUnixMs' | 'tell' | 'cu
   readonly keptBytes: () => number;
 }
 
-export interface ArchiverParts extends LogSource, Pick<ArchiverPort, 'self' | 'duties' | 'peers' | 'onFailure'> {
-  readonly history: ArchiveHistoryPort;
+export interface ArchiverDeps
+  extends ArchiverLogSource,
+    Pick<LogArchiverDeps, 'self' | 'duties' | 'peers' | 'onFailure'> {
+  readonly history: ArchiveHistoryDeps;
   readonly sentUnixMs: () => number;
   /** Free disk space beyond what the log and a new backup need. */
   readonly spareBytes: () => Promise<number>;
@@ -36,7 +38,7 @@ export interface ArchiverParts extends LogSource, Pick<ArchiverPort, 'self' | 'd
     readonly job: Pick<BackupJobOf<'sendPiece'>, 'folder' | 'keepFreeBytes' | 'recipients'> & {
       readonly store: DestinationWithLogin;
     };
-    readonly limits: JobLimits;
+    readonly limits: BackupJobLimits;
     readonly onWritten: (point: LogPoint) => void;
   }>;
 }
@@ -48,7 +50,7 @@ const READ_BYTES = 256 * 1024;
 /** The log records a slot as decided shortly after the slot is applied. */
 const DECIDED = { lookEveryMs: 50, withinMs: 10_000 };
 
-/** The whole stop must fit into the ten seconds that a service manager waits, and into half of `STOP_LOCK_TTL_MS`. */
+/** The whole stop must fit into the ten seconds that a service manager waits, and into half of `NODE_STOP_LOCK_TTL_MS`. */
 const TAIL_MS = 5000;
 const CONFIRM_MS = 200;
 
@@ -56,7 +58,7 @@ const CONFIRM_MS = 200;
  * Call this when a node begins to stop, and the returned function when it has answered its last client. That archives every
  * write that the node has acknowledged, or rejects with the reason.
  */
-export function prepareFinalSegment(log: LogSource, archiver: LogArchiver): () => Promise<void> {
+export function prepareFinalSegment(log: ArchiverLogSource, archiver: LogArchiver): () => Promise<void> {
   // Check the log and confirm a cut now. That may be impossible later, because the other nodes may be stopping too.
   const wasAgreed = log.isAgreed();
   const confirmed = log.cut().then(
@@ -67,12 +69,12 @@ export function prepareFinalSegment(log: LogSource, archiver: LogArchiver): () =
     const untilUnixMs = await Promise.race([confirmed, sleep(CONFIRM_MS, 0)]);
     if (wasAgreed || log.isAgreed()) await archiver.sendTail({ ...(await log.applied()), untilUnixMs });
   };
-  const giveUp = () => sleep(TAIL_MS, null, { ref: false }).then(() => Promise.reject(jobTimeoutError(TAIL_MS)));
+  const giveUp = () => sleep(TAIL_MS, null, { ref: false }).then(() => Promise.reject(backupJobTimeoutError(TAIL_MS)));
   return () => Promise.race([send(), giveUp()]);
 }
 
-export function createArchiver(parts: ArchiverParts): LogArchiver {
-  const { log, history } = parts;
+export function createArchiver(deps: ArchiverDeps): LogArchiver {
+  const { log, history } = deps;
   let damagedSlot = 0;
   let mostBytes = MAX_UNARCHIVED_BYTES;
   let measureAtMs = 0;
@@ -80,13 +82,13 @@ export function createArchiver(parts: ArchiverParts): LogArchiver {
   const measure = async () => {
     measureAtMs = Number.POSITIVE_INFINITY;
     // Use half of the space, so that the backups on this host keep room too.
-    const roomBytes = ((await parts.spareBytes().catch(() => 0)) + parts.keptBytes()) / 2;
+    const roomBytes = ((await deps.spareBytes().catch(() => 0)) + deps.keptBytes()) / 2;
     mostBytes = Math.min(MAX_UNARCHIVED_BYTES, roomBytes);
     measureAtMs = performance.now() + MEASURE_INTERVAL_MS;
   };
-  async function* bytesOf(head: SegmentHeader) {
+  async function* bytesOf(head: ArchivedSegmentHeader) {
     try {
-      yield* encodeSegment(head, log);
+      yield* encodeArchivedSegment(head, log);
     } catch (error) {
       // Remember the damaged slot. Another node sends that part of the log, or a backup covers it.
       if (error instanceof EntryDamagedError) damagedSlot = error.slot;
@@ -98,24 +100,24 @@ export function createArchiver(parts: ArchiverParts): LogArchiver {
     const [from, historyId] = [after.slot + 1, after.historyId ?? history.generationId];
     const head = { ...rest, generationId: historyId, firstSlot: from, lastSlot };
     // `after` may come from another node's listing of the archive, and that node's log may differ from this node's.
-    if (lastSlot < after.slot || compareWithLog([after], history.log()) === 'differs')
+    if (lastSlot < after.slot || comparePointsWithLog([after], history.log()) === 'differs')
       throw new Error(`the archive ends at slot ${after.slot} of a history that this cluster does not have`);
     const link = { before: after.checksum, after: cut.checksum };
-    const { job, limits, onWritten } = await parts.prepare(log.bytesBetween(from, lastSlot));
-    await sendToDestination(
-      { ...job, kind: 'sendPiece', piece: head, isFirst, link, sentBy: parts.self.memberSlot },
+    const { job, limits, onWritten } = await deps.prepare(log.bytesBetween(from, lastSlot));
+    await sendToBackupDestination(
+      { ...job, kind: 'sendPiece', piece: head, isFirst, link, sentBy: deps.self.memberSlot },
       limits,
       bytesOf(head),
     );
     onWritten({ ...cut, historyId });
   };
   // Until the duties are read, the whole log may be needed.
-  parts.keep({ fromSlot: 1, mostBytes });
+  deps.keep({ fromSlot: 1, mostBytes });
   return new LogArchiver({
-    ...parts,
+    ...deps,
     nowMs: () => performance.now(),
-    standing: () => ({ ...parts.standing(), firstSlot: firstSlot(), sentUnixMs: parts.sentUnixMs() }),
-    bytesAfter: (slot) => log.bytesBetween(Math.max(slot + 1, log.firstSlot), parts.standing().appliedUpTo),
+    standing: () => ({ ...deps.standing(), firstSlot: firstSlot(), sentUnixMs: deps.sentUnixMs() }),
+    bytesAfter: (slot) => log.bytesBetween(Math.max(slot + 1, log.firstSlot), deps.standing().appliedUpTo),
     // A stopping node may have no quorum left, so it skips the catch-up. If the archive seems to differ, the node leaves it
     // alone.
     list: (sinceUnixMs, options) =>
@@ -126,15 +128,15 @@ export function createArchiver(parts: ArchiverParts): LogArchiver {
     send,
     keepFrom: (fromSlot) => {
       if (fromSlot !== null && performance.now() >= measureAtMs) void measure();
-      parts.keep(fromSlot === null ? null : { fromSlot, mostBytes });
+      deps.keep(fromSlot === null ? null : { fromSlot, mostBytes });
     },
   });
 }
 
 /** A chunk is valid until the next is requested. Throws what reading the log throws. */
-export async function* encodeSegment(
-  head: SegmentHeader,
-  log: Pick<Storage, 'readEntries'>,
+export async function* encodeArchivedSegment(
+  head: ArchivedSegmentHeader,
+  log: Pick<NodeStorage, 'readEntries'>,
 ): AsyncIterable<Uint8Array> {
   const writer = new ArchivedSegmentWriter(head);
   const memory = Buffer.allocUnsafeSlow(READ_BYTES);

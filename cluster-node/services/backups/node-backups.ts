@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
 import type { SnapshotSource } from '../../server/api/port.ts';
-import type { DutiesMonitor } from '../../server/startup/duties-monitor.ts';
+import type { DutiesFileMonitor } from '../../server/startup/duties-monitor.ts';
 import type { TlsPems } from '../../server/net/current-tls.ts';
 import { peerNodeIds } from '../../server/peer/identity.ts';
 import { VERSION } from '../../shared/basics/version.ts';
@@ -12,7 +12,7 @@ import { generationIdOf } from '../../shared/contract/cluster/generation.ts';
 import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
 import {
   archiveExtentSchema,
-  missingSettingOf,
+  missingBackupSettingOf,
   type DestinationWithLogin,
   destinationWithLogin,
 } from '../../shared/contract/services/backup-jobs.ts';
@@ -22,36 +22,36 @@ import {
   type BackupDestination,
   backupName,
   backupMetadataSchema,
-  DEFAULT_RETENTION,
-  backupHandlingOf,
-  locationOf,
+  DEFAULT_BACKUP_RETENTION,
+  summarizeBackupSettings,
+  formatBackupDestination,
 } from '../../shared/contract/services/backups.ts';
 import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 import { beginsHistory } from '../../shared/contract/services/histories.ts';
 import type { ArchiverState } from '../../shared/contract/services/archiving.ts';
-import type { VerifierState } from '../../shared/contract/services/verification.ts';
+import type { BackupVerifierState } from '../../shared/contract/services/verification.ts';
 import {
-  failingOnReadErrors,
-  type ArchiveHistoryPort,
+  strictArchiveSearch,
+  type ArchiveHistoryDeps,
   assignBackupHistories,
   logPointOfBackup,
   type ArchiveSearch,
-  withKnownPoints,
+  withLogPointChecksums,
 } from './archive-history.ts';
 import { serveBackupRequest, fetchBackupInventory } from './exchange.ts';
-import { BackupScheduler, type BackupSchedulerPort } from './scheduler.ts';
+import { BackupScheduler, type BackupSchedulerDeps } from './scheduler.ts';
 import type { BackupPolicy } from './needs.ts';
-import { type LogSource, prepareFinalSegment, createArchiver } from './node-archiving.ts';
+import { type ArchiverLogSource, prepareFinalSegment, createArchiver } from './node-archiving.ts';
 import { NodeBackupVerification } from './node-verification.ts';
 import { LocalBackups } from './local-backups.ts';
-import { PRUNE_SEGMENTS_MS } from './segment-jobs.ts';
-import { MAX_JOB_MS, runJob } from './run-job.ts';
-import { sendToDestination } from './sender.ts';
+import { MAX_SEGMENT_PRUNING_MS } from './segment-jobs.ts';
+import { MAX_BACKUP_JOB_MS, spawnBackupJob } from './run-job.ts';
+import { sendToBackupDestination } from './sender.ts';
 import type { LogArchiver } from './archiver.ts';
 import { removeBackup, writeBackupMetadata } from './store.ts';
-import { describeFork } from './verification-problems.ts';
+import { describeHistoryFork } from './verification-problems.ts';
 
-export interface NodeBackupsParts {
+export interface NodeBackupsDeps {
   readonly loaded: {
     readonly config: Pick<NodeConfig, 'clusterId' | 'clusterName' | 'generation'>;
     readonly self: MemberAddress;
@@ -60,29 +60,29 @@ export interface NodeBackupsParts {
     readonly peerTls: TlsPems;
   };
   readonly everyMs: number;
-  readonly duties: Pick<DutiesMonitor, 'follow' | 'loaded' | 'areUnknown'>;
+  readonly duties: Pick<DutiesFileMonitor, 'follow' | 'loaded' | 'areUnknown'>;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
-  readonly standing: BackupSchedulerPort['standing'];
+  readonly standing: BackupSchedulerDeps['standing'];
   /** The other members that this node is connected to. */
   readonly peers: () => readonly MemberAddress[];
-  readonly tell: (to: number, state: VerifierState) => void;
+  readonly tell: (to: number, state: BackupVerifierState) => void;
   readonly stateBytes: () => number;
   /** Covers every write that was acknowledged before the call. A chunk is valid until the next is requested. */
   readonly snapshot: () => Promise<SnapshotSource & { readonly checksum: number }>;
-  readonly history: Omit<ArchiveHistoryPort, 'find'>;
+  readonly history: Omit<ArchiveHistoryDeps, 'find'>;
   /** null: the log is not archived. */
-  readonly log: LogSource | null;
+  readonly log: ArchiverLogSource | null;
 }
 
 /** The slowest rates at which a job counts as working. */
 const DISK_BYTES_PER_MS = 1024;
 const NETWORK_BYTES_PER_MS = 64;
-const LEAST_JOB_MS = 120_000;
+const MIN_JOB_MS = 120_000;
 
 export class NodeBackups {
-  readonly #parts: NodeBackupsParts;
+  readonly #deps: NodeBackupsDeps;
   readonly #own: LocalBackups;
-  readonly #history: ArchiveHistoryPort;
+  readonly #history: ArchiveHistoryDeps;
   readonly #keeper: BackupScheduler;
   readonly #archiver: LogArchiver | null;
   readonly #verification: NodeBackupVerification;
@@ -96,32 +96,32 @@ export class NodeBackups {
   #pruning: BackupReport['pruning'];
   #test: { readonly testId: string; readonly ended: Promise<AdminResult<'testBackup'>> } | null = null;
 
-  constructor(parts: NodeBackupsParts) {
-    const { loaded, logger, standing } = parts;
-    this.#parts = parts;
-    this.#own = new LocalBackups(loaded.dataDir, loaded.config.clusterId, parts.stateBytes);
+  constructor(deps: NodeBackupsDeps) {
+    const { loaded, logger, standing } = deps;
+    this.#deps = deps;
+    this.#own = new LocalBackups(loaded.dataDir, loaded.config.clusterId, deps.stateBytes);
     this.#history = {
-      ...parts.history,
+      ...deps.history,
       log: () =>
-        withKnownPoints(parts.history.log(), [this.#verification.verifier?.written, this.#archiver?.archivedUpTo]),
-      find: failingOnReadErrors((search) => this.#find(search)),
+        withLogPointChecksums(deps.history.log(), [this.#verification.verifier?.written, this.#archiver?.archivedUpTo]),
+      find: strictArchiveSearch((search) => this.#find(search)),
     };
     const warn = (text: string) => this.#closed.signal.aborted || logger.warn(text);
-    const port: BackupSchedulerPort = {
+    const port: BackupSchedulerDeps = {
       self: loaded.self,
       nowUnixMs: () => Date.now(),
       nowMs: () => performance.now(),
       policy: () => this.#policy(),
       standing,
       askOthers: async (lastAtUnixMs) => {
-        const voters = parts.peers().filter(({ memberSlot }) => standing().voters.includes(memberSlot));
+        const voters = deps.peers().filter(({ memberSlot }) => standing().voters.includes(memberSlot));
         const answers = await Promise.all(
           voters.map((peer) => fetchBackupInventory(peer, loaded.peerTls, lastAtUnixMs)),
         );
         return answers.filter((one) => one !== null);
       },
       held: () => this.#own.held(),
-      room: async () => ({ spareBytes: (await this.#own.disk()).spareBytes, stateBytes: parts.stateBytes() }),
+      room: async () => ({ spareBytes: (await this.#own.disk()).spareBytes, stateBytes: deps.stateBytes() }),
       take: (policy) => this.#take(policy),
       copy: (note, from) => this.#copy(note, from),
       send: (notes, policy) => this.#send(notes, policy),
@@ -134,10 +134,10 @@ export class NodeBackups {
         this.#verification.verifier?.onWriteFailed();
       },
     };
-    this.#keeper = new BackupScheduler(port, parts.everyMs);
-    this.#archiver = parts.log && this.#archiverOn(parts.log, (text) => port.onFailure(text));
+    this.#keeper = new BackupScheduler(port, deps.everyMs);
+    this.#archiver = deps.log && this.#archiverOn(deps.log, (text) => port.onFailure(text));
     this.#verification = this.#verificationOn(warn);
-    parts.duties.follow((file) => {
+    deps.duties.follow((file) => {
       const hasChanged = this.#verification.follow(file?.duties.backups);
       // The first duties that a node reads after its start do not count as a change.
       const isStarting = this.#duties === null && this.#keeper.report().lookedAtUnixMs === 0;
@@ -153,13 +153,13 @@ export class NodeBackups {
   }
 
   report(): BackupReport {
-    const handling = backupHandlingOf(this.#duties?.duties.backups);
+    const handling = summarizeBackupSettings(this.#duties?.duties.backups);
     const revision = this.#duties?.duties.revision ?? 0;
     const [atUnixMs, note] = [this.#keeper.sentUnixMs(revision), this.#keeper.sentNote(revision)];
-    const isOwn = note?.generationId === generationIdOf(this.#parts.loaded.config);
+    const isOwn = note?.generationId === generationIdOf(this.#deps.loaded.config);
     return {
       ...this.#keeper.report(),
-      everyMs: this.#parts.everyMs,
+      everyMs: this.#deps.everyMs,
       handling,
       ...(this.#pruning && { pruning: this.#pruning }),
       ...(atUnixMs > 0 && { sent: { atUnixMs, ...(isOwn && { revision: note.revision }) } }),
@@ -172,14 +172,14 @@ export class NodeBackups {
     return this.#keeper.deletableBytes;
   }
 
-  hear(from: number, call: { shipping: ArchiverState } | { verification: VerifierState }): void {
+  hear(from: number, call: { shipping: ArchiverState } | { verification: BackupVerifierState }): void {
     if ('shipping' in call) this.#archiver?.hear(from, call.shipping);
     else this.#verification.verifier?.hear(from, call.verification);
   }
 
   /** See `prepareFinalSegment`. The returned function never rejects. null: the log is not archived. */
   prepareStop(): (() => Promise<void>) | null {
-    const { log, logger } = this.#parts;
+    const { log, logger } = this.#deps;
     if (log === null || this.#archiver === null || this.#duties?.duties.backups?.store === undefined) return null;
     const sendTail = prepareFinalSegment(log, this.#archiver);
     return () =>
@@ -194,7 +194,7 @@ export class NodeBackups {
   /** A node of this cluster has connected for backups. */
   serve(socket: TLSSocket): void {
     const claimed = peerNodeIds(socket);
-    if (!this.#parts.peers().some(({ nodeId }) => claimed.includes(nodeId))) socket.destroy();
+    if (!this.#deps.peers().some(({ nodeId }) => claimed.includes(nodeId))) socket.destroy();
     else
       void serveBackupRequest(socket, {
         folder: this.#own.store.location,
@@ -205,7 +205,7 @@ export class NodeBackups {
   test({ testId, timeoutMs }: AdminParams<'testBackup'>): Promise<AdminResult<'testBackup'>> {
     if (this.#test?.testId !== testId) {
       const ended = this.#takeAndVerify().catch(
-        (error: Error) => ({ state: 'failed', reason: error.message, lack: missingSettingOf(error) }) as const,
+        (error: Error) => ({ state: 'failed', reason: error.message, lack: missingBackupSettingOf(error) }) as const,
       );
       this.#test = { testId, ended };
     }
@@ -232,7 +232,7 @@ export class NodeBackups {
   async #open(): Promise<void> {
     // The first poll meets the same error, and reports it.
     await this.#keeper.open().catch(() => undefined);
-    await this.#parts.duties.loaded;
+    await this.#deps.duties.loaded;
     this.#isOpen = true;
   }
 
@@ -244,7 +244,7 @@ export class NodeBackups {
     this.#verification.tick();
     // With a destination, even a new cluster takes its first backup at once.
     const wanted =
-      verifier && this.#parts.standing().hasQuorum
+      verifier && this.#deps.standing().hasQuorum
         ? Math.max(this.#replacedUnixMs, verifier.backupWantedAfterUnixMs, this.#archiver?.backupWantedAfter ?? 0)
         : null;
     if (wanted !== null && wanted !== this.#wantedAfterUnixMs) this.#keeper.wake();
@@ -252,8 +252,8 @@ export class NodeBackups {
     void this.#keeper.tick();
   }
 
-  #archiverOn(log: LogSource, onFailure: (text: string) => void): LogArchiver {
-    const { loaded, peers, stateBytes } = this.#parts;
+  #archiverOn(log: ArchiverLogSource, onFailure: (text: string) => void): LogArchiver {
+    const { loaded, peers, stateBytes } = this.#deps;
     return createArchiver({
       ...log,
       history: this.#history,
@@ -262,7 +262,9 @@ export class NodeBackups {
       peers: () => peers().map(({ memberSlot }) => memberSlot),
       duties: () => {
         const { revision = 0, backups: { store } = {} } = this.#duties?.duties ?? {};
-        return this.#parts.duties.areUnknown ? null : { revision, location: store ? locationOf(store) : null };
+        return this.#deps.duties.areUnknown
+          ? null
+          : { revision, location: store ? formatBackupDestination(store) : null };
       },
       sentUnixMs: () => this.#keeper.sentUnixMs(this.#duties?.duties.revision ?? 0),
       spareBytes: async () => (await this.#own.disk()).spareBytes - stateBytes(),
@@ -281,7 +283,7 @@ export class NodeBackups {
   }
 
   #verificationOn(onFailure: (text: string) => void): NodeBackupVerification {
-    const { loaded, peers, standing, tell } = this.#parts;
+    const { loaded, peers, standing, tell } = this.#deps;
     return new NodeBackupVerification({
       self: loaded.self,
       history: this.#history,
@@ -293,13 +295,13 @@ export class NodeBackups {
       prepare: () => {
         const job = { folder: loaded.dataDir, store: this.#destination(), generationId: this.#history.generationId };
         // The size of the archived log is unknown, and the job ends itself if nothing moves.
-        return { job, limits: this.#limits(MAX_JOB_MS) };
+        return { job, limits: this.#limits(MAX_BACKUP_JOB_MS) };
       },
     });
   }
 
   #policy(): BackupPolicy {
-    const { loaded, everyMs, duties } = this.#parts;
+    const { loaded, everyMs, duties } = this.#deps;
     // Without its duties, a node would leave backups unencrypted, or delete backups that must be kept.
     if (duties.areUnknown)
       throw new Error(`${loaded.dutiesPath} cannot be used; applying the cluster's plan writes it again`);
@@ -314,17 +316,17 @@ export class NodeBackups {
   }
 
   async #take({ recipients = [] }: BackupPolicy): Promise<BackupMetadata> {
-    const { loaded, logger } = this.#parts;
+    const { loaded, logger } = this.#deps;
     const { clusterId, clusterName } = loaded.config;
     const own = await this.#own.prepared();
     const named = { clusterId, clusterName, createdAtUnixMs: Date.now(), isEncrypted: recipients.length > 0 };
-    const source = await this.#parts.snapshot();
+    const source = await this.#deps.snapshot();
     try {
       const place = { revision: source.revision, slot: source.slot, generationId: generationIdOf(loaded.config) };
       const about = { ...named, ...place, name: backupName(named), nodeName: loaded.self.name };
-      const printed = await runJob(
+      const printed = await spawnBackupJob(
         { kind: 'take', ...own, about, nodeVersion: VERSION, slot: source.slot, recipients },
-        { input: source.bytes, ...this.#limits(this.#parts.stateBytes() / DISK_BYTES_PER_MS) },
+        { input: source.bytes, ...this.#limits(this.#deps.stateBytes() / DISK_BYTES_PER_MS) },
       );
       const note = { ...backupMetadataSchema.parse(JSON.parse(printed)), checksum: source.checksum };
       await writeBackupMetadata(this.#own.store, note);
@@ -336,40 +338,40 @@ export class NodeBackups {
   }
 
   async #copy(note: BackupMetadata, from: number): Promise<void> {
-    const peer = this.#parts.peers().find(({ memberSlot }) => memberSlot === from);
+    const peer = this.#deps.peers().find(({ memberSlot }) => memberSlot === from);
     if (peer === undefined) throw new Error('the member that has it is no longer connected');
-    const { ca, cert, key } = this.#parts.loaded.peerTls;
+    const { ca, cert, key } = this.#deps.loaded.peerTls;
     const job = { kind: 'copy', ...(await this.#own.prepared()), note, peer, tls: { ca, cert, key } } as const;
-    await runJob(job, this.#limits(note.fileBytes / NETWORK_BYTES_PER_MS));
+    await spawnBackupJob(job, this.#limits(note.fileBytes / NETWORK_BYTES_PER_MS));
   }
 
   async #send(
     notes: readonly BackupMetadata[],
-    { store, revision, keep = DEFAULT_RETENTION }: BackupPolicy,
-  ): ReturnType<BackupSchedulerPort['send']> {
+    { store, revision, keep = DEFAULT_BACKUP_RETENTION }: BackupPolicy,
+  ): ReturnType<BackupSchedulerDeps['send']> {
     if (store === undefined) return { isOnOwnDisk: false };
     const reached = this.#reached(store);
-    const { clusterId } = this.#parts.loaded.config;
+    const { clusterId } = this.#deps.loaded.config;
     const placed = await assignBackupHistories(this.#history, notes);
-    const signed = placed.map((note) => ({ ...note, sentBy: this.#parts.loaded.self.memberSlot }));
-    const sent = await sendToDestination(
+    const signed = placed.map((note) => ({ ...note, sentBy: this.#deps.loaded.self.memberSlot }));
+    const sent = await sendToBackupDestination(
       { kind: 'send', ...(await this.#own.prepared()), clusterId, notes: signed, store: reached, keep },
       this.#limits(
-        notes.reduce((sum, { fileBytes }) => sum + fileBytes, 0) / NETWORK_BYTES_PER_MS + 2 * PRUNE_SEGMENTS_MS,
+        notes.reduce((sum, { fileBytes }) => sum + fileBytes, 0) / NETWORK_BYTES_PER_MS + 2 * MAX_SEGMENT_PRUNING_MS,
       ),
     );
     this.#notePruning(sent.printed);
     const [newest] = [...placed, ...notes];
-    if (newest?.fork && beginsHistory(newest)) this.#parts.logger.warn(describeFork(newest.fork));
+    if (newest?.fork && beginsHistory(newest)) this.#deps.logger.warn(describeHistoryFork(newest.fork));
     if (newest !== undefined && revision === this.#duties?.duties.revision)
       this.#verification.verifier?.onWritten(logPointOfBackup(newest));
     return sent;
   }
 
-  async #find(search: ArchiveSearch): ReturnType<ArchiveHistoryPort['find']> {
+  async #find(search: ArchiveSearch): ReturnType<ArchiveHistoryDeps['find']> {
     const job = { kind: 'findEnds', store: this.#destination(), generationId: this.#history.generationId } as const;
     const signal = AbortSignal.any([this.#closed.signal, this.#dutiesChanged.signal]);
-    const { printed } = await sendToDestination({ ...job, ...search }, { ...this.#limits(0), signal });
+    const { printed } = await sendToBackupDestination({ ...job, ...search }, { ...this.#limits(0), signal });
     return archiveExtentSchema.parse(JSON.parse(printed));
   }
 
@@ -389,11 +391,11 @@ export class NodeBackups {
   /** `reason` is empty if all went well. */
   #notePruning(reason: string): void {
     const warning = `The backup destination could not be pruned: ${reason}. Allow the nodes to delete files there, or configure the destination to expire old backups.`;
-    if (reason !== '' && this.#pruning?.warning === undefined) this.#parts.logger.warn(warning);
+    if (reason !== '' && this.#pruning?.warning === undefined) this.#deps.logger.warn(warning);
     this.#pruning = { atUnixMs: Date.now(), ...(reason !== '' && { warning }) };
   }
 
   #limits(forBytesMs: number) {
-    return { timeoutMs: Math.min(LEAST_JOB_MS + forBytesMs, MAX_JOB_MS), signal: this.#closed.signal };
+    return { timeoutMs: Math.min(MIN_JOB_MS + forBytesMs, MAX_BACKUP_JOB_MS), signal: this.#closed.signal };
   }
 }

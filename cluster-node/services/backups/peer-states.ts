@@ -1,6 +1,6 @@
 /** Backups have no coordinator. Nodes exchange their states, and each derives from them which node acts next. */
 
-export interface PeerLinks<State> {
+export interface PeerGossipLinks<State> {
   /** Monotonic. */
   nowMs(): number;
   /** Member slots of the others that are connected. */
@@ -17,17 +17,17 @@ const TELL_INTERVAL_MS = 4000;
 const SILENT_AFTER_MS = 10_000;
 
 /** The order in which nodes take on work. The leader is last, because it has more to do. */
-export function followersFirst(a: Candidate, b: Candidate): number {
+export function compareFollowersFirst(a: Candidate, b: Candidate): number {
   return Number(a.leads) - Number(b.leads) || a.memberSlot - b.memberSlot;
 }
 
-export class PeerStates<State extends object> {
-  readonly #links: PeerLinks<State>;
+export class PeerStateGossip<State extends object> {
+  readonly #links: PeerGossipLinks<State>;
   readonly #heard = new Map<number, { readonly state: State; readonly atMs: number }>();
   #connectedAtMs = new Map<number, number>();
   #reported = { text: '', atMs: Number.NEGATIVE_INFINITY };
 
-  constructor(links: PeerLinks<State>) {
+  constructor(links: PeerGossipLinks<State>) {
     this.#links = links;
   }
 

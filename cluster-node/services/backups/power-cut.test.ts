@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { record } from '../../../test/fixtures/power-cut/recording.ts';
 import { temporaryDisk } from '../../../test/fixtures/temporary-disk.ts';
-import { FolderStore } from './folder-store.ts';
+import { FolderBackupStorage } from './folder-store.ts';
 
 const PARTS = [Buffer.alloc(700, 'first'), Buffer.alloc(700, 'second')];
 
@@ -12,7 +12,7 @@ test.for([
   ['an archived segment', 'log/one.piece'],
 ] as const)('%s is complete or absent, and survives once it is written, also by a repeated job', async ([, name]) => {
   const root = temporaryDisk();
-  const store = new FolderStore(join(root, 'backups'));
+  const store = new FolderBackupStorage(join(root, 'backups'));
   const path = join(store.location, name);
   const job = async (acknowledge: (isWritten: boolean) => void) => {
     await store.create();
@@ -31,6 +31,6 @@ test.for([
 test('a large backup is synced in steps, so that it does not delay the log', async () => {
   const root = temporaryDisk();
   const parts = Array.from({ length: 6 }, () => Buffer.alloc(1 << 19));
-  const run = await record(root, null, () => new FolderStore(root).write('one.backup', parts));
+  const run = await record(root, null, () => new FolderBackupStorage(root).write('one.backup', parts));
   expect(run.maxUnsyncedBytes).toBe(1 << 20);
 });

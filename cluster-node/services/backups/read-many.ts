@@ -1,21 +1,21 @@
 /** Lists the archived segments of a store, and reads many files as one stream (formats/file-stream.ts). */
 import type { BackupJobOf } from '../../shared/contract/services/backup-jobs.ts';
-import { segmentFolderOf, segmentNameSchema } from '../../shared/contract/services/segments.ts';
+import { archivedSegmentFolderOf, archivedSegmentNameSchema } from '../../shared/contract/services/segments.ts';
 import { ByteQueue } from '../../shared/formats/byte-queue.ts';
-import { FILE_END_MARKER, partHeader } from '../../shared/formats/file-stream.ts';
-import { receiptName } from '../../shared/formats/receipt-name.ts';
-import { listReceipts } from './receipts.ts';
+import { FILE_END_MARKER, fileStreamPartHeader } from '../../shared/formats/file-stream.ts';
+import { segmentReceiptName } from '../../shared/formats/receipt-name.ts';
+import { listSegmentReceipts } from './receipts.ts';
 import { isPermanentReadError, type BackupStorage } from './store.ts';
 
 const SIZES_AT_ONCE = 32;
 
 /** Returns the lines of formats/segment-listing.ts. */
-export async function listSegments(
+export async function listArchivedSegments(
   store: BackupStorage,
   { clusterId, withSizes }: Pick<BackupJobOf<'listPieces'>, 'clusterId' | 'withSizes'>,
 ): Promise<string> {
-  const names = (await store.namesIn(segmentFolderOf(clusterId))).filter(
-    (name) => segmentNameSchema.safeParse(name).success,
+  const names = (await store.namesIn(archivedSegmentFolderOf(clusterId))).filter(
+    (name) => archivedSegmentNameSchema.safeParse(name).success,
   );
   const lineOf = async (name: string) => {
     try {
@@ -29,11 +29,11 @@ export async function listSegments(
   for (let at = 0; at < names.length; at += SIZES_AT_ONCE)
     lines.push(...(await Promise.all(names.slice(at, at + SIZES_AT_ONCE).map(lineOf))));
   // A replay needs no receipts, so a reader that may not list them still gets the segments.
-  const receipts = await listReceipts(store, clusterId).catch((error: unknown) => {
+  const receipts = await listSegmentReceipts(store, clusterId).catch((error: unknown) => {
     if (isPermanentReadError(error)) return [];
     throw error;
   });
-  return [...lines, ...receipts.flatMap((one) => (one.link ? `${receiptName(one)}\n` : []))].join('');
+  return [...lines, ...receipts.flatMap((one) => (one.link ? `${segmentReceiptName(one)}\n` : []))].join('');
 }
 
 /** A day has thousands of small segments, and a remote destination needs a round trip for each. */
@@ -44,7 +44,7 @@ const BUFFER_BYTES = 64 * 1024;
 const MAX_DELAY_MS = 1000;
 
 /** Throws at the first file that cannot be read, after yielding all earlier files. */
-export async function* readManyFiles(store: BackupStorage, names: readonly string[]): AsyncIterable<Uint8Array> {
+export async function* streamBackupFiles(store: BackupStorage, names: readonly string[]): AsyncIterable<Uint8Array> {
   const begin = (name: string) => {
     const rest = store.read(name)[Symbol.asyncIterator]();
     const first = readSome(rest);
@@ -82,7 +82,7 @@ async function readSome(file: AsyncIterator<Uint8Array>): Promise<Uint8Array[]> 
   for (let bytes = 0; bytes < BUFFER_BYTES; ) {
     const next = await file.next();
     if (next.done) return [...parts, FILE_END_MARKER];
-    if (next.value.length > 0) parts.push(partHeader(next.value.length), next.value);
+    if (next.value.length > 0) parts.push(fileStreamPartHeader(next.value.length), next.value);
     bytes += next.value.length;
   }
   return parts;

@@ -1,5 +1,5 @@
 /** Decides which backups are kept. Pure, so every node and the store come to the same result. */
-import type { Retention } from '../../shared/contract/services/backups.ts';
+import type { BackupRetention } from '../../shared/contract/services/backups.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -27,7 +27,7 @@ export function backupsNewestFirst<T extends Dated>(backups: readonly T[], nowUn
  * backups deletes nothing. The current hour, day and week do not count, so four weeks reach back at least 28 days.
  * Omitting backups from the list never makes another backup expire.
  */
-export function expiredBackups(backups: readonly Dated[], keep: Retention, nowUnixMs: number): Set<string> {
+export function expiredBackups(backups: readonly Dated[], keep: BackupRetention, nowUnixMs: number): Set<string> {
   const sorted = backupsNewestFirst(backups, nowUnixMs);
   const firstOfEach = (durationMs: number, shiftMs = 0) => [
     ...new Map(sorted.map((one) => [Math.floor((one.createdAtUnixMs + shiftMs) / durationMs), one])),

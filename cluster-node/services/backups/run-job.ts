@@ -2,27 +2,27 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import { type BackupJob, jobErrorOf, encodeJob } from '../../shared/contract/services/backup-jobs.ts';
+import { type BackupJob, backupJobErrorOf, encodeBackupJob } from '../../shared/contract/services/backup-jobs.ts';
 import { formatDuration, roundDuration } from '../../shared/contract/common/wording.ts';
 import { writeAndWait } from './exchange.ts';
 import type { ByteChunks } from './store.ts';
 
 const MAX_STDERR = 1500;
 const EXIT_MS = 5000;
-export const MAX_JOB_MS = 86_400_000;
+export const MAX_BACKUP_JOB_MS = 86_400_000;
 
-export interface JobLimits {
+export interface BackupJobLimits {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
-interface JobOptions extends JobLimits {
+interface JobOptions extends BackupJobLimits {
   /** A chunk needs to be valid only until the next is requested. */
   readonly input?: ByteChunks;
 }
 
 /** Resolves with what the job has printed. Rejects with its reason. */
-export async function runJob(job: BackupJob, { input = [], timeoutMs, signal }: JobOptions): Promise<string> {
+export async function spawnBackupJob(job: BackupJob, { input = [], timeoutMs, signal }: JobOptions): Promise<string> {
   const late = AbortSignal.timeout(Math.ceil(timeoutMs));
   // The node is shipped as one file, so the job runs this same program.
   const child = spawn(process.execPath, [process.argv[1] ?? '', 'backup'], {
@@ -40,7 +40,7 @@ export async function runJob(job: BackupJob, { input = [], timeoutMs, signal }: 
   const feed = async () => {
     child.stdout.on('data', (chunk) => (printed += String(chunk)));
     child.stderr.on('data', (chunk) => (said = `${said}${String(chunk)}`.slice(-MAX_STDERR)));
-    child.stdin.on('error', () => undefined).write(encodeJob(job));
+    child.stdin.on('error', () => undefined).write(encodeBackupJob(job));
     for await (const segment of input) {
       if (segment.length > 0) await writeAndWait(child.stdin, segment);
       await nextTurn();
@@ -53,13 +53,13 @@ export async function runJob(job: BackupJob, { input = [], timeoutMs, signal }: 
     return error;
   });
   const [code, killedBy] = await ended.catch((error: unknown) => {
-    throw late.aborted ? jobTimeoutError(timeoutMs) : error;
+    throw late.aborted ? backupJobTimeoutError(timeoutMs) : error;
   });
   const unfed = await fed;
   if (code === 0 && unfed === undefined) return printed;
-  throw jobErrorOf(said.trim() || (unfed?.message ?? `its process exited with ${killedBy ?? code}`), code);
+  throw backupJobErrorOf(said.trim() || (unfed?.message ?? `its process exited with ${killedBy ?? code}`), code);
 }
 
-export function jobTimeoutError(timeoutMs: number): Error {
+export function backupJobTimeoutError(timeoutMs: number): Error {
   return new Error(`it took longer than ${formatDuration(roundDuration(timeoutMs))}`);
 }

@@ -1,6 +1,6 @@
 /** What the address of a bucket says about its region and its layout. Pure. */
 import { isIP } from 'node:net';
-import { DEFAULT_REGION } from '../../shared/contract/services/backups.ts';
+import { DEFAULT_S3_REGION } from '../../shared/contract/services/backups.ts';
 
 const REGION_IN_HOST = /^(?:.*\.)?s3(?:-fips|-accesspoint)?(?:\.dualstack)?[.-]([a-z]{2}(?:-[a-z]+)+-\d+)\./;
 const AWS_HOST =
@@ -8,15 +8,15 @@ const AWS_HOST =
 
 /** The settings hold the default region even if none was given, so a region in the address overrides that default. */
 export function s3RegionOf({ hostname }: URL, given: string): string {
-  return given === DEFAULT_REGION ? (REGION_IN_HOST.exec(hostname)?.[1] ?? given) : given;
+  return given === DEFAULT_S3_REGION ? (REGION_IN_HOST.exec(hostname)?.[1] ?? given) : given;
 }
 
 /** AWS serves a bucket only at the endpoint of its region. Any other host stays as it is. */
-export function regionalHostname(region: string, hostname: string): string {
+export function s3RegionalHostname(region: string, hostname: string): string {
   return hostname.replace(AWS_HOST, `$1.${region}$2`);
 }
 
-export interface BucketLayout {
+export interface S3BucketLayout {
   readonly bucketPath: string;
   readonly prefix: string;
 }
@@ -26,7 +26,7 @@ export interface BucketLayout {
  * the host name, and only the server knows which. Only listing depends on the layout, because an object has the same
  * URL in both.
  */
-export function bucketLayoutsOf({ hostname, pathname }: URL): BucketLayout[] {
+export function s3BucketLayoutsOf({ hostname, pathname }: URL): S3BucketLayout[] {
   const folders = pathname.split('/').filter(Boolean);
   const prefixOf = (names: string[]) => names.map((name) => `${name}/`).join('');
   const inHost = { bucketPath: '/', prefix: prefixOf(folders) };

@@ -6,13 +6,13 @@ import aws4 from 'aws4';
 import {
   type DestinationWithLogin,
   StoreError,
-  type MissingSetting,
+  type MissingBackupSetting,
 } from '../../shared/contract/services/backup-jobs.ts';
-import { s3StoreSchema } from '../../shared/contract/services/backups.ts';
+import { s3DestinationSchema } from '../../shared/contract/services/backups.ts';
 import type { OutboundFailureCause } from '../../shared/contract/services/outbound.ts';
 import { OutboundError, outboundErrorOf } from '../../server/net/outbound-error.ts';
-import { connectionPool, outboundRequest } from '../../server/net/outbound-http.ts';
-import { regionalHostname, s3RegionOf } from './s3-address.ts';
+import { createHttpConnectionPool, sendOutboundRequest } from '../../server/net/outbound-http.ts';
+import { s3RegionalHostname, s3RegionOf } from './s3-address.ts';
 import { readBoundedText } from './store.ts';
 
 const PAUSES_MS = [200, 500, 1000, 2000, 4000];
@@ -25,7 +25,7 @@ const PASSING_CODES = new Set([
   'OperationAborted',
 ]);
 const LOGIN_CODES = new Set(['InvalidAccessKeyId', 'SignatureDoesNotMatch', 'ExpiredToken', 'InvalidToken']);
-const LACKS: Partial<Record<OutboundFailureCause, MissingSetting>> = {
+const LACKS: Partial<Record<OutboundFailureCause, MissingBackupSetting>> = {
   untrusted: 'ca',
   unknownName: 'route',
   unreachable: 'route',
@@ -40,7 +40,7 @@ const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>',
 
 export type S3Destination = Extract<DestinationWithLogin, { kind: 's3' }>;
 
-export interface S3Parts {
+export interface S3ClientDeps {
   /** Bytes have moved, in either direction. */
   readonly onProgress: () => void;
   readonly pause?: (ms: number) => Promise<void>;
@@ -74,7 +74,7 @@ export class S3Refusal extends StoreError {
 /** Its calls reject with a StoreError, which is an S3Refusal if the server has answered. */
 export class S3Client {
   readonly #store: S3Destination;
-  readonly #parts: S3Parts;
+  readonly #deps: S3ClientDeps;
   readonly #endpoint: URL;
   /** A connection pool for reads, because a restore fetches thousands of small objects. */
   #pool: Agent;
@@ -82,12 +82,12 @@ export class S3Client {
   #hasLearntRegion = false;
   #hasAnswered = false;
 
-  constructor(store: S3Destination, parts: S3Parts) {
+  constructor(store: S3Destination, deps: S3ClientDeps) {
     this.#store = store;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#endpoint = new URL('/', store.url);
     this.#region = s3RegionOf(this.#endpoint, store.region);
-    this.#pool = connectionPool(new URL(this.#endpoint), store);
+    this.#pool = createHttpConnectionPool(new URL(this.#endpoint), store);
   }
 
   async ask(request: S3Request): Promise<{ xml: string; etag: string }> {
@@ -137,19 +137,19 @@ export class S3Client {
     const isPassing =
       error instanceof OutboundError ? error.kind === 'closed' || mayBeChance : (error as S3Refusal).isPassing;
     const pauseMs = PAUSES_MS[earlierFailures];
-    if (isPassing && pauseMs !== undefined) return (this.#parts.pause ?? sleep)(pauseMs * (0.5 + Math.random()));
+    if (isPassing && pauseMs !== undefined) return (this.#deps.pause ?? sleep)(pauseMs * (0.5 + Math.random()));
     if (!(error instanceof OutboundError)) throw error;
     throw new StoreError(`${this.#endpoint.origin}: ${error.message}`, LACKS[error.kind]);
   }
 
   /** Switches region, at most once, so that two endpoints cannot cause a loop. True if the next request changes. */
   #moveTo(region: string): boolean {
-    const hostname = regionalHostname(region, this.#endpoint.hostname);
+    const hostname = s3RegionalHostname(region, this.#endpoint.hostname);
     if (this.#hasLearntRegion || (region === this.#region && hostname === this.#endpoint.hostname)) return false;
     this.#hasLearntRegion = true;
     this.#region = region;
     this.#endpoint.hostname = hostname;
-    this.#pool = connectionPool(new URL(this.#endpoint), this.#store);
+    this.#pool = createHttpConnectionPool(new URL(this.#endpoint), this.#store);
     return true;
   }
 
@@ -180,7 +180,7 @@ export class S3Client {
       proxy,
       ...(method === 'GET' ? { pool: this.#pool } : { body: this.#chunksOf(body) }),
     };
-    const response = await outboundRequest(this.#endpoint, options);
+    const response = await sendOutboundRequest(this.#endpoint, options);
     this.#hasAnswered = true;
     if ((response.statusCode ?? 0) < 300) return response;
     throw this.#refusalOf(request, response, (await readBoundedText(response, 65_536).catch(() => null)) ?? '');
@@ -189,14 +189,14 @@ export class S3Client {
   *#chunksOf(body: Buffer): Iterable<Buffer> {
     for (let at = 0; at < body.length; at += CHUNK_BYTES) {
       yield body.subarray(at, at + CHUNK_BYTES);
-      this.#parts.onProgress();
+      this.#deps.onProgress();
     }
   }
 
   async *#bodyOf(response: IncomingMessage): AsyncIterable<Buffer> {
     try {
       for await (const chunk of response) {
-        this.#parts.onProgress();
+        this.#deps.onProgress();
         yield chunk;
       }
     } catch (error) {
@@ -207,7 +207,7 @@ export class S3Client {
   #refusalOf({ method }: S3Request, { statusCode: status = 0, headers }: IncomingMessage, xml: string): S3Refusal {
     const code = xmlValuesIn(xml, 'Code').find((one) => /^[\w.]{1,64}$/.test(one)) ?? '';
     const named = headers['x-amz-bucket-region'] ?? xmlValuesIn(xml, 'Region')[0];
-    const region = s3StoreSchema.shape.region.unwrap().safeParse(named).data;
+    const region = s3DestinationSchema.shape.region.unwrap().safeParse(named).data;
     const head = `${this.#store.url} responded to ${method} with ${status} ${code}`.trim();
     const where = status >= 300 && status < 400 ? [...xmlValuesIn(xml, 'Endpoint'), ...(region ? [region] : [])] : [];
     const said = this.#shown([...xmlValuesIn(xml, 'Message'), ...where.map((one) => `(${one})`)].join(' '));

@@ -2,12 +2,16 @@
 import { randomBytes } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
-import { jobErrorOf, jobExitCodeOf } from '../../shared/contract/services/backup-jobs.ts';
-import { backupMetadataSchema, s3StoreSchema, DEFAULT_REGION } from '../../shared/contract/services/backups.ts';
-import { readManyFiles } from './read-many.ts';
-import { regionalHostname, s3RegionOf } from './s3-address.ts';
+import { backupJobErrorOf, backupJobExitCodeOf } from '../../shared/contract/services/backup-jobs.ts';
+import {
+  backupMetadataSchema,
+  s3DestinationSchema,
+  DEFAULT_S3_REGION,
+} from '../../shared/contract/services/backups.ts';
+import { streamBackupFiles } from './read-many.ts';
+import { s3RegionalHostname, s3RegionOf } from './s3-address.ts';
 import type { S3Destination } from './s3-client.ts';
-import { S3Store } from './s3-store.ts';
+import { S3BackupStorage } from './s3-store.ts';
 import { listBackupMetadata, pruneBackups, putBackup, sizeAndDigestOf } from './store.ts';
 import { refusal, S3_LOGIN, StrictS3 } from './s3-under-test.ts';
 
@@ -19,8 +23,8 @@ const nameOf = (day: number) => `a.c-test0001.2026110${day}T000000.000Z.backup`;
 async function bucket(given: Partial<S3Destination> = {}) {
   const s3 = await new StrictS3().start();
   const proxy = { url: `http://127.0.0.1:${s3.port}`, except: [] };
-  const store = new S3Store(
-    { kind: 's3', url: `${proxy.url}/bucket/a/b`, region: DEFAULT_REGION, proxy, ...S3_LOGIN, ...given },
+  const store = new S3BackupStorage(
+    { kind: 's3', url: `${proxy.url}/bucket/a/b`, region: DEFAULT_S3_REGION, proxy, ...S3_LOGIN, ...given },
     { onProgress: () => undefined, pause: async () => undefined },
   );
   const put = async (day: number, bytes = SMALL, onDisk = bytes) => {
@@ -38,7 +42,7 @@ it.each([
   ['http://bucket.objects.localhost/a', true, 'a/'],
   ['http://bucket.objects.localhost', true, ''],
 ])('stores in a locked bucket at %s, and lists all pages', async (url, isBucketInHost, prefix) => {
-  const { s3, store, put } = await bucket({ url: s3StoreSchema.shape.url.parse(url) });
+  const { s3, store, put } = await bucket({ url: s3DestinationSchema.shape.url.parse(url) });
   s3.isBucketInHost = isBucketInHost;
   for (const day of [1, 2]) await put(day);
   const names = [1, 2].flatMap((day) => [nameOf(day), `${nameOf(day)}.json`]);
@@ -47,13 +51,13 @@ it.each([
 });
 
 it.each([
-  ['s3.amazonaws.com', DEFAULT_REGION, 's3.eu-west-3.amazonaws.com'],
+  ['s3.amazonaws.com', DEFAULT_S3_REGION, 's3.eu-west-3.amazonaws.com'],
   ['s3-logs.s3-us-gov-west-1.amazonaws.com', 'us-gov-west-1', 's3-logs.s3.eu-west-3.amazonaws.com'],
   ['a.b.s3.dualstack.us-west-2.amazonaws.com', 'us-west-2', 'a.b.s3.dualstack.eu-west-3.amazonaws.com'],
   ['s3.us-west-004.example.com', 'us-west-004', 's3.us-west-004.example.com'],
 ])('reads the region in %s, and changes only an endpoint of AWS', (host, region, moved) => {
   const url = new URL(`https://${host}`);
-  expect([s3RegionOf(url, DEFAULT_REGION), s3RegionOf(url, 'ours'), regionalHostname('eu-west-3', host)]).toEqual([
+  expect([s3RegionOf(url, DEFAULT_S3_REGION), s3RegionOf(url, 'ours'), s3RegionalHostname('eu-west-3', host)]).toEqual([
     region,
     'ours',
     moved,
@@ -95,7 +99,7 @@ it.each([
 
 it.each([{ secretKey: 'wrong' }, { sessionToken: undefined }])('asks for another login than %o', async (given) => {
   const error = await (await bucket(given)).store.names().catch((thrown: unknown) => thrown);
-  expect(jobErrorOf('', jobExitCodeOf(error)).lack).toBe('login');
+  expect(backupJobErrorOf('', backupJobExitCodeOf(error)).lack).toBe('login');
 });
 
 it('deletes a backup that comes back changed, and writes no note of it', async () => {
@@ -139,6 +143,6 @@ it('reads many objects over few connections, also if it must first learn the reg
   const { s3, store } = await bucket();
   const names = Array.from({ length: 400 }, (_, at) => String(1000 + at));
   for (const name of names) s3.objects.set(`a/b/${name}`, Buffer.from(name));
-  expect(await text(readManyFiles(store, names))).toBe(names.map((name) => `4\n${name}0\n`).join(''));
+  expect(await text(streamBackupFiles(store, names))).toBe(names.map((name) => `4\n${name}0\n`).join(''));
   expect(s3.connections).toBeLessThan(100);
 });

@@ -1,11 +1,11 @@
 /** A prefix in a bucket of S3. A large backup goes up in parts, of which one is in memory at a time. */
 import { createHash } from 'node:crypto';
-import { type BucketLayout, bucketLayoutsOf } from './s3-address.ts';
-import { type S3Destination, S3Client, type S3Parts, S3Refusal, xmlValuesIn } from './s3-client.ts';
+import { type S3BucketLayout, s3BucketLayoutsOf } from './s3-address.ts';
+import { type S3Destination, S3Client, type S3ClientDeps, S3Refusal, xmlValuesIn } from './s3-client.ts';
 import {
   type ByteChunks,
-  isInRange,
-  type NameRange,
+  isInFileNameRange,
+  type FileNameRange,
   type SizeAndDigest,
   sizeAndDigestOf,
   type BackupStorage,
@@ -20,23 +20,23 @@ const MAX_PARTS = 10_000;
 const PART_BYTES = 16 * 2 ** 20;
 
 /** The last part is the generator's return value. */
-type Parts = AsyncGenerator<Buffer, Buffer>;
+type Deps = AsyncGenerator<Buffer, Buffer>;
 
-interface Wanted extends NameRange {
+interface Wanted extends FileNameRange {
   /** Appended to the destination's prefix. */
   readonly under: string;
   readonly mostPages: number;
 }
 
-export class S3Store implements BackupStorage {
+export class S3BackupStorage implements BackupStorage {
   readonly location: string;
   readonly #client: S3Client;
   readonly #url: URL;
   readonly #listedBytes = new Map<string, number>();
 
-  constructor(store: S3Destination, parts: S3Parts) {
+  constructor(store: S3Destination, deps: S3ClientDeps) {
     this.location = store.url;
-    this.#client = new S3Client(store, parts);
+    this.#client = new S3Client(store, deps);
     this.#url = new URL(store.url);
   }
 
@@ -44,14 +44,14 @@ export class S3Store implements BackupStorage {
     return this.#list({ under: '', mostPages: MAX_PAGES });
   }
 
-  async namesIn(folder: string, range: NameRange = {}): Promise<string[]> {
+  async namesIn(folder: string, range: FileNameRange = {}): Promise<string[]> {
     const names = await this.#list({ ...range, under: `${folder}/`, mostPages: MAX_FOLDER_PAGES });
-    return names.filter((name) => isInRange(name, range));
+    return names.filter((name) => isInFileNameRange(name, range));
   }
 
   async #list(wanted: Wanted): Promise<string[]> {
     let refusal: S3Refusal | undefined;
-    for (const layout of bucketLayoutsOf(this.#url)) {
+    for (const layout of s3BucketLayoutsOf(this.#url)) {
       try {
         const names = await this.#listIn(layout, wanted);
         if (names !== null) return names;
@@ -90,7 +90,7 @@ export class S3Store implements BackupStorage {
 
   /** null: the answer is no list of objects. */
   async #listIn(
-    { bucketPath, prefix }: BucketLayout,
+    { bucketPath, prefix }: S3BucketLayout,
     { under, mostPages, after, before }: Wanted,
   ): Promise<string[] | null> {
     const names: string[] = [];
@@ -110,7 +110,7 @@ export class S3Store implements BackupStorage {
     throw new Error(`${this.location} has too many objects; use a separate prefix for backups`);
   }
 
-  async #writeParts(objectPath: string, first: Buffer, rest: Parts): Promise<void> {
+  async #writeParts(objectPath: string, first: Buffer, rest: Deps): Promise<void> {
     const client = this.#client;
     const { xml } = await client.ask({ method: 'POST', path: `${objectPath}?uploads=`, createsObject: true });
     const [uploadId] = xmlValuesIn(xml, 'UploadId');
@@ -141,7 +141,7 @@ export class S3Store implements BackupStorage {
  * A part is valid until the next is requested. The last part is returned only if the bytes match `size`, because a
  * damaged backup could not be deleted from a locked bucket.
  */
-async function* partsOf(name: string, bytes: ByteChunks, size: SizeAndDigest | undefined): Parts {
+async function* partsOf(name: string, bytes: ByteChunks, size: SizeAndDigest | undefined): Deps {
   const part = Buffer.allocUnsafe(Math.max(PART_BYTES, Math.ceil((size?.fileBytes ?? 0) / MAX_PARTS)));
   const hash = createHash('sha256');
   let [filled, total] = [0, 0];

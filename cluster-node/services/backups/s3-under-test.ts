@@ -11,7 +11,7 @@ import { onTestFinished } from 'vitest';
 
 export const S3_LOGIN = { accessKey: 'id', secretKey: 'hush-hush', sessionToken: 'token/+=' };
 const REGION = 'eu-central-1';
-const LEAST_PART_BYTES = 5 * 2 ** 20;
+const MIN_PART_BYTES = 5 * 2 ** 20;
 const KEYS_IN_PAGE = 2;
 
 type Answer = readonly [status: number, body?: string | Buffer, headers?: Record<string, string>];
@@ -101,7 +101,7 @@ export class StrictS3 {
       const named = String(body).match(/(?<=<(PartNumber|ETag)>)[^<]*/g);
       if (named?.join() !== parts.flatMap((part, at) => [at + 1, etagOf(part)]).join())
         return refusal(400, 'InvalidPart');
-      if (parts.slice(0, -1).some(({ length }) => length < LEAST_PART_BYTES)) return refusal(400, 'EntityTooSmall');
+      if (parts.slice(0, -1).some(({ length }) => length < MIN_PART_BYTES)) return refusal(400, 'EntityTooSmall');
       this.objects.set(key, Buffer.concat(parts));
     }
     this.uploads.delete(uploadId);

@@ -5,9 +5,9 @@ import {
   type BackupMetadata,
   backupName,
   backupProblemIn,
-  type Retention,
+  type BackupRetention,
 } from '../../shared/contract/services/backups.ts';
-import { BackupScheduler, type BackupSchedulerPort } from './scheduler.ts';
+import { BackupScheduler, type BackupSchedulerDeps } from './scheduler.ts';
 import type { BackupPolicy } from './needs.ts';
 import { expiredBackups } from './retention.ts';
 
@@ -36,7 +36,7 @@ class Site {
   readonly policy: { -readonly [Name in keyof BackupPolicy]: BackupPolicy[Name] };
   asked = 0;
 
-  constructor(everyMs: number, keep?: Retention) {
+  constructor(everyMs: number, keep?: BackupRetention) {
     this.policy = { everyMs, revision: 1, store: { kind: 'folder', path: '/mnt' }, ...(keep && { keep }) };
   }
 
@@ -69,7 +69,7 @@ class Site {
     return VOTERS.filter((slot) => this.host(slot).files.some((one) => one.name === name));
   }
 
-  #portOf(slot: number): BackupSchedulerPort {
+  #portOf(slot: number): BackupSchedulerDeps {
     const host = this.host(slot);
     const reached = () =>
       VOTERS.map((one) => this.host(one)).filter(

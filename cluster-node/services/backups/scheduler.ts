@@ -7,7 +7,7 @@ import {
   type BackupMetadata,
   type BackupReport,
   type BackupProblem,
-  DEFAULT_RETENTION,
+  DEFAULT_BACKUP_RETENTION,
 } from '../../shared/contract/services/backups.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import { formatBytes, formatDuration, roundDuration } from '../../shared/contract/common/wording.ts';
@@ -26,7 +26,7 @@ import {
 import { expiredBackups, backupsNewestFirst } from './retention.ts';
 
 /** The scheduler's dependencies. Calls reject with a reason for the operator. */
-export interface BackupSchedulerPort {
+export interface BackupSchedulerDeps {
   readonly self: { readonly memberSlot: number; readonly name: string };
   nowUnixMs(): number;
   /** Monotonic. */
@@ -61,7 +61,7 @@ const failedTo: Readonly<Record<BackupTask, string>> = {
 const clamp = (value: number, least: number, most: number) => Math.min(most, Math.max(least, value));
 
 export class BackupScheduler {
-  readonly #port: BackupSchedulerPort;
+  readonly #port: BackupSchedulerDeps;
   readonly #everyMs: number;
   readonly #pollMs: number;
   readonly #startedAtMs: number;
@@ -82,7 +82,7 @@ export class BackupScheduler {
   #attempts = 0;
   #work: Promise<unknown> | null = null;
 
-  constructor(port: BackupSchedulerPort, everyMs: number) {
+  constructor(port: BackupSchedulerDeps, everyMs: number) {
     this.#port = port;
     this.#everyMs = everyMs;
     this.#pollMs = clamp(everyMs / 30, 2000, 20_000);
@@ -191,7 +191,7 @@ export class BackupScheduler {
     // Delete backups only if a majority has answered: a minority may have missed a change to a longer retention.
     const hasMajority = isMajority(survey.holdings.length, survey.voters);
     const all = hasMajority ? survey.holdings.flatMap(({ backups }) => backups) : [];
-    const expired = expiredBackups(all, policy.keep ?? DEFAULT_RETENTION, survey.nowUnixMs);
+    const expired = expiredBackups(all, policy.keep ?? DEFAULT_BACKUP_RETENTION, survey.nowUnixMs);
     for (const backup of this.#backups.filter(({ name }) => expired.has(name))) await this.#remove(backup, 'expired');
     if (this.#neededSinceMs.size > 0) return this.#pollMs;
     const nowUnixMs = port.nowUnixMs();

@@ -5,14 +5,14 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { backupName } from '../../shared/contract/services/backups.ts';
-import { segmentName } from '../../shared/contract/services/segments.ts';
-import { FileStreamReader } from '../../shared/formats/file-stream.ts';
-import { findArchiveEnds } from './archive-points.ts';
-import { FolderStore } from './folder-store.ts';
+import { archivedSegmentName } from '../../shared/contract/services/segments.ts';
+import { MultiFileStreamReader } from '../../shared/formats/file-stream.ts';
+import { findArchiveExtent } from './archive-points.ts';
+import { FolderBackupStorage } from './folder-store.ts';
 import { readToEndMarker } from './job-input.ts';
-import { pruneSegments, putSegment } from './segment-jobs.ts';
-import { listSegments, readManyFiles } from './read-many.ts';
-import { S3Store } from './s3-store.ts';
+import { pruneArchivedSegments, putArchivedSegment } from './segment-jobs.ts';
+import { listArchivedSegments, streamBackupFiles } from './read-many.ts';
+import { S3BackupStorage } from './s3-store.ts';
 import { S3_LOGIN, StrictS3 } from './s3-under-test.ts';
 import { putBackup, type BackupStorage, sizeAndDigestOf } from './store.ts';
 
@@ -28,12 +28,12 @@ function folder(): string {
 
 async function bucket(): Promise<BackupStorage> {
   const url = `http://127.0.0.1:${(await new StrictS3().start()).port}/bucket/prefix`;
-  return new S3Store({ kind: 's3', url, region: 'eu-central-1', ...S3_LOGIN }, { onProgress: () => undefined });
+  return new S3BackupStorage({ kind: 's3', url, region: 'eu-central-1', ...S3_LOGIN }, { onProgress: () => undefined });
 }
 
 /** Slot N is written in hour N. */
 const nameOf = (firstSlot: number, lastSlot: number, more = {}) =>
-  segmentName(
+  archivedSegmentName(
     { generationId: CLUSTER, firstSlot, lastSlot, revision: lastSlot, untilUnixMs: lastSlot * HOUR_MS, ...more },
     { isEncrypted: false },
   );
@@ -47,18 +47,19 @@ async function backUp(store: BackupStorage, slot: number, generationId = CLUSTER
 }
 
 describe.for([
-  { kind: 'a folder', open: async (): Promise<BackupStorage> => new FolderStore(folder()) },
+  { kind: 'a folder', open: async (): Promise<BackupStorage> => new FolderBackupStorage(folder()) },
   { kind: 'S3', open: bucket },
 ])('in $kind', ({ open }) => {
   it('finds the end of the pieces that lead to the newest backup or continue it', async () => {
     const store = await open();
     const slots = async (generationId = CLUSTER) => {
-      const { backup, log } = await findArchiveEnds(store, { generationId, sinceUnixMs: 0 });
+      const { backup, log } = await findArchiveExtent(store, { generationId, sinceUnixMs: 0 });
       return [backup?.slot, log?.slot];
     };
     expect(await slots()).toEqual([undefined, undefined]);
     await backUp(store, 10);
-    for (const name of [nameOf(11, 20), nameOf(21, 30), nameOf(35, 40)]) await putSegment(store, { name }, bytes);
+    for (const name of [nameOf(11, 20), nameOf(21, 30), nameOf(35, 40)])
+      await putArchivedSegment(store, { name }, bytes);
     expect(await slots()).toEqual([10, 30]);
     await backUp(store, 32);
     expect(await slots()).toEqual([32, 30]);
@@ -75,34 +76,34 @@ describe.for([
     const ofSlowClock = nameOf(21, 25, { untilUnixMs: HOUR_MS });
     const kept = [`${FOLDER}/0-notes.txt`, `${nameOf(3, 4)}.copy`, ofSlowClock, nameOf(15, 30)];
     const foreign = nameOf(1, 2, { generationId: 'c-other001' });
-    for (const name of [...gone, ...kept, foreign]) await putSegment(store, { name }, bytes);
-    expect(await pruneSegments(store, await backUp(store, 20))).toBeNull();
+    for (const name of [...gone, ...kept, foreign]) await putArchivedSegment(store, { name }, bytes);
+    expect(await pruneArchivedSegments(store, await backUp(store, 20))).toBeNull();
     expect((await store.namesIn(FOLDER)).sort()).toEqual(kept.sort());
     expect(await store.namesIn('c-other001.log')).toEqual([foreign]);
   });
 
   it('leaves nothing of a piece whose node dies', async () => {
     const store = await open();
-    await expect(putSegment(store, { name: nameOf(1, 2) }, readToEndMarker([Buffer.from('3\nabc')]))).rejects.toThrow(
-      'is incomplete',
-    );
+    await expect(
+      putArchivedSegment(store, { name: nameOf(1, 2) }, readToEndMarker([Buffer.from('3\nabc')])),
+    ).rejects.toThrow('is incomplete');
     expect(await store.namesIn(FOLDER)).toEqual([]);
   });
 
   it('lists the sizes of segments only on request, because earlier consoles do not read them', async () => {
     const [store, name] = [await open(), nameOf(1, 2)];
     for (const one of [name, `${name}.copy`]) await store.write(one, bytes);
-    expect(await listSegments(store, { clusterId: CLUSTER })).toBe(`${name}\n`);
-    expect(await listSegments(store, { clusterId: CLUSTER, withSizes: true })).toBe(`${name} 5\n`);
+    expect(await listArchivedSegments(store, { clusterId: CLUSTER })).toBe(`${name}\n`);
+    expect(await listArchivedSegments(store, { clusterId: CLUSTER, withSizes: true })).toBe(`${name} 5\n`);
   });
 
   it('reads many pieces in order, up to the first that is missing', async () => {
     const store = await open();
     const names = Array.from({ length: 20 }, (_, at) => nameOf(1, at + 1));
-    for (const name of names) await putSegment(store, { name }, [Buffer.from(name)]);
-    const [reader, found] = [new FileStreamReader(), [] as string[]];
+    for (const name of names) await putArchivedSegment(store, { name }, [Buffer.from(name)]);
+    const [reader, found] = [new MultiFileStreamReader(), [] as string[]];
     const read = async () => {
-      for await (const chunk of readManyFiles(store, [...names, nameOf(1, 99), ...names]))
+      for await (const chunk of streamBackupFiles(store, [...names, nameOf(1, 99), ...names]))
         found.push(...reader.add(chunk).map((part) => (part === null ? '\n' : Buffer.from(part).toString())));
     };
     await expect(read()).rejects.toThrow(/ENOENT|NoSuchKey/);
@@ -112,24 +113,26 @@ describe.for([
 
 it('sends a piece of unknown size to S3 in parts', async () => {
   const [store, large] = [await bucket(), Buffer.alloc(17 * 2 ** 20, 'piece')];
-  await putSegment(store, { name: nameOf(1, 2) }, [large]);
+  await putArchivedSegment(store, { name: nameOf(1, 2) }, [large]);
   expect((await buffer(store.read(nameOf(1, 2)))).equals(large)).toBe(true);
 });
 
 it('deletes a piece that comes back changed', async () => {
-  const store = new FolderStore(folder());
+  const store = new FolderBackupStorage(folder());
   store.read = () => Readable.from([Buffer.from('bites')]);
-  await expect(putSegment(store, { name: nameOf(1, 2) }, bytes)).rejects.toThrow('differs from the data written');
+  await expect(putArchivedSegment(store, { name: nameOf(1, 2) }, bytes)).rejects.toThrow(
+    'differs from the data written',
+  );
   expect(await store.namesIn(FOLDER)).toEqual([]);
 });
 
 it('writes no piece through a link, into a missing store, or into the space of the log', async () => {
   const [path, elsewhere] = [folder(), folder()];
-  const put = (store: BackupStorage) => putSegment(store, { name: nameOf(1, 2) }, bytes);
-  await expect(put(new FolderStore(path, Number.MAX_VALUE))).rejects.toThrow('reserved for the log');
-  await expect(put(new FolderStore(join(path, 'unmounted')))).rejects.toThrow('ENOENT');
+  const put = (store: BackupStorage) => putArchivedSegment(store, { name: nameOf(1, 2) }, bytes);
+  await expect(put(new FolderBackupStorage(path, Number.MAX_VALUE))).rejects.toThrow('reserved for the log');
+  await expect(put(new FolderBackupStorage(join(path, 'unmounted')))).rejects.toThrow('ENOENT');
   symlinkSync(elsewhere, join(path, FOLDER));
-  await expect(put(new FolderStore(path))).rejects.toThrow('is not a directory');
+  await expect(put(new FolderBackupStorage(path))).rejects.toThrow('is not a directory');
   expect([readdirSync(path), readdirSync(elsewhere)]).toEqual([[FOLDER], []]);
 });
 
@@ -138,6 +141,6 @@ it('clears away an unfinished piece once a later one is there', async () => {
   const kept = [nameOf(1, 3), `${nameOf(4, 5)}.0123abcd.part`];
   mkdirSync(join(path, FOLDER));
   for (const name of [`${nameOf(1, 2)}.0123abcd.part`, ...kept]) writeFileSync(join(path, name), 'x');
-  await findArchiveEnds(new FolderStore(path), { generationId: CLUSTER, sinceUnixMs: 0 });
-  expect((await new FolderStore(path).namesIn(FOLDER)).sort()).toEqual(kept);
+  await findArchiveExtent(new FolderBackupStorage(path), { generationId: CLUSTER, sinceUnixMs: 0 });
+  expect((await new FolderBackupStorage(path).namesIn(FOLDER)).sort()).toEqual(kept);
 });

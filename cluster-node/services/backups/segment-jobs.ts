@@ -4,30 +4,30 @@ import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import {
   type BackupMetadata,
   type ParsedBackupName,
-  METADATA_SUFFIX,
+  BACKUP_METADATA_SUFFIX,
   parseBackupMetadata,
 } from '../../shared/contract/services/backups.ts';
 import { beginsHistory, conflictingSegments } from '../../shared/contract/services/histories.ts';
 import {
   isUnverifiedSegment,
-  type NamedSegment,
-  segmentFolderOf,
+  type NamedArchivedSegment,
+  archivedSegmentFolderOf,
   segmentNamePrefix,
-  readSegmentName,
+  parseArchivedSegmentName,
 } from '../../shared/contract/services/segments.ts';
-import { type SegmentReceipt, receiptName, withSegmentChecksums } from '../../shared/formats/receipt-name.ts';
-import { finishedNameOf } from './folder-store.ts';
-import { listReceipts } from './receipts.ts';
+import { type SegmentReceipt, segmentReceiptName, withSegmentChecksums } from '../../shared/formats/receipt-name.ts';
+import { finalFileNameOf } from './folder-store.ts';
+import { listSegmentReceipts } from './receipts.ts';
 import { backupsNewestFirst } from './retention.ts';
-import { type ByteChunks, MAX_METADATA_BYTES, type BackupStorage, readBoundedText } from './store.ts';
+import { type ByteChunks, MAX_BACKUP_METADATA_BYTES, type BackupStorage, readBoundedText } from './store.ts';
 
 /** Segments and backups are dated by different clocks. */
-export const MAX_CLOCK_SKEW_MS = 600_000;
+export const MAX_ARCHIVE_CLOCK_SKEW_MS = 600_000;
 const REMOVED_AT_ONCE = 16;
 /** A destination that deletes nothing collects thousands of expired backups, and must not use up the job's time. */
 const READ_NOTES_MS = 10_000;
 /** Segments that remain after this time are pruned after the next backup. */
-export const PRUNE_SEGMENTS_MS = 120_000;
+export const MAX_SEGMENT_PRUNING_MS = 120_000;
 
 interface SegmentOrder {
   readonly name: string;
@@ -36,7 +36,7 @@ interface SegmentOrder {
 }
 
 /** Writes a segment and reads it back. It compares a CRC-32, because SHA-256 would be half of the job's work. */
-export async function putSegment(
+export async function putArchivedSegment(
   store: BackupStorage,
   { name, sender }: SegmentOrder,
   bytes: ByteChunks,
@@ -47,7 +47,7 @@ export async function putSegment(
     if (sender === undefined) return;
     // Write the receipt first, so that a crash leaves no segment without a receipt.
     const receipt = { name, ...sender, bytes: sent.bytes, crc: sent.crc };
-    const names = new Set([receipt, { ...receipt, link: undefined }].map(receiptName));
+    const names = new Set([receipt, { ...receipt, link: undefined }].map(segmentReceiptName));
     for (const one of names) await store.write(one, []);
   }
   await store.write(name, tallied());
@@ -61,10 +61,10 @@ export async function putSegment(
 
 /** Nodes that stop together may each write the same segment under one name, and encryption makes their bytes differ. */
 async function matchesReceipt(store: BackupStorage, name: string, { bytes, crc }: StreamChecksum): Promise<boolean> {
-  const segment = readSegmentName(name);
+  const segment = parseArchivedSegmentName(name);
   if (segment === null) return false;
   const { clusterId } = parseGenerationId(segment.generationId);
-  const receipts = await listReceipts(store, clusterId, segment.untilUnixMs);
+  const receipts = await listSegmentReceipts(store, clusterId, segment.untilUnixMs);
   return receipts.some((one) => one.name === name && one.bytes === bytes && one.crc === crc);
 }
 
@@ -81,12 +81,14 @@ export class StreamChecksum {
 }
 
 export async function readBackupMetadata(store: BackupStorage, name: string): Promise<BackupMetadata | null> {
-  return parseBackupMetadata((await readBoundedText(store.read(name + METADATA_SUFFIX), MAX_METADATA_BYTES)) ?? '');
+  return parseBackupMetadata(
+    (await readBoundedText(store.read(name + BACKUP_METADATA_SUFFIX), MAX_BACKUP_METADATA_BYTES)) ?? '',
+  );
 }
 
 /** Also accepts the name of an unfinished file. */
-export function segmentOfFileName(name: string): NamedSegment | null {
-  return readSegmentName(finishedNameOf(name));
+export function segmentOfFileName(name: string): NamedArchivedSegment | null {
+  return parseArchivedSegmentName(finalFileNameOf(name));
 }
 
 /**
@@ -118,19 +120,19 @@ export async function withoutForkBackups(
 }
 
 /** Deletes the segments that lie entirely before the oldest retained backup. Returns the failure's reason, or null. */
-export async function pruneSegments(store: BackupStorage, oldest: ParsedBackupName): Promise<string | null> {
+export async function pruneArchivedSegments(store: BackupStorage, oldest: ParsedBackupName): Promise<string | null> {
   const { clusterId, createdAtUnixMs } = oldest;
-  const untilMs = performance.now() + PRUNE_SEGMENTS_MS;
+  const untilMs = performance.now() + MAX_SEGMENT_PRUNING_MS;
   try {
-    const names = await store.namesIn(segmentFolderOf(clusterId), {
+    const names = await store.namesIn(archivedSegmentFolderOf(clusterId), {
       before: segmentNamePrefix(clusterId, createdAtUnixMs),
     });
     const note = names.length === 0 ? null : await readBackupMetadata(store, oldest.name).catch(() => null);
     // Compare slots instead of times where possible, because the clock that dated the backup may have been ahead.
-    const isExpired = ({ generationId, lastSlot, untilUnixMs }: NamedSegment) =>
+    const isExpired = ({ generationId, lastSlot, untilUnixMs }: NamedArchivedSegment) =>
       generationId === note?.generationId
         ? lastSlot <= (note.slot ?? 0)
-        : untilUnixMs < createdAtUnixMs - MAX_CLOCK_SKEW_MS;
+        : untilUnixMs < createdAtUnixMs - MAX_ARCHIVE_CLOCK_SKEW_MS;
     const expired = names.filter((name) => {
       const segment = segmentOfFileName(name);
       return segment !== null && isExpired(segment);
@@ -147,23 +149,23 @@ export async function pruneSegments(store: BackupStorage, oldest: ParsedBackupNa
  * a doubtful join between files is kept as long as its segment, because the restorable periods depend on it. Returns
  * why the deletion has failed, or null.
  */
-export async function pruneReceipts(
+export async function pruneSegmentReceipts(
   store: BackupStorage,
   { oldest, previous }: Record<'oldest' | 'previous', ParsedBackupName>,
 ): Promise<string | null> {
-  const untilMs = performance.now() + PRUNE_SEGMENTS_MS;
+  const untilMs = performance.now() + MAX_SEGMENT_PRUNING_MS;
   try {
-    const receipts = await listReceipts(store, previous.clusterId);
+    const receipts = await listSegmentReceipts(store, previous.clusterId);
     const segments = withSegmentChecksums(
-      receipts.flatMap(({ name }) => readSegmentName(name) ?? []),
+      receipts.flatMap(({ name }) => parseArchivedSegmentName(name) ?? []),
       receipts,
     );
     const contradicting = conflictingSegments(segments).flatMap(({ ended, next }) => [ended, next]);
     const doubtful = new Set([...segments.filter(isUnverifiedSegment), ...contradicting].map(({ name }) => name));
     const isExpired = ({ name }: SegmentReceipt) =>
-      (readSegmentName(name)?.untilUnixMs ?? Infinity) <
-      (doubtful.has(name) ? oldest : previous).createdAtUnixMs - MAX_CLOCK_SKEW_MS;
-    await removeUntil(store, receipts.filter(isExpired).map(receiptName), untilMs);
+      (parseArchivedSegmentName(name)?.untilUnixMs ?? Infinity) <
+      (doubtful.has(name) ? oldest : previous).createdAtUnixMs - MAX_ARCHIVE_CLOCK_SKEW_MS;
+    await removeUntil(store, receipts.filter(isExpired).map(segmentReceiptName), untilMs);
     return null;
   } catch (error) {
     return (error as Error).message;

@@ -14,13 +14,13 @@ import {
   type BackupJob,
   backupJobSchema,
   type BackupJobOf,
-  encodeJob,
-  SENDER_SOCKET_VARIABLE,
+  encodeBackupJob,
+  BACKUP_SENDER_SOCKET_VARIABLE,
 } from '../../shared/contract/services/backup-jobs.ts';
 import { writeAndWait } from './exchange.ts';
-import { firstLine, readToEndMarker, withEndMarker } from './job-input.ts';
-import { isOnOwnDisk } from './mounts.ts';
-import { type JobLimits, MAX_JOB_MS, runJob, jobTimeoutError } from './run-job.ts';
+import { splitOffFirstLine, readToEndMarker, withEndMarker } from './job-input.ts';
+import { isOnLocalDisk } from './mounts.ts';
+import { type BackupJobLimits, MAX_BACKUP_JOB_MS, spawnBackupJob, backupJobTimeoutError } from './run-job.ts';
 import type { ByteChunks } from './store.ts';
 
 const LAST_WORD_MS = 2000;
@@ -34,12 +34,16 @@ type StoreJob = BackupJobOf<(typeof STORE_JOBS)[number]>;
 const isStoreJob = (job: BackupJob): job is StoreJob => STORE_JOBS.some((kind) => kind === job.kind);
 
 /** `segment`: the bytes for `sendPiece`; a chunk needs to be valid only until the next is requested. Rejects with the reason. */
-export async function sendToDestination(job: StoreJob, limits: JobLimits, segment?: ByteChunks): Promise<Sent> {
-  const path = process.env[SENDER_SOCKET_VARIABLE];
+export async function sendToBackupDestination(
+  job: StoreJob,
+  limits: BackupJobLimits,
+  segment?: ByteChunks,
+): Promise<Sent> {
+  const path = process.env[BACKUP_SENDER_SOCKET_VARIABLE];
   if (path === undefined || job.store.kind !== 'folder') return sendFromHere(job, limits, segment);
   const late = AbortSignal.timeout(Math.ceil(limits.timeoutMs));
   const socket = connect({ path, signal: AbortSignal.any([limits.signal, late]) });
-  socket.write(encodeJob(job));
+  socket.write(encodeBackupJob(job));
   let unread: Error | undefined;
   const feed = async () => {
     for await (const chunk of segment ? withEndMarker(segment) : []) await writeAndWait(socket, chunk);
@@ -51,7 +55,7 @@ export async function sendToDestination(job: StoreJob, limits: JobLimits, segmen
   const answer = await text(socket)
     .then((json) => answerSchema.parse(JSON.parse(json)))
     .catch(({ code = 'no response' }: NodeJS.ErrnoException) => {
-      if (late.aborted) throw jobTimeoutError(limits.timeoutMs);
+      if (late.aborted) throw backupJobTimeoutError(limits.timeoutMs);
       throw (
         unread ??
         new Error(
@@ -63,14 +67,14 @@ export async function sendToDestination(job: StoreJob, limits: JobLimits, segmen
   return answer;
 }
 
-async function sendFromHere(job: StoreJob, limits: JobLimits, segment: ByteChunks | undefined): Promise<Sent> {
+async function sendFromHere(job: StoreJob, limits: BackupJobLimits, segment: ByteChunks | undefined): Promise<Sent> {
   const { store } = job;
   return {
     isOnOwnDisk:
       (job.kind === 'send' || (job.kind === 'checkChain' && job.checksMount)) &&
       store.kind === 'folder' &&
-      (await isOnOwnDisk(store.path, { dataDir: job.folder, signal: limits.signal })),
-    printed: await runJob(job, { ...limits, ...(segment && { input: withEndMarker(segment) }) }),
+      (await isOnLocalDisk(store.path, { dataDir: job.folder, signal: limits.signal })),
+    printed: await spawnBackupJob(job, { ...limits, ...(segment && { input: withEndMarker(segment) }) }),
   };
 }
 
@@ -81,10 +85,10 @@ export async function runBackupSender(): Promise<number> {
   socket.on('close', () => closed.abort());
   // The node reports a broken connection.
   socket.on('error', () => undefined);
-  const { line, rest } = await firstLine(chunksOf(socket));
+  const { line, rest } = await splitOffFirstLine(chunksOf(socket));
   const job = backupJobSchema.parse(JSON.parse(line));
   if (!isStoreJob(job) || job.store.kind !== 'folder') throw new Error('this only sends backups to a directory');
-  const limits = { timeoutMs: MAX_JOB_MS, signal: closed.signal };
+  const limits = { timeoutMs: MAX_BACKUP_JOB_MS, signal: closed.signal };
   const answer = await sendFromHere(job, limits, job.kind === 'sendPiece' ? readToEndMarker(rest) : undefined).catch(
     ({ message }: Error) => ({ reason: message }),
   );

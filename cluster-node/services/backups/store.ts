@@ -4,22 +4,22 @@ import type { UnreadableBackup } from '../../shared/contract/services/backup-job
 import {
   type BackupMetadata,
   backupCopyMismatch,
-  METADATA_SUFFIX,
+  BACKUP_METADATA_SUFFIX,
   type ParsedBackupName,
   parseBackupMetadata,
-  readBackupName,
+  parseBackupName,
 } from '../../shared/contract/services/backups.ts';
 
 export type ByteChunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 export type SizeAndDigest = Pick<BackupMetadata, 'fileBytes' | 'fileSha256'>;
 
 /** Selects the names that sort between these bounds. */
-export interface NameRange {
+export interface FileNameRange {
   readonly after?: string;
   readonly before?: string;
 }
 
-export function isInRange(name: string, { after = '', before }: NameRange): boolean {
+export function isInFileNameRange(name: string, { after = '', before }: FileNameRange): boolean {
   return name > after && (before === undefined || name < before);
 }
 
@@ -28,7 +28,7 @@ export interface BackupStorage {
   readonly location: string;
   names(): Promise<string[]>;
   /** The files in a folder of the store, each as `FOLDER/NAME`. */
-  namesIn(folder: string, range?: NameRange): Promise<string[]>;
+  namesIn(folder: string, range?: FileNameRange): Promise<string[]>;
   /** The size of a file that was just listed. */
   bytesOf(name: string): Promise<number>;
   read(name: string): AsyncIterable<Uint8Array>;
@@ -57,7 +57,7 @@ export function isPermanentReadError(error: unknown): boolean {
   return error instanceof DamagedNoteError || LASTING_CODES.has((error as NodeJS.ErrnoException).code ?? '');
 }
 
-export const MAX_METADATA_BYTES = 4096;
+export const MAX_BACKUP_METADATA_BYTES = 4096;
 const NOTES_AT_ONCE = 8;
 /** A destination that deletes nothing collects thousands of backups, and must not use up the job's time. */
 const FAILING_PRUNE_MS = 10_000;
@@ -96,7 +96,7 @@ export async function verifyStoredBackup(store: BackupStorage, note: BackupMetad
 
 export async function writeBackupMetadata(store: BackupStorage, note: BackupMetadata): Promise<void> {
   const bytes = [Buffer.from(`${JSON.stringify(note)}\n`)];
-  await store.write(`${note.name}${METADATA_SUFFIX}`, bytes, await sizeAndDigestOf(bytes));
+  await store.write(`${note.name}${BACKUP_METADATA_SUFFIX}`, bytes, await sizeAndDigestOf(bytes));
 }
 
 export async function putBackup(store: BackupStorage, note: BackupMetadata, bytes: ByteChunks): Promise<void> {
@@ -108,7 +108,7 @@ export async function putBackup(store: BackupStorage, note: BackupMetadata, byte
 /** Deletes the metadata last, so that the leftovers of an interruption are still recognized as a node's backup. */
 export async function removeBackup(store: BackupStorage, name: string): Promise<void> {
   await store.remove(name);
-  await store.remove(`${name}${METADATA_SUFFIX}`);
+  await store.remove(`${name}${BACKUP_METADATA_SUFFIX}`);
 }
 
 /** Goes on after a backup that cannot be deleted. Returns the first reason, or null if all are gone. */
@@ -133,7 +133,10 @@ export function backupsWithMetadata(
 ): (ParsedBackupName & { isThere: boolean })[] {
   const all = new Set(names);
   return names
-    .flatMap((name) => (name.endsWith(METADATA_SUFFIX) && readBackupName(name.slice(0, -METADATA_SUFFIX.length))) || [])
+    .flatMap(
+      (name) =>
+        (name.endsWith(BACKUP_METADATA_SUFFIX) && parseBackupName(name.slice(0, -BACKUP_METADATA_SUFFIX.length))) || [],
+    )
     .filter((backup) => clusterId === null || backup.clusterId === clusterId)
     .map((backup) => ({ ...backup, isThere: all.has(backup.name) }));
 }
@@ -159,14 +162,16 @@ export async function listValidBackups(
   const waiting = backupsWithMetadata(await store.names(), clusterId).filter(({ isThere }) => isThere);
   const notes: BackupMetadata[] = [];
   const read = async (name: string) =>
-    parseBackupMetadata((await readBoundedText(store.read(name + METADATA_SUFFIX), MAX_METADATA_BYTES)) ?? '');
+    parseBackupMetadata(
+      (await readBoundedText(store.read(name + BACKUP_METADATA_SUFFIX), MAX_BACKUP_METADATA_BYTES)) ?? '',
+    );
   const work = async () => {
     for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
       const { name } = next;
       try {
         const note = known.find((one) => one.name === name) ?? (await read(name));
         if (note?.name === name) notes.push(note);
-        else failures?.set(name, new DamagedNoteError(`the metadata file ${name}${METADATA_SUFFIX} is damaged`));
+        else failures?.set(name, new DamagedNoteError(`the metadata file ${name}${BACKUP_METADATA_SUFFIX} is damaged`));
       } catch (error) {
         if (failures === undefined) throw error;
         failures.set(name, error as Error);

@@ -2,9 +2,9 @@
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import {
   type ChecksumComparison,
-  comparePoints,
+  compareLogPoints,
   type HistoryFork,
-  historyStartOf,
+  historyStartUnixMs,
 } from '../../shared/contract/services/histories.ts';
 import type { LogPoint } from '../../shared/contract/services/archiving.ts';
 import {
@@ -12,8 +12,8 @@ import {
   type BackupChainCheck,
   MOUNT_SHARE_ADVICE,
   describeLocalDiskRisk,
-  type VerificationProblem,
-  type VerificationReport,
+  type BackupVerificationProblem,
+  type BackupVerificationReport,
 } from '../../shared/contract/services/verification.ts';
 
 /** `comparison`: how an intact chain compares with the node's log. null: the node may be behind, and has no quorum to ask. */
@@ -45,18 +45,18 @@ const FORK_WARNING_MS = 86_400_000;
 export function forkNoticeOf(
   { fork, end }: BackupChain,
   { nowUnixMs, testedAtUnixMs }: { nowUnixMs: number; testedAtUnixMs: number },
-): VerificationReport['forkNotice'] {
-  const startUnixMs = historyStartOf(end.historyId ?? '');
+): BackupVerificationReport['forkNotice'] {
+  const startUnixMs = historyStartUnixMs(end.historyId ?? '');
   const ageMs = nowUnixMs - startUnixMs;
   if (fork === undefined || ageMs >= FORK_WARNING_MS || testedAtUnixMs > startUnixMs) return undefined;
   return {
-    text: describeFork(fork),
+    text: describeHistoryFork(fork),
     nextStep: `To dismiss this notice, test the backups. Otherwise, it ends after ${formatDuration(FORK_WARNING_MS)}.`,
     isAlert: ageMs < FORK_ALERT_MS,
   };
 }
 
-export function describeFork({ discarded: { revision, untilUnixMs } }: HistoryFork): string {
+export function describeHistoryFork({ discarded: { revision, untilUnixMs } }: HistoryFork): string {
   return [
     `The cluster returned to an earlier state, ${FORK_CAUSE}, and discarded an archived history that had reached revision ${revision}.`,
     'The nodes took a new backup and kept the old files.',
@@ -64,7 +64,10 @@ export function describeFork({ discarded: { revision, untilUnixMs } }: HistoryFo
   ].join(' ');
 }
 
-export function verificationProblemOf(result: BackupCheckResult, situation: Situation): VerificationProblem | null {
+export function backupVerificationProblemOf(
+  result: BackupCheckResult,
+  situation: Situation,
+): BackupVerificationProblem | null {
   const { name, location, written, isTrusted } = situation;
   const isDirectory = location.startsWith('/');
   if (result.kind === 'unreadable')
@@ -81,7 +84,7 @@ export function verificationProblemOf(result: BackupCheckResult, situation: Situ
       text: `${location} holds a history that the cluster has discarded, ${FORK_CAUSE}. The current data cannot be restored from it yet.`,
       nextStep: NEW_BACKUP,
     };
-  if (result.kind === 'empty' || comparePoints(result.chain.end, written.point) < 0)
+  if (result.kind === 'empty' || compareLogPoints(result.chain.end, written.point) < 0)
     return written.by === name
       ? { kind: 'broken', text: `The last file that ${name} wrote to ${location} is gone.`, nextStep: NEW_BACKUP }
       : {

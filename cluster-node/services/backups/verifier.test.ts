@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { backupAlertIn, backupName } from '../../shared/contract/services/backups.ts';
 import { type ChecksumComparison, historyIdOf } from '../../shared/contract/services/histories.ts';
-import { bestVerifiedRead, type BackupChain } from '../../shared/contract/services/verification.ts';
+import { bestVerifiedBackupRead, type BackupChain } from '../../shared/contract/services/verification.ts';
 import type { BackupCheckResult } from './verification-problems.ts';
 import { RecoveryVerifier } from './verifier.ts';
 
@@ -77,7 +77,7 @@ class Site {
   }
 
   get reading() {
-    return bestVerifiedRead([...this.verifiers.values()].map((one) => one.report()));
+    return bestVerifiedBackupRead([...this.verifiers.values()].map((one) => one.report()));
   }
 
   get verifiedSlot() {

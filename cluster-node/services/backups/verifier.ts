@@ -3,22 +3,22 @@
  * each backup and each archived segment, another node checks the whole chain at the destination. Every node also checks when
  * it starts, when the destination or the keys change, and on an operator's request. A new backup repairs a broken chain.
  */
-import { readBackupName } from '../../shared/contract/services/backups.ts';
-import { comparePoints } from '../../shared/contract/services/histories.ts';
+import { parseBackupName } from '../../shared/contract/services/backups.ts';
+import { compareLogPoints } from '../../shared/contract/services/histories.ts';
 import type { LogPoint } from '../../shared/contract/services/archiving.ts';
 import {
-  bestVerifiedRead,
+  bestVerifiedBackupRead,
   type BackupChain,
-  type VerificationFacts,
-  type VerificationProblem,
-  type VerificationReport,
-  type VerifierState,
+  type BackupVerificationFacts,
+  type BackupVerificationProblem,
+  type BackupVerificationReport,
+  type BackupVerifierState,
 } from '../../shared/contract/services/verification.ts';
-import { followersFirst, type PeerLinks, PeerStates } from './peer-states.ts';
-import { type BackupCheckResult, forkNoticeOf, verificationProblemOf } from './verification-problems.ts';
+import { compareFollowersFirst, type PeerGossipLinks, PeerStateGossip } from './peer-states.ts';
+import { type BackupCheckResult, forkNoticeOf, backupVerificationProblemOf } from './verification-problems.ts';
 
 /** The verifier's dependencies. */
-export interface VerifierPort extends PeerLinks<VerifierState> {
+export interface RecoveryVerifierDeps extends PeerGossipLinks<BackupVerifierState> {
   readonly self: { readonly memberSlot: number; readonly name: string };
   nowUnixMs(): number;
   leads(): boolean;
@@ -37,20 +37,20 @@ const LASTING_AFTER_MS = 120_000;
 const BACKUP_BACKOFF_MS = 120_000;
 
 /** The time of the backup that must be replaced. undefined: the check has not identified the faulty file. */
-function newestBackupUnixMs(result: BackupCheckResult, { kind }: VerificationProblem): number | undefined {
+function newestBackupUnixMs(result: BackupCheckResult, { kind }: BackupVerificationProblem): number | undefined {
   if ('backupAtUnixMs' in result) return result.backupAtUnixMs;
   return result.kind === 'intact' && kind !== 'broken'
-    ? readBackupName(result.chain.backup)?.createdAtUnixMs
+    ? parseBackupName(result.chain.backup)?.createdAtUnixMs
     : undefined;
 }
 
 /** Each instance serves one destination and one set of keys. */
 export class RecoveryVerifier {
   readonly target: string;
-  readonly #port: VerifierPort;
+  readonly #port: RecoveryVerifierDeps;
   readonly #location: string;
-  readonly #peers: PeerStates<VerifierState>;
-  #facts: VerificationFacts = {
+  readonly #peers: PeerStateGossip<BackupVerifierState>;
+  #facts: BackupVerificationFacts = {
     written: null,
     reading: null,
     ownDisk: { version: 0 },
@@ -61,21 +61,21 @@ export class RecoveryVerifier {
   #version = 0;
   #checkedVersion = 0;
   #isBusy = false;
-  #failure: { problem: VerificationProblem; sinceMs: number; retryAtMs: number } | null = null;
+  #failure: { problem: BackupVerificationProblem; sinceMs: number; retryAtMs: number } | null = null;
   /** The last intact chain that this node has read, so that a retry does not download it again. */
   #lastChain: BackupChain | null = null;
   /** The last check was inconclusive, and is repeated at this time. */
   #undecidedUntilMs: number | null = null;
   #repair = { attempts: 0, notBeforeMs: 0, afterUnixMs: 0 };
 
-  constructor(port: VerifierPort, { location, keyId }: { location: string; keyId: string }) {
+  constructor(port: RecoveryVerifierDeps, { location, keyId }: { location: string; keyId: string }) {
     this.target = `${keyId} ${location}`;
     this.#port = port;
     this.#location = location;
-    this.#peers = new PeerStates(port);
+    this.#peers = new PeerStateGossip(port);
   }
 
-  hear(from: number, state: VerifierState): void {
+  hear(from: number, state: BackupVerifierState): void {
     this.#peers.hear(from, state);
     if (state.target !== this.target) return;
     this.#version = Math.max(this.#version, state.checkedVersion);
@@ -111,7 +111,7 @@ export class RecoveryVerifier {
   }
 
   /** Asks every node to check. The returned function gives their problems, or null until all have answered. */
-  request(): () => VerificationProblem[] | null {
+  request(): () => BackupVerificationProblem[] | null {
     const version = this.#nextVersion();
     this.#learn({ requestedVersion: version, doubtedVersion: version });
     return () => {
@@ -142,7 +142,7 @@ export class RecoveryVerifier {
     return this.#facts.written?.point;
   }
 
-  report(): VerificationReport {
+  report(): BackupVerificationReport {
     const { reading, doubtedVersion, ownDisk, requestedVersion } = this.#facts;
     const times = { nowUnixMs: this.#port.nowUnixMs(), testedAtUnixMs: requestedVersion };
     const forkNotice = reading === null ? undefined : forkNoticeOf(reading.chain, times);
@@ -155,7 +155,7 @@ export class RecoveryVerifier {
     return { ...shared, problem: { ...problem, isLasting } };
   }
 
-  #state(): VerifierState {
+  #state(): BackupVerifierState {
     const own = { checkedVersion: this.#checkedVersion, problem: this.#failure?.problem ?? null };
     const self = { name: this.#port.self.name, leads: this.#port.leads(), recordsChecksums: true };
     return { target: this.target, facts: this.#facts, ...self, ...own };
@@ -174,16 +174,16 @@ export class RecoveryVerifier {
   }
 
   /** The member slot of the node that should check next. undefined: the last verification is current, or all nodes have tried. */
-  #nextInLine(written: NonNullable<VerificationFacts['written']>): number | undefined {
+  #nextInLine(written: NonNullable<BackupVerificationFacts['written']>): number | undefined {
     const { reading, doubtedVersion } = this.#facts;
     const needed = Math.max(written.version, doubtedVersion, this.#port.nowUnixMs() - CHECK_INTERVAL_MS);
     if (reading?.isSecondHost && reading.version > needed) return undefined;
-    const placeOf = ({ problem, name }: VerifierState) => (name === written.by ? 2 : Number(problem !== null));
+    const placeOf = ({ problem, name }: BackupVerifierState) => (name === written.by ? 2 : Number(problem !== null));
     const untried = this.#verifiers().filter(({ checkedVersion }) => checkedVersion < needed);
-    return untried.sort((a, b) => placeOf(a) - placeOf(b) || followersFirst(a, b))[0]?.memberSlot;
+    return untried.sort((a, b) => placeOf(a) - placeOf(b) || compareFollowersFirst(a, b))[0]?.memberSlot;
   }
 
-  async #check(written: NonNullable<VerificationFacts['written']>, checksMount: boolean): Promise<void> {
+  async #check(written: NonNullable<BackupVerificationFacts['written']>, checksMount: boolean): Promise<void> {
     const port = this.#port;
     const { memberSlot, name } = port.self;
     // Invalidate a removed member's last verification, which would otherwise outrank this node's for ever.
@@ -203,7 +203,7 @@ export class RecoveryVerifier {
     this.#undecidedUntilMs = isUndecided ? port.nowMs() + RETRY.firstMs : null;
     if (isUndecided) return;
     const isTrusted = result.kind === 'intact' && this.#trusts(result, verifiedBackup);
-    const problem = verificationProblemOf(result, { name, written, isTrusted, location: this.#location });
+    const problem = backupVerificationProblemOf(result, { name, written, isTrusted, location: this.#location });
     if (result.kind === 'intact' && (problem === null || problem.kind === 'ownDisk')) {
       const { chain } = result;
       this.#learn({ reading: { chain, by: name, isSecondHost: chain.lastWriter !== memberSlot, atUnixMs, version } });
@@ -227,7 +227,7 @@ export class RecoveryVerifier {
     return isJoined && chain.backup === verifiedBackup;
   }
 
-  #onProblem(problem: VerificationProblem): void {
+  #onProblem(problem: BackupVerificationProblem): void {
     const nowMs = this.#port.nowMs();
     if (problem.kind !== this.#failure?.problem.kind) {
       this.#checkedVersion = this.#nextVersion();
@@ -247,14 +247,14 @@ export class RecoveryVerifier {
     this.#learn({ backupWantedAfterUnixMs: afterUnixMs });
   }
 
-  #learn(news: Partial<VerificationFacts>): void {
+  #learn(news: Partial<BackupVerificationFacts>): void {
     const [own, other] = [this.#facts, { ...this.#facts, ...news }];
     const [written = null] = [own.written, other.written]
       .filter((one) => one !== null)
-      .sort((a, b) => comparePoints(b.point, a.point) || b.version - a.version);
+      .sort((a, b) => compareLogPoints(b.point, a.point) || b.version - a.version);
     this.#facts = {
       written,
-      reading: bestVerifiedRead([own, other]),
+      reading: bestVerifiedBackupRead([own, other]),
       ownDisk: other.ownDisk.version > own.ownDisk.version ? other.ownDisk : own.ownDisk,
       doubtedVersion: Math.max(own.doubtedVersion, other.doubtedVersion),
       requestedVersion: Math.max(own.requestedVersion, other.requestedVersion),

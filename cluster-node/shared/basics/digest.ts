@@ -18,7 +18,7 @@ function buildTables(): Int32Array {
   return tables;
 }
 
-export interface DigestPart {
+export interface Crc32Range {
   readonly start: number;
   readonly end: number;
   /** The CRC of the preceding bytes. */
@@ -40,7 +40,7 @@ export function crc32Of(value: Uint8Array): number {
 }
 
 /** CRC-32 of `bytes[start..end)`. */
-export function crc32OfRange(bytes: Uint8Array, { start, end, seed }: DigestPart): number {
+export function crc32OfRange(bytes: Uint8Array, { start, end, seed }: Crc32Range): number {
   const tables = TABLES;
   let crc = ~seed;
   let at = start;

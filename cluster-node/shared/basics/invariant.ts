@@ -25,8 +25,8 @@ let handler: Handler = (error) => {
   throw error;
 };
 
-/** Reports a broken invariant. Throws InvariantError unless `handleViolations` was called. */
-export function reportViolation(invariant: string, facts: Facts = {}): void {
+/** Reports a broken invariant. Throws InvariantError unless `setInvariantHandler` was called. */
+export function reportInvariantViolation(invariant: string, facts: Facts = {}): void {
   handler(new InvariantError(invariant, facts));
 }
 
@@ -34,7 +34,7 @@ export function reportViolation(invariant: string, facts: Facts = {}): void {
  * Replaces the handler and returns the previous one. A node's handler ends the process at once, so no `catch` can hide a
  * violation. Only the simulator's handler returns, to show that its own checkers find a planted bug without help.
  */
-export function handleViolations(next: Handler): Handler {
+export function setInvariantHandler(next: Handler): Handler {
   const previous = handler;
   handler = next;
   return previous;

@@ -7,7 +7,7 @@
  * delete allocate only when it grows or shrinks.
  */
 const FREE = -1;
-const LEAST_ROOM = 16;
+const MIN_ROOM = 16;
 /** Tables of at most this size never shrink. Otherwise keys that come in batches would make the table grow again each time. */
 const KEPT_ROOM = 1024;
 /** A prime near 2^32 divided by the golden ratio: spreads numbers that follow one another (Knuth, TAOCP 3, 6.4). */
@@ -16,8 +16,8 @@ const SPREAD = 0x9e3779b1;
 export class NumberMap<Value> {
   #size = 0;
   /** Each key has the same index as its value. */
-  #keys = freeKeys(LEAST_ROOM);
-  #values: (Value | undefined)[] = freeValues(LEAST_ROOM);
+  #keys = freeKeys(MIN_ROOM);
+  #values: (Value | undefined)[] = freeValues(MIN_ROOM);
 
   get size(): number {
     return this.#size;
@@ -58,8 +58,8 @@ export class NumberMap<Value> {
 
   clear(): void {
     this.#size = 0;
-    this.#keys = freeKeys(LEAST_ROOM);
-    this.#values = freeValues(LEAST_ROOM);
+    this.#keys = freeKeys(MIN_ROOM);
+    this.#values = freeValues(MIN_ROOM);
   }
 
   /** A sorted copy, so the map may change during iteration. */

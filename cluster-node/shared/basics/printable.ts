@@ -6,7 +6,7 @@ const NAMES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t'
 
 const hex = (character: string, digits: number) => character.charCodeAt(0).toString(16).padStart(digits, '0');
 
-export function printable(text: string): string {
+export function escapeUnprintable(text: string): string {
   return text.replace(CONTROLS, (one) => NAMES[one] ?? (one < '\x80' ? `\\x${hex(one, 2)}` : `\\u${hex(one, 4)}`));
 }
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { ProgressTimeout, type ProgressSigns } from './progress-timeout.ts';
+import { ProgressTimeout, type ProgressChecks } from './progress-timeout.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => {
@@ -9,7 +9,7 @@ afterEach(() => {
 
 /** How long a patience of 4 s lasts. */
 async function lasts(
-  signs: ProgressSigns = {},
+  signs: ProgressChecks = {},
   meanwhile: (patience: ProgressTimeout) => unknown = () => {},
 ): Promise<number | null> {
   const beganAtMs = Date.now();

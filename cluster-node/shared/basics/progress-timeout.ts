@@ -8,7 +8,7 @@ const MAX_STEP_MS = 1000;
 /** A sign of life is not progress, so it extends the timeout by at most this factor. */
 const STRETCH = 20;
 
-export interface ProgressSigns {
+export interface ProgressChecks {
   /** True while the other side is known to be alive and slow, but cannot report its progress. */
   readonly isSlow?: (() => boolean) | undefined;
   /** Called after each quarter of the limit without progress. A higher result is a sign of life. null: unknown. */
@@ -18,7 +18,7 @@ export interface ProgressSigns {
 export class ProgressTimeout {
   readonly #limitMs: number;
   readonly #onEnd: () => void;
-  readonly #signs: ProgressSigns;
+  readonly #signs: ProgressChecks;
   /** Counted time without progress, at the start of the present step. */
   #silentMs = 0;
   #step = { beganAtMs: 0, lengthMs: 0, followsStandstill: false };
@@ -30,7 +30,7 @@ export class ProgressTimeout {
   #gains = 0;
 
   /** Calls `onEnd` once, after `limitMs` without progress. */
-  constructor(limitMs: number, onEnd: () => void, signs: ProgressSigns = {}) {
+  constructor(limitMs: number, onEnd: () => void, signs: ProgressChecks = {}) {
     this.#limitMs = limitMs;
     this.#onEnd = onEnd;
     this.#signs = signs;

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { allocateValue } from './value-memory.ts';
+import { allocateLogValue } from './value-memory.ts';
 
 test('values have memory of their own within pieces that they share', () => {
-  const values = Array.from({ length: 1000 }, (_, number) => allocateValue(number % 300).fill(number));
+  const values = Array.from({ length: 1000 }, (_, number) => allocateLogValue(number % 300).fill(number));
   for (const [number, value] of values.entries())
     expect(Buffer.compare(value, Buffer.alloc(number % 300, number)), `value ${number}`).toBe(0);
   // 150 KB of values.
   expect(new Set(values.map(({ buffer }) => buffer)).size).toBeLessThanOrEqual(4);
-  const large = allocateValue(20_000);
+  const large = allocateLogValue(20_000);
   expect(large.buffer.byteLength).toBe(20_000);
 });

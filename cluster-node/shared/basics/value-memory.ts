@@ -12,7 +12,7 @@ let chunk = new Uint8Array(0);
 let usedBytes = 0;
 
 /** Uninitialized memory, to be filled by the caller. */
-export function allocateValue(bytes: number): Uint8Array {
+export function allocateLogValue(bytes: number): Uint8Array {
   if (bytes > MAX_SHARED_BYTES) return allocate(bytes);
   if (usedBytes + bytes > chunk.length) {
     chunk = allocate(CHUNK_BYTES);

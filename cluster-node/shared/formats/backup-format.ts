@@ -14,7 +14,7 @@ export const BACKUP_END_MAGIC = 'SYNODEND';
 export const MANIFEST_LENGTH_BYTES = 4;
 
 /** The manifest, followed by its length. */
-export function manifestBytes(manifest: object): Uint8Array {
+export function encodeBackupManifest(manifest: object): Uint8Array {
   const text = new TextEncoder().encode(JSON.stringify(manifest));
   const bytes = new Uint8Array(text.length + MANIFEST_LENGTH_BYTES);
   bytes.set(text);

@@ -11,17 +11,17 @@
  */
 export const BOLT_MAGIC = 0xed0cdaed;
 export const BOLT_VERSION = 2;
-export const PAGE_HEADER_BYTES = 16;
+export const BOLT_PAGE_HEADER_BYTES = 16;
 export const BOLT_ELEMENT_BYTES = 16;
 export const BOLT_BUCKET_BYTES = 16;
 /** Flag of a leaf element whose value is a bucket. */
 export const BOLT_BUCKET_FLAG = 1;
 
-export const pageKind = { branch: 1, leaf: 2, meta: 4, freeList: 16 } as const;
+export const boltPageKinds = { branch: 1, leaf: 2, meta: 4, freeList: 16 } as const;
 /** Offsets in any page. */
-export const pageOffsets = { kind: 8, count: 10, overflow: 12 } as const;
+export const boltPageOffsets = { kind: 8, count: 10, overflow: 12 } as const;
 /** Offsets in a meta page. */
-export const metaOffsets = {
+export const boltMetaOffsets = {
   magic: 16,
   version: 20,
   pageBytes: 24,
@@ -38,13 +38,13 @@ export interface BoltEntry {
   readonly value: Uint8Array;
 }
 
-export function metaChecksum(page: Uint8Array): bigint {
+export function boltMetaChecksum(page: Uint8Array): bigint {
   let hash = 0xcbf29ce484222325n;
-  for (const byte of page.subarray(metaOffsets.magic, metaOffsets.checksum))
+  for (const byte of page.subarray(boltMetaOffsets.magic, boltMetaOffsets.checksum))
     hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n);
   return hash;
 }
 
 export function hasBoltHeader(bytes: Buffer): boolean {
-  return bytes.length >= metaOffsets.end && bytes.readUInt32LE(metaOffsets.magic) === BOLT_MAGIC;
+  return bytes.length >= boltMetaOffsets.end && bytes.readUInt32LE(boltMetaOffsets.magic) === BOLT_MAGIC;
 }

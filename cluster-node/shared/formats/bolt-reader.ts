@@ -4,11 +4,11 @@ import {
   BOLT_BUCKET_BYTES,
   hasBoltHeader,
   BOLT_ELEMENT_BYTES,
-  metaOffsets,
-  metaChecksum,
-  PAGE_HEADER_BYTES,
-  pageOffsets,
-  pageKind,
+  boltMetaOffsets,
+  boltMetaChecksum,
+  BOLT_PAGE_HEADER_BYTES,
+  boltPageOffsets,
+  boltPageKinds,
 } from './bolt-format.ts';
 
 export interface ReadableFile {
@@ -16,7 +16,7 @@ export interface ReadableFile {
   readonly read: (position: number, length: number) => Buffer;
 }
 
-export interface FoundEntry {
+export interface LocatedBoltEntry {
   readonly key: Buffer;
   readonly value: Buffer;
   /** Position of the value in the file. */
@@ -31,17 +31,17 @@ interface Page {
 export class BoltReader {
   readonly #file: ReadableFile;
   readonly #pageBytes: number;
-  readonly #buckets = new Map<string, FoundEntry>();
+  readonly #buckets = new Map<string, LocatedBoltEntry>();
 
   constructor(file: ReadableFile) {
     this.#file = file;
-    this.#pageBytes = this.#read(0, metaOffsets.end).readUInt32LE(metaOffsets.pageBytes);
+    this.#pageBytes = this.#read(0, boltMetaOffsets.end).readUInt32LE(boltMetaOffsets.pageBytes);
     const [meta] = [0, this.#pageBytes]
-      .map((position) => this.#read(position, metaOffsets.end))
+      .map((position) => this.#read(position, boltMetaOffsets.end))
       .filter(isSoundMeta)
-      .toSorted((a, b) => u64(b, metaOffsets.transaction) - u64(a, metaOffsets.transaction));
+      .toSorted((a, b) => u64(b, boltMetaOffsets.transaction) - u64(a, boltMetaOffsets.transaction));
     if (meta === undefined) throw new Error('both meta pages are damaged, or of an unknown version of bbolt');
-    for (const entry of this.#walk(this.#page(u64(meta, metaOffsets.root))))
+    for (const entry of this.#walk(this.#page(u64(meta, boltMetaOffsets.root))))
       this.#buckets.set(entry.key.toString(), entry);
   }
 
@@ -50,7 +50,7 @@ export class BoltReader {
   }
 
   /** Entries come in ascending order of keys. A missing bucket has no entries. */
-  entries(bucket: string): Iterable<FoundEntry> {
+  entries(bucket: string): Iterable<LocatedBoltEntry> {
     const found = this.#buckets.get(bucket);
     if (found === undefined) return [];
     const root = u64(found.value, 0);
@@ -64,15 +64,15 @@ export class BoltReader {
     return null;
   }
 
-  *#walk(page: Page, seen = new Set<number>()): Generator<FoundEntry, void, void> {
+  *#walk(page: Page, seen = new Set<number>()): Generator<LocatedBoltEntry, void, void> {
     const { bytes, position } = page;
-    const kind = bytes.readUInt16LE(pageOffsets.kind);
-    if (seen.has(position) || (kind !== pageKind.leaf && kind !== pageKind.branch)) throw damaged(position);
+    const kind = bytes.readUInt16LE(boltPageOffsets.kind);
+    if (seen.has(position) || (kind !== boltPageKinds.leaf && kind !== boltPageKinds.branch)) throw damaged(position);
     seen.add(position);
-    const end = PAGE_HEADER_BYTES + bytes.readUInt16LE(pageOffsets.count) * BOLT_ELEMENT_BYTES;
+    const end = BOLT_PAGE_HEADER_BYTES + bytes.readUInt16LE(boltPageOffsets.count) * BOLT_ELEMENT_BYTES;
     if (end > bytes.length) throw damaged(position);
-    for (let at = PAGE_HEADER_BYTES; at < end; at += BOLT_ELEMENT_BYTES) {
-      if (kind === pageKind.leaf) yield entryAt(page, at);
+    for (let at = BOLT_PAGE_HEADER_BYTES; at < end; at += BOLT_ELEMENT_BYTES) {
+      if (kind === boltPageKinds.leaf) yield entryAt(page, at);
       else yield* this.#walk(this.#page(u64(bytes, at + 8)), seen);
     }
   }
@@ -81,7 +81,7 @@ export class BoltReader {
     const position = id * this.#pageBytes;
     const first = this.#read(position, this.#pageBytes);
     if (u64(first, 0) !== id) throw damaged(position);
-    const overflow = first.readUInt32LE(pageOffsets.overflow);
+    const overflow = first.readUInt32LE(boltPageOffsets.overflow);
     return { position, bytes: overflow === 0 ? first : this.#read(position, (1 + overflow) * this.#pageBytes) };
   }
 
@@ -92,7 +92,7 @@ export class BoltReader {
   }
 }
 
-function entryAt({ bytes, position }: Page, at: number): FoundEntry {
+function entryAt({ bytes, position }: Page, at: number): LocatedBoltEntry {
   const keyAt = at + bytes.readUInt32LE(at + 4);
   const valueAt = keyAt + bytes.readUInt32LE(at + 8);
   const end = valueAt + bytes.readUInt32LE(at + 12);
@@ -101,8 +101,8 @@ function entryAt({ bytes, position }: Page, at: number): FoundEntry {
 }
 
 function isSoundMeta(page: Buffer): boolean {
-  const isKnown = hasBoltHeader(page) && page.readUInt32LE(metaOffsets.version) === BOLT_VERSION;
-  return isKnown && page.readBigUInt64LE(metaOffsets.checksum) === metaChecksum(page);
+  const isKnown = hasBoltHeader(page) && page.readUInt32LE(boltMetaOffsets.version) === BOLT_VERSION;
+  return isKnown && page.readBigUInt64LE(boltMetaOffsets.checksum) === boltMetaChecksum(page);
 }
 
 function u64(bytes: Buffer, at: number): number {

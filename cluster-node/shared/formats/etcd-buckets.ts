@@ -17,25 +17,25 @@ import type { BoltEntry } from './bolt-format.ts';
 import type { BoltReader } from './bolt-reader.ts';
 
 /** A cluster that is restored from etcd's database begins with this slot. */
-export const IMPORTED_SLOT = 1;
+export const ETCD_IMPORT_SLOT = 1;
 
-export const REVISION_BYTES = 17;
+export const ETCD_REVISION_KEY_BYTES = 17;
 const COMPACTION_KEYS = ['finishedCompactRev', 'scheduledCompactRev'];
 /** A larger pair does not fit into a record of a node's snapshot. etcd's default limit is 1.5 MiB. */
 const MAX_PAIR_BYTES = 11_000_000;
 /** Leaves room below 2^53 for raising the revision. */
 const MAX_REVISION = 2 ** 52;
 
-export interface StoredLease {
+export interface EtcdStoredLease {
   readonly id: bigint;
   readonly ttl: number;
 }
 
 /** Everything but the keys. */
-export interface DatabaseState {
+export interface EtcdDatabaseMetadata {
   /** -1: nothing was compacted. */
   readonly compactedUpTo: number;
-  readonly leases: readonly StoredLease[];
+  readonly leases: readonly EtcdStoredLease[];
   readonly auth: {
     readonly isEnabled: boolean;
     readonly revision: number;
@@ -44,7 +44,7 @@ export interface DatabaseState {
   };
 }
 
-export interface StoredChange {
+export interface EtcdStoredChange {
   readonly revision: number;
   /** A deletion has only its key. The entry with which etcd's restore raises the revision does not even have a key. */
   readonly pair: KeyValue;
@@ -53,13 +53,13 @@ export interface StoredChange {
   readonly bytes: number;
 }
 
-export function revisionKey(revision: number, change = 0, isDeletion = false): Buffer {
-  const key = Buffer.allocUnsafe(REVISION_BYTES + Number(isDeletion));
-  writeRevisionKey({ revision, change, isDeletion }, key, 0);
+export function etcdRevisionKey(revision: number, change = 0, isDeletion = false): Buffer {
+  const key = Buffer.allocUnsafe(ETCD_REVISION_KEY_BYTES + Number(isDeletion));
+  writeEtcdRevisionKey({ revision, change, isDeletion }, key, 0);
   return key;
 }
 
-export function writeRevisionKey(
+export function writeEtcdRevisionKey(
   { revision, change, isDeletion }: { revision: number; change: number; isDeletion: boolean },
   to: Buffer,
   at: number,
@@ -69,11 +69,11 @@ export function writeRevisionKey(
   to[at + 8] = '_'.charCodeAt(0);
   to.writeUInt32BE(0, at + 9);
   to.writeUInt32BE(change, at + 13);
-  if (isDeletion) to[at + REVISION_BYTES] = 't'.charCodeAt(0);
+  if (isDeletion) to[at + ETCD_REVISION_KEY_BYTES] = 't'.charCodeAt(0);
 }
 
 /** Yields the changes, oldest first. Throws an error that names anything that a node cannot import. */
-export function* readChanges(bolt: BoltReader): Generator<StoredChange, void, void> {
+export function* readEtcdChanges(bolt: BoltReader): Generator<EtcdStoredChange, void, void> {
   if (!bolt.has('key')) throw new Error('it has no bucket "key", so it was not written by etcd');
   for (const { key, value, valueAt } of bolt.entries('key')) {
     const revision = revisionIn(key);
@@ -85,7 +85,7 @@ export function* readChanges(bolt: BoltReader): Generator<StoredChange, void, vo
   }
 }
 
-export function readState(bolt: BoltReader): DatabaseState {
+export function readEtcdMetadata(bolt: BoltReader): EtcdDatabaseMetadata {
   // etcd finishes a scheduled compaction when it starts.
   const compactions = COMPACTION_KEYS.map((name) => bolt.get('meta', name)).filter((key) => key !== null);
   return {
@@ -101,7 +101,11 @@ export function readState(bolt: BoltReader): DatabaseState {
 }
 
 /** All buckets but "key", each by key ascending. etcd's restore expects the empty ones, too. */
-export function stateBuckets({ compactedUpTo, leases, auth }: DatabaseState): Record<string, Iterable<BoltEntry>> {
+export function etcdMetadataBuckets({
+  compactedUpTo,
+  leases,
+  auth,
+}: EtcdDatabaseMetadata): Record<string, Iterable<BoltEntry>> {
   const named = (name: string, value: Uint8Array) => ({ key: Buffer.from(name), value });
   const sorted = (entries: BoltEntry[]) => entries.sort((a, b) => Buffer.compare(a.key, b.key));
   return {
@@ -116,12 +120,12 @@ export function stateBuckets({ compactedUpTo, leases, auth }: DatabaseState): Re
     lease: { [Symbol.iterator]: () => leaseEntries(leases) },
     members: [],
     members_removed: [],
-    meta: compactedUpTo < 0 ? [] : COMPACTION_KEYS.map((name) => named(name, revisionKey(compactedUpTo))),
+    meta: compactedUpTo < 0 ? [] : COMPACTION_KEYS.map((name) => named(name, etcdRevisionKey(compactedUpTo))),
   };
 }
 
 /** Encodes leases lazily: there may be so many that the node would stall. Keys ascend as unsigned numbers. */
-function* leaseEntries(leases: readonly StoredLease[]): Generator<BoltEntry, void, void> {
+function* leaseEntries(leases: readonly EtcdStoredLease[]): Generator<BoltEntry, void, void> {
   const byId = leases.toSorted((a, b) => (a.id < b.id ? -1 : 1));
   for (const isNegative of [false, true])
     for (const lease of byId) if (isNegative === lease.id < 0n) yield { key: i64(lease.id), value: encodeLease(lease) };
@@ -139,11 +143,11 @@ function i64(value: bigint): Buffer {
   return bytes;
 }
 
-function encodeLease({ id, ttl }: StoredLease): Uint8Array {
+function encodeLease({ id, ttl }: EtcdStoredLease): Uint8Array {
   return new BinaryWriter().tag(1, WireType.Varint).int64(id).tag(2, WireType.Varint).int64(ttl).finish();
 }
 
-function decodeLease(bytes: Uint8Array): StoredLease {
+function decodeLease(bytes: Uint8Array): EtcdStoredLease {
   const reader = new BinaryReader(bytes);
   const lease = { id: 0n, ttl: 0 };
   while (reader.pos < reader.len) {

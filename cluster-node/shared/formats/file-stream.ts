@@ -14,11 +14,11 @@ const decoder = new TextDecoder();
 export const FILE_END_MARKER = new TextEncoder().encode('0\n');
 
 /** Goes before a part that is not empty. */
-export function partHeader(length: number): Uint8Array {
+export function fileStreamPartHeader(length: number): Uint8Array {
   return new TextEncoder().encode(`${length}\n`);
 }
 
-export class FileStreamReader {
+export class MultiFileStreamReader {
   readonly #queue = new ByteQueue();
   /** Bytes remaining in the current part. */
   #left = 0;

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { journalRecord } from './journalctl.ts';
+import { parseJournalRecord } from './journalctl.ts';
 
 const place = { __CURSOR: 's=1;i=2', __REALTIME_TIMESTAMP: '1800000000123456' };
-const read = (fields: object) => journalRecord(JSON.stringify({ ...place, PRIORITY: '4', ...fields }));
+const read = (fields: object) => parseJournalRecord(JSON.stringify({ ...place, PRIORITY: '4', ...fields }));
 
 it('reads a record', () => {
   expect(read({ MESSAGE: 'it is hot', SYSLOG_IDENTIFIER: 'kernel' })).toEqual({
@@ -32,7 +32,7 @@ it('reads fields that are no text, were given twice, or are too long', () => {
 it('shows a record as it came where it is not as expected', () => {
   const record = { ...place, PRIORITY: 'hot', MESSAGE: 'it is' };
   const text = JSON.stringify(record);
-  expect(journalRecord(text)).toEqual({
+  expect(parseJournalRecord(text)).toEqual({
     position: 's=1;i=2',
     atUnixMs: null,
     level: null,

@@ -1,6 +1,6 @@
 /** Builds the arguments of journalctl(1) for a page of the host's journal, and parses its lines. Pure. */
 import * as z from 'zod';
-import type { LogEntry, LogPageRequest } from '../contract/calls/log-page.ts';
+import type { ProcessLogEntry, LogPageRequest } from '../contract/calls/log-page.ts';
 
 /**
  * Arguments that make journalctl write the page and continue beyond it, newest first if `take` is `before`. The reader
@@ -37,7 +37,7 @@ const recordSchema = z.looseObject({
   MESSAGE: fieldSchema.optional(),
 });
 
-export interface JournalRecord extends LogEntry {
+export interface JournalRecord extends ProcessLogEntry {
   /** The program that wrote the entry; null: unknown. */
   readonly identifier: string | null;
 }
@@ -46,7 +46,7 @@ export interface JournalRecord extends LogEntry {
 const levels = [60, 60, 60, 50, 40, 30, 30, 20];
 
 /** Parses one JSON object of journalctl's output; an unexpected one is shown as it came. Throws if it has no cursor. */
-export function journalRecord(text: string): JournalRecord {
+export function parseJournalRecord(text: string): JournalRecord {
   const json: unknown = JSON.parse(text);
   const { __CURSOR: position } = placeSchema.parse(json);
   const { data: record } = recordSchema.safeParse(json);

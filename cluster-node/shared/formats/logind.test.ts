@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isInSession, killsAtLogout } from './logind.ts';
+import { isInLogindSession, logindKillsAtLogout } from './logind.ts';
 
 test.for<[string, string, boolean | null]>([
   ['b false\nas 0\nas 0\n', 'ops', false],
@@ -13,10 +13,12 @@ test.for<[string, string, boolean | null]>([
   ['b true\nas 0\nas 1 "CORP\\\\ops"\n', 'CORP\\ops', false],
   ['b true\n', 'ops', null],
   ['', 'ops', null],
-])('%j for %s: %s', ([answer, user, kills]) => expect(killsAtLogout(answer, user)).toBe(kills));
+])('%j for %s: %s', ([answer, user, kills]) => expect(logindKillsAtLogout(answer, user)).toBe(kills));
 
 test('only a session is ended', () => {
-  expect(isInSession('1:name=systemd:/user.slice/user-1000.slice/session-c4.scope\n0::/\n')).toBe(true);
-  expect(isInSession('0::/user.slice/user-1000.slice/user@1000.service/app.slice/synod-n-1.service\n')).toBe(false);
-  expect(isInSession('0::/system.slice/ssh.service\n')).toBe(false);
+  expect(isInLogindSession('1:name=systemd:/user.slice/user-1000.slice/session-c4.scope\n0::/\n')).toBe(true);
+  expect(isInLogindSession('0::/user.slice/user-1000.slice/user@1000.service/app.slice/synod-n-1.service\n')).toBe(
+    false,
+  );
+  expect(isInLogindSession('0::/system.slice/ssh.service\n')).toBe(false);
 });

@@ -12,7 +12,7 @@ export const logindQueryArguments = [
 ] as const;
 
 /** `answer`: what busctl has printed. null: that is no answer to `logindQueryArguments`. */
-export function killsAtLogout(answer: string, user: string): boolean | null {
+export function logindKillsAtLogout(answer: string, user: string): boolean | null {
   const [all = '', ...lists] = answer.trim().split('\n');
   const isOn = /^b (true|false)$/.exec(all)?.[1];
   const [only, excluded] = lists.map((line) =>
@@ -24,6 +24,6 @@ export function killsAtLogout(answer: string, user: string): boolean | null {
 }
 
 /** `cgroups`: the text of /proc/PID/cgroup. logind ends only processes in the scope of a session. */
-export function isInSession(cgroups: string): boolean {
+export function isInLogindSession(cgroups: string): boolean {
   return /\/session-[^/\n]+\.scope$/m.test(cgroups);
 }

@@ -17,7 +17,7 @@ export interface ProbeSocket {
 }
 
 /** For the context of a probe's TLS. The default adds a post-quantum key exchange, which costs half as much again. */
-export const PROBE_CURVE = 'X25519';
+export const PROBE_TLS_CURVE = 'X25519';
 
 const [DATA, HEADERS, RESET, SETTINGS] = [0, 1, 3, 4];
 const [END_STREAM, END_HEADERS] = [1, 4];

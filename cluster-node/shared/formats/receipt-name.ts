@@ -20,13 +20,13 @@ const NAME = /^(.+)-receipts(\/.+?)(?:\.l(\d*)-(\d+))?\.m(\d+)\.k(\w+)\.b(\d+)\.
 /** Turns the path of the segments' folder, or a path in it, into its counterpart among the receipts. */
 export const toReceiptPath = (path: string) => path.replace(/\/|$/, '-receipts$&');
 
-export function receiptName({ name, sentBy, keyId, bytes, crc, link }: SegmentReceipt): string {
+export function segmentReceiptName({ name, sentBy, keyId, bytes, crc, link }: SegmentReceipt): string {
   const checksums = link === undefined ? '' : `.l${link.before ?? ''}-${link.after}`;
   return `${toReceiptPath(name)}${checksums}.m${sentBy}.k${keyId}.b${bytes}.c${crc}`;
 }
 
 /** null: the path is not that of a receipt. */
-export function readReceiptName(path: string): SegmentReceipt | null {
+export function parseSegmentReceiptName(path: string): SegmentReceipt | null {
   const [, folder, file, before, after, sentBy, keyId, bytes, crc] = NAME.exec(path) ?? [];
   if (keyId === undefined) return null;
   const link = after === undefined ? undefined : { before: before ? Number(before) : undefined, after: Number(after) };

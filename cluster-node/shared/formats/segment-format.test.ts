@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { crc32Of } from '../basics/digest.ts';
-import { type ArchivedSegment, segmentName, readSegmentName } from '../contract/services/segments.ts';
-import { FILE_END_MARKER, FileStreamReader, partHeader } from './file-stream.ts';
+import { type ArchivedSegment, archivedSegmentName, parseArchivedSegmentName } from '../contract/services/segments.ts';
+import { FILE_END_MARKER, MultiFileStreamReader, fileStreamPartHeader } from './file-stream.ts';
 import { type PieceError, ArchivedSegmentReader, ArchivedSegmentWriter } from './segment-format.ts';
 
 const segment = {
@@ -69,23 +69,23 @@ it('refuses a piece that is not what its name says', () => {
 it('reads the names that it gives, and no others', () => {
   for (const one of [segment, { ...segment, generationId: 'c-test0001', lastSlot: 4 }])
     for (const isEncrypted of [true, false]) {
-      const name = segmentName(one, { isEncrypted });
-      expect(readSegmentName(name)).toEqual({ ...one, name, isEncrypted });
+      const name = archivedSegmentName(one, { isEncrypted });
+      expect(parseArchivedSegmentName(name)).toEqual({ ...one, name, isEncrypted });
       for (const odd of [`${name}.0123abcd.part`, `../${name}`, name.replace('.s5-', '.s50-')])
-        expect(readSegmentName(odd)).toBeNull();
+        expect(parseArchivedSegmentName(odd)).toBeNull();
     }
 });
 
 it.each([1, 5, 1000])('finds the files of a stream, in chunks of %i bytes', (every) => {
   const stream = Buffer.concat([
-    partHeader(whole.length),
+    fileStreamPartHeader(whole.length),
     whole,
-    partHeader(2),
+    fileStreamPartHeader(2),
     FILE_END_MARKER,
     FILE_END_MARKER,
     FILE_END_MARKER,
   ]);
-  const reader = new FileStreamReader();
+  const reader = new MultiFileStreamReader();
   const found = split(stream, every).flatMap((chunk) => reader.add(chunk));
   expect(found.flatMap((part) => (part === null ? [null] : [...part]))).toEqual([
     ...whole,

@@ -22,8 +22,8 @@ const MAX_HEAD_BYTES = 4096;
 const MAX_ENTRY_BYTES = 16 * 2 ** 20;
 
 /** `checksum`: the machine's running checksum after `lastSlot`. */
-export const segmentHeaderSchema = archivedSegmentSchema.extend({ checksum: z.number() });
-export type SegmentHeader = z.infer<typeof segmentHeaderSchema>;
+export const archivedSegmentHeaderSchema = archivedSegmentSchema.extend({ checksum: z.number() });
+export type ArchivedSegmentHeader = z.infer<typeof archivedSegmentHeaderSchema>;
 
 const flaws = {
   cut: 'it is truncated',
@@ -60,8 +60,8 @@ export class ArchivedSegmentWriter {
   readonly #headDigest: number;
   #memory = new Uint8Array(0);
 
-  constructor(head: SegmentHeader) {
-    const text = new TextEncoder().encode(JSON.stringify(segmentHeaderSchema.parse(head)));
+  constructor(head: ArchivedSegmentHeader) {
+    const text = new TextEncoder().encode(JSON.stringify(archivedSegmentHeaderSchema.parse(head)));
     this.#headDigest = crc32Of(text);
     this.start = new Uint8Array(MAGIC.length + RECORD_HEADER_BYTES + text.length);
     const view = new DataView(this.start.buffer, MAGIC.length);
@@ -91,7 +91,7 @@ export class ArchivedSegmentWriter {
 export class ArchivedSegmentReader {
   readonly #expected: ArchivedSegment;
   readonly #queue = new ByteQueue();
-  #head: SegmentHeader | null = null;
+  #head: ArchivedSegmentHeader | null = null;
   #headDigest = 0;
   #nextSlot: number;
 
@@ -102,7 +102,7 @@ export class ArchivedSegmentReader {
   }
 
   /** null: the header has not arrived yet. */
-  get head(): SegmentHeader | null {
+  get head(): ArchivedSegmentHeader | null {
     return this.#head;
   }
 
@@ -127,7 +127,7 @@ export class ArchivedSegmentReader {
   }
 
   /** Call this after the last bytes. */
-  end(): SegmentHeader {
+  end(): ArchivedSegmentHeader {
     if (this.#head === null || this.#nextSlot <= this.#expected.lastSlot) throw new PieceError('cut');
     return this.#head;
   }
@@ -151,9 +151,9 @@ export class ArchivedSegmentReader {
   }
 }
 
-function headIn(text: Uint8Array): SegmentHeader {
+function headIn(text: Uint8Array): ArchivedSegmentHeader {
   try {
-    return segmentHeaderSchema.parse(JSON.parse(new TextDecoder().decode(text)));
+    return archivedSegmentHeaderSchema.parse(JSON.parse(new TextDecoder().decode(text)));
   } catch {
     throw new PieceError('damaged');
   }

@@ -1,6 +1,6 @@
 import { Encrypter, generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, it } from 'vitest';
-import { segmentName } from '../contract/services/segments.ts';
+import { archivedSegmentName } from '../contract/services/segments.ts';
 import { ArchivedSegmentWriter } from './segment-format.ts';
 import { parseSegmentListing } from './segment-listing.ts';
 
@@ -13,7 +13,7 @@ it.each([false, true])(
     const plain = Buffer.concat([writer.start, writer.add([{ slot: 1, value: Buffer.of(), digest: 0 }])]);
     const { length } = isEncrypted ? await encrypter.encrypt(plain) : plain;
     const lines = ['', ` ${length}`, ` ${length - 1}`, ' 0', ` ${length} unreadable`].map(
-      (rest) => segmentName(head, { isEncrypted }) + rest,
+      (rest) => archivedSegmentName(head, { isEncrypted }) + rest,
     );
     expect(parseSegmentListing(lines.join('\n')).map(({ flaw }) => flaw)).toEqual([
       undefined,

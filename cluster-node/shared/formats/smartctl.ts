@@ -79,7 +79,7 @@ type Answer = z.infer<typeof answerSchema>;
 const MAX_ATTRIBUTES = 64;
 
 /** Never throws: output that cannot be parsed yields an unknown drive, with the reason. */
-export function parseDrive(json: string, at: DriveAddress): Drive {
+export function parseSmartctlDrive(json: string, at: DriveAddress): Drive {
   const answer = parse(answerSchema, json, inOneSpelling);
   if (!answer) return unknownDrive(at, 'the output of smartctl could not be parsed');
   const attributes = [...ofAtaStatistics(answer), ...ofAta(answer), ...ofNvme(answer), ...ofScsi(answer)].slice(
@@ -126,7 +126,7 @@ export function isRaidVolume({ model }: Pick<Drive, 'model'>): boolean {
 const VOLUME_MODELS = /virtual|iscsi|^lio-org|elastic block stor|persistentdisk|nvme_card-pd|msft nvme accelerator/i;
 
 /** Whether attaching and detaching the device is routine. A SCSI volume passes SMART without measuring anything. */
-export function isDetachable({
+export function isDetachableDrive({
   isExternal,
   model,
   protocol,

@@ -23,26 +23,26 @@
 import type { Ballot } from '../contract/cluster/ballot.ts';
 import { BARRIER_ORIGIN, generationKeyOf } from '../contract/cluster/barrier.ts';
 
-export const SNAPSHOT_FORMAT = 1;
+export const BASE_SNAPSHOT_FORMAT = 1;
 /** Written only by a state machine that has executed an `admin` operation. */
 export const ADMIN_SNAPSHOT_FORMAT = 2;
 /** Written only by a state machine that has executed a stamped command. It need not have `admin` records. */
 export const STAMPED_SNAPSHOT_FORMAT = 3;
-export const RECORD_HEADER_BYTES = 5;
+export const SNAPSHOT_RECORD_HEADER_BYTES = 5;
 export const SNAPSHOT_HEADER_BYTES = 64;
 export const SESSION_RECORD_BYTES = 18;
 export const LEASE_RECORD_BYTES = 24;
-export const PAIR_RECORD_BYTES = 32;
+export const KEY_VALUE_RECORD_BYTES = 32;
 export const DELETION_RECORD_BYTES = 8;
-export const STAMP_BYTES = 18;
+export const REVISION_STAMP_BYTES = 18;
 export const CLOCK_RECORD_BYTES = 8;
-export const END_RECORD_BYTES = 20;
+export const SNAPSHOT_END_RECORD_BYTES = 20;
 export const MAX_STAMPS_PER_RECORD = 4096;
 export const MAX_SEQUENCES_PER_RECORD = 4096;
 /** Above the longest value that a request can carry. Earlier releases read 4 MiB, and take no such request. */
-export const MAX_RECORD_BYTES = 12 * 1024 * 1024;
+export const MAX_SNAPSHOT_RECORD_BYTES = 12 * 1024 * 1024;
 
-export const recordKind = {
+export const snapshotRecordKinds = {
   header: 1,
   session: 2,
   sequences: 3,
@@ -67,11 +67,11 @@ export function barrierInSnapshot(start: Uint8Array, generationId: string): Ball
   const view = new DataView(start.buffer, start.byteOffset, start.length);
   const numberAt = (at: number) => Number(view.getBigUint64(at, true));
   for (
-    let at = RECORD_HEADER_BYTES + SNAPSHOT_HEADER_BYTES;
-    at + RECORD_HEADER_BYTES + SESSION_RECORD_BYTES <= start.length;
+    let at = SNAPSHOT_RECORD_HEADER_BYTES + SNAPSHOT_HEADER_BYTES;
+    at + SNAPSHOT_RECORD_HEADER_BYTES + SESSION_RECORD_BYTES <= start.length;
   ) {
-    const payload = at + RECORD_HEADER_BYTES;
-    if (start[at] !== recordKind.session || view.getUint16(payload, true) !== BARRIER_ORIGIN) break;
+    const payload = at + SNAPSHOT_RECORD_HEADER_BYTES;
+    if (start[at] !== snapshotRecordKinds.session || view.getUint16(payload, true) !== BARRIER_ORIGIN) break;
     if (numberAt(payload + 2) === generationKeyOf(generationId)) return numberAt(payload + 10);
     at = payload + SESSION_RECORD_BYTES;
   }

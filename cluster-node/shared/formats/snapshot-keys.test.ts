@@ -4,7 +4,7 @@ import * as pb from '../contract/etcd/rpc.ts';
 import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { snapshotSource } from '../../server/clients/snapshot-source.ts';
-import { SnapshotKeys } from './snapshot-keys.ts';
+import { SnapshotKeyReader } from './snapshot-keys.ts';
 
 const LARGE = 'x'.repeat(200_000);
 const put = (key: string, value: string): KvOperation => ({
@@ -40,7 +40,7 @@ const file = snapshotAfter([
 
 function read(bytes: Buffer, chunkBytes: number) {
   const pairs: string[][] = [];
-  const reader = new SnapshotKeys((...pair) => pairs.push(pair.map((part) => Buffer.from(part).toString())));
+  const reader = new SnapshotKeyReader((...pair) => pairs.push(pair.map((part) => Buffer.from(part).toString())));
   for (let at = 0; at < bytes.length; at += chunkBytes) reader.add(bytes.subarray(at, at + chunkBytes));
   return { pairs, isWhole: reader.isWhole };
 }
@@ -56,7 +56,7 @@ it('knows a snapshot that ends early', () => {
 
 it('knows whether authentication is on', () => {
   const isOn = (bytes: Buffer) => {
-    const reader = new SnapshotKeys(() => undefined);
+    const reader = new SnapshotKeyReader(() => undefined);
     reader.add(bytes);
     return reader.isAuthEnabled;
   };

@@ -5,13 +5,13 @@
 import * as z from 'zod';
 import { ByteQueue } from './byte-queue.ts';
 import { SNAPSHOT_PREAMBLE_BYTES } from '../contract/cluster/snapshot-preamble.ts';
-import { PAIR_RECORD_BYTES, RECORD_HEADER_BYTES, recordKind } from './snapshot-format.ts';
+import { KEY_VALUE_RECORD_BYTES, SNAPSHOT_RECORD_HEADER_BYTES, snapshotRecordKinds } from './snapshot-format.ts';
 
 const HEADER_LENGTH_AT = 12;
 const CHUNK_HEADER_BYTES = 8;
 const adminSchema = z.object({ auth: z.object({ isEnabled: z.boolean() }) });
 
-export class SnapshotKeys {
+export class SnapshotKeyReader {
   readonly #onPair: (key: Uint8Array, value: Uint8Array) => void;
   readonly #file = new Chunks(fileParts((bytes) => this.#machine.add(bytes)));
   readonly #machine = new Chunks(records((kind, payload) => this.#record(kind, payload)));
@@ -44,11 +44,12 @@ export class SnapshotKeys {
   }
 
   #record(kind: number, payload: Uint8Array): void {
-    if (kind === recordKind.clock) this.hasStamps = true;
-    if (kind === recordKind.admin) this.#admin.push(Buffer.from(payload));
-    if (kind === recordKind.pair && this.#key !== null) this.#onPair(this.#key, payload.subarray(PAIR_RECORD_BYTES));
-    this.#key = kind === recordKind.key ? Uint8Array.from(payload) : null;
-    this.#isWhole = kind === recordKind.end;
+    if (kind === snapshotRecordKinds.clock) this.hasStamps = true;
+    if (kind === snapshotRecordKinds.admin) this.#admin.push(Buffer.from(payload));
+    if (kind === snapshotRecordKinds.pair && this.#key !== null)
+      this.#onPair(this.#key, payload.subarray(KEY_VALUE_RECORD_BYTES));
+    this.#key = kind === snapshotRecordKinds.key ? Uint8Array.from(payload) : null;
+    this.#isWhole = kind === snapshotRecordKinds.end;
   }
 }
 
@@ -63,7 +64,7 @@ function* fileParts(onChunk: (bytes: Uint8Array) => void): Reader {
 
 function* records(onRecord: (kind: number, payload: Uint8Array) => void): Reader {
   for (;;) {
-    const header = yield RECORD_HEADER_BYTES;
+    const header = yield SNAPSHOT_RECORD_HEADER_BYTES;
     onRecord(header[0] ?? 0, yield u32(header, 1));
   }
 }

@@ -13,7 +13,7 @@ export const SUPERBLOCK_BYTES = COPIES * COPY_BYTES;
 
 /** `clusterId` includes the generation (contract/cluster/generation.ts). */
 const dataOwnerSchema = z.object({ clusterId: z.string(), nodeId: z.string() });
-export type DataOwner = z.infer<typeof dataOwnerSchema>;
+export type DataFolderOwner = z.infer<typeof dataOwnerSchema>;
 
 export function encodeSuperblock(json: string): Uint8Array {
   const text = new TextEncoder().encode(json);
@@ -41,7 +41,7 @@ export function agreedSuperblockCopy(file: Uint8Array): string | null {
 }
 
 /** Takes the JSON of a superblock or of a node's configuration. null: it is missing or damaged. */
-export function parseOwnerJson(json: string | null | undefined): DataOwner | null {
+export function parseDataFolderOwner(json: string | null | undefined): DataFolderOwner | null {
   return tryParseJson(dataOwnerSchema, json);
 }
 

@@ -1,27 +1,27 @@
 /** The conditions and signs of clients that ask for more than a setting or a limit allows. */
-import { describeLimitEffect } from '../contract/clients/client-limits.ts';
+import { describeClientLimitEffect } from '../contract/clients/client-limits.ts';
 import type { ClientFinding } from '../contract/clients/client-service.ts';
 import {
-  type ExcessiveUse,
-  findExcessiveUse,
+  type ExcessiveResourceUse,
+  findExcessiveResourceUse,
   formatResourceUse,
   type ClientResource,
   sumResourceUse,
 } from '../contract/clients/resource-use.ts';
-import { selectsApiServer } from '../contract/clients/kubernetes.ts';
-import { apiServersIn, activeLimitsIn } from '../contract/clients/serving.ts';
+import { selectsKubeApiServer } from '../contract/clients/kubernetes.ts';
+import { kubeApiServersIn, activeClientLimitsIn } from '../contract/clients/serving.ts';
 import { formatList } from '../contract/common/wording.ts';
 import type { CauseName } from './causes/catalog.ts';
 import type { ClientDemand } from './causes/description.ts';
-import { type RefusalKind, refusalDescriptions } from './causes/refusals.ts';
+import { type RequestRefusalKind, requestRefusalDescriptions } from './causes/refusals.ts';
 import {
   type HealthCondition,
   type ConditionOccurrence,
-  quotedOccurrence,
+  tenselessOccurrence,
   type ClusterSituation,
 } from './condition.ts';
 import type { NodeEvidence } from './evidence.ts';
-import { backlogMsOf, hasBacklog, type RequestWaits } from './stalls.ts';
+import { requestBacklogMs, hasRequestBacklog, type RequestWaits } from './stalls.ts';
 
 type Known = Pick<ClusterSituation, 'nodes' | 'settings'>;
 
@@ -33,21 +33,21 @@ const SCARCE: Partial<Record<ClientFinding['kind'], readonly ClientResource[]>> 
 };
 
 /** The other kinds have several possible causes, which a single observation cannot distinguish. */
-const ERRORS: Partial<Record<ClientFinding['kind'], RefusalKind>> = {
+const ERRORS: Partial<Record<ClientFinding['kind'], RequestRefusalKind>> = {
   unauthenticated: 'unauthenticated',
   denied: 'denied',
   tooLarge: 'tooLarge',
   connectionLimit: 'overLimit',
 };
 
-export const demandConditions = {
+export const clientDemandConditions = {
   clientHoldsMuch: {
     rule: (now) =>
       heavyResourceUsers(now).map((excess) => {
         const whole = excess.resource === 'leases' ? 'the quota' : "a node's capacity";
         const sign = signOf('clientHoarding', excess, now);
         return {
-          ...quotedOccurrence(`${excess.client} holds ${formatResourceUse(excess)}, a large part of ${whole}.`),
+          ...tenselessOccurrence(`${excess.client} holds ${formatResourceUse(excess)}, a large part of ${whole}.`),
           sign,
         };
       }),
@@ -72,37 +72,41 @@ function limitsAt({ nodes }: ClusterSituation, { isHarmful }: { readonly isHarmf
   const reports = nodes.map(({ report }) => report?.serving);
   const older = nodes.filter(({ report }) => report?.serving && !report.serving.limits).map(({ name }) => name);
   const gap = older.length === 0 ? '' : ` It is not enforced on ${formatList(older)} until you upgrade the cluster.`;
-  return activeLimitsIn(reports).flatMap((limit) => {
-    const harms = Boolean(limit.failed) && (limit.rate > 0 || selectsApiServer(limit.client, apiServersIn(reports)));
+  return activeClientLimitsIn(reports).flatMap((limit) => {
+    const harms =
+      Boolean(limit.failed) && (limit.rate > 0 || selectsKubeApiServer(limit.client, kubeApiServersIn(reports)));
     const sign = harms ? ({ name: 'requestRefused', details: { limit: limit.client } } as const) : undefined;
-    return harms === isHarmful ? { ...quotedOccurrence(describeLimitEffect(limit) + gap), sign } : [];
+    return harms === isHarmful ? { ...tenselessOccurrence(describeClientLimitEffect(limit) + gap), sign } : [];
   });
 }
 
-export function signOfRefusal({ kind, failure }: ClientFinding, now: ClusterSituation): ConditionOccurrence['sign'] {
+export function causeSignOfRefusal(
+  { kind, failure }: ClientFinding,
+  now: ClusterSituation,
+): ConditionOccurrence['sign'] {
   const holder = heavyResourceUsers(now).find(({ resource }) => SCARCE[kind]?.includes(resource));
   if (holder) return signOf('clientHoarding', holder, now);
   const error = failure ?? ERRORS[kind];
-  const refusal = error && refusalDescriptions[error];
+  const refusal = error && requestRefusalDescriptions[error];
   if (!refusal || refusal.isCommon) return undefined;
   const { cause, demand, step } = refusal;
   return demand ? signOf(cause, demand, now) : { name: cause, details: { step } };
 }
 
-export function signOfQuota(now: Known) {
-  const holders = findExcessiveUse(
+export function causeSignOfQuota(now: Known) {
+  const holders = findExcessiveResourceUse(
     sumResourceUse(now.nodes.flatMap(({ report }) => report?.serving?.largeHolders ?? [])),
   );
   return signOf('quotaReached', holders.find(({ resource }) => resource === 'leases') ?? { resource: 'keys' }, now);
 }
 
 function signOf(name: CauseName, demand: ClientDemand, { nodes, settings }: Known) {
-  const apiServers = apiServersIn(nodes.map(({ report }) => report?.serving));
+  const apiServers = kubeApiServersIn(nodes.map(({ report }) => report?.serving));
   return { name, details: { demand: { ...demand, settings, apiServers } } };
 }
 
 /** The clients that hold a large part of a resource through their own behaviour. */
-export function heavyResourceUsers({ nodes, quorum }: ClusterSituation): ExcessiveUse[] {
+export function heavyResourceUsers({ nodes, quorum }: ClusterSituation): ExcessiveResourceUse[] {
   const waitsAt = ({
     slowSyncMs = 0,
     syncWaitMs = 0,
@@ -111,14 +115,14 @@ export function heavyResourceUsers({ nodes, quorum }: ClusterSituation): Excessi
     report,
   }: NodeEvidence): RequestWaits => ({
     medianSyncMs: slowSyncMs,
-    isSyncStalled: isDiskHanging || backlogMsOf(syncWaitMs, pauseMs) > 0,
-    areCommitsStalled: quorum.hasQuorum === false || backlogMsOf(report?.serving?.stalledMs ?? 0, pauseMs) > 0,
+    isSyncStalled: isDiskHanging || requestBacklogMs(syncWaitMs, pauseMs) > 0,
+    areCommitsStalled: quorum.hasQuorum === false || requestBacklogMs(report?.serving?.stalledMs ?? 0, pauseMs) > 0,
   });
   const all = nodes.map(waitsAt);
   const holdings = nodes.flatMap((node) => {
     const rows = node.report?.serving?.largeHolders ?? [];
-    if (!hasBacklog(waitsAt(node), all)) return rows;
+    if (!hasRequestBacklog(waitsAt(node), all)) return rows;
     return rows.map((row) => ({ ...row, excessive: row.excessive?.filter((one) => one !== 'bufferedBytes') }));
   });
-  return findExcessiveUse(sumResourceUse(holdings));
+  return findExcessiveResourceUse(sumResourceUse(holdings));
 }

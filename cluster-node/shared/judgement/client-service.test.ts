@@ -4,16 +4,16 @@ import { packSample, recordedSampleSchema, unpackSample } from '../contract/call
 import {
   probeMetricValue,
   type ClientRefusal,
-  type ServingReport,
-  servingMetrics,
+  type ClientServiceReport,
+  clientServiceMetrics,
 } from '../contract/clients/serving.ts';
-import { judgeClientService, legacyServingReport, recordedClientService } from './client-service.ts';
+import { judgeClientService, legacyClientServiceReport, judgeRecordedClientService } from './client-service.ts';
 
 const SLOTS = [1, 2, 3];
-const quiet: ServingReport = { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: 0 };
+const quiet: ClientServiceReport = { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: 0 };
 
 /** `paths`: the state of all paths to a node. */
-function nodes(paths: Record<number, ProbePathState> = {}, reports: Record<number, Partial<ServingReport>> = {}) {
+function nodes(paths: Record<number, ProbePathState> = {}, reports: Record<number, Partial<ClientServiceReport>> = {}) {
   return SLOTS.map((memberSlot) => {
     const probes = SLOTS.filter((to) => to !== memberSlot).map((to) => ({ memberSlot: to, state: paths[to] ?? 'ok' }));
     return { memberSlot, report: { ...quiet, probes, ...reports[memberSlot] } };
@@ -99,23 +99,32 @@ test('a flight record is judged like the live reports', () => {
   const live = nodes({ 3: 'expired' }, { 1: { refusal, servedMsAgo: 9100 }, 2: { refusesPuts: true } });
   const recorded = live.map(({ memberSlot, report }) => {
     const peers = report.probes.map((to) => ({ ...to, probe: probeMetricValue(report.probes, to.memberSlot) }));
-    const figures = { atUnixMs: 0, spanMs: 1000, believedLeader: 1, peers, ...servingMetrics(report, memberSlot) };
+    const figures = {
+      atUnixMs: 0,
+      spanMs: 1000,
+      believedLeader: 1,
+      peers,
+      ...clientServiceMetrics(report, memberSlot),
+    };
     return { memberSlot, sample: unpackSample(0, packSample(recordedSampleSchema.parse(figures))) };
   });
   expect(judgeClientService(live).findings.map(({ kind }) => kind)).toEqual(['denied', 'expired', 'putsRefused']);
-  expect(recordedClientService(recorded)).toEqual(judgeClientService(live));
+  expect(judgeRecordedClientService(recorded)).toEqual(judgeClientService(live));
 });
 
 test('a record of an earlier release tells of writes and of a full store, and one without a leader of nothing', () => {
   const stateOf = (figures: object | null) => {
     const sample = figures && recordedSampleSchema.parse({ atUnixMs: 0, spanMs: 1000, peers: [], ...figures });
-    return recordedClientService([{ memberSlot: 1, sample }]).state;
+    return judgeRecordedClientService([{ memberSlot: 1, sample }]).state;
   };
   expect(stateOf({ believedLeader: 1, isMemoryShort: 1 })).toBe('stopped');
   expect(stateOf({ believedLeader: 1, isMemoryShort: 0 })).toBe('served');
   expect([stateOf({ believedLeader: 0, isMemoryShort: 1 }), stateOf(null)]).toEqual(['served', 'served']);
-  expect(legacyServingReport(false, 3)).toEqual({ ...quiet, servedMsAgo: 0 });
-  expect([legacyServingReport(true, 3).servedMsAgo, legacyServingReport(false, 0).servedMsAgo]).toEqual([null, null]);
+  expect(legacyClientServiceReport(false, 3)).toEqual({ ...quiet, servedMsAgo: 0 });
+  expect([legacyClientServiceReport(true, 3).servedMsAgo, legacyClientServiceReport(false, 0).servedMsAgo]).toEqual([
+    null,
+    null,
+  ]);
 });
 
 test('nodes that refuse puts speak for silent ones only as a majority, and never for one that takes puts', () => {

@@ -6,11 +6,11 @@
 import { isMajority } from '../contract/cluster/configuration.ts';
 import { isProbeFailure, type ProbeFailure } from '../contract/clients/probes.ts';
 import type { RecordedSample } from '../contract/calls/recording.ts';
-import { type ClientRefusal, type ServingReport, servingReportIn } from '../contract/clients/serving.ts';
+import { type ClientRefusal, type ClientServiceReport, clientServiceReportIn } from '../contract/clients/serving.ts';
 import {
   type ClientFinding,
   type ClientServiceStatus,
-  type ClientsView,
+  type ClientServiceView,
   CONSOLE_MEMBER_SLOT,
   type ConsoleProbePath,
 } from '../contract/clients/client-service.ts';
@@ -19,7 +19,7 @@ import {
 export interface ServingNode {
   readonly memberSlot: number;
   /** null: the node does not report, and is known only through its peers. */
-  readonly report: ServingReport | null;
+  readonly report: ClientServiceReport | null;
 }
 
 /** While a client was served within this time, the cluster has not stopped. */
@@ -30,7 +30,7 @@ const STILL_WORKING_MS = 60_000;
 const OVERLAP_MS = 2000;
 /** Refusals that begin within this time after the last success have interrupted working clients. */
 const INTERRUPTED_MS = 10_000;
-export const STALLED_MS = 3000;
+export const REQUESTS_STALLED_AFTER_MS = 3000;
 
 /** The refusal reasons for which the node is at fault, even if other clients are served. */
 const ownFaults: ReadonlySet<ClientRefusal['reason']> = new Set(['connectionLimit', 'overloaded', 'internal']);
@@ -65,7 +65,7 @@ export function judgeClientService(
 }
 
 /** Like `judgeClientService`, for the samples that the voters recorded at the same time. */
-export function recordedClientService(
+export function judgeRecordedClientService(
   nodes: readonly { readonly memberSlot: number; readonly sample: RecordedSample | null }[],
 ): ClientServiceStatus {
   return judgeClientService(
@@ -73,21 +73,23 @@ export function recordedClientService(
       if (!sample?.believedLeader) return [];
       return {
         memberSlot,
-        report: servingReportIn(sample, memberSlot) ?? legacyServingReport(sample.isMemoryShort === 1, sample.writes),
+        report:
+          clientServiceReportIn(sample, memberSlot) ??
+          legacyClientServiceReport(sample.isMemoryShort === 1, sample.writes),
       };
     }),
   );
 }
 
 /** What is known of a node of an earlier release, which neither probes nor counts calls. */
-export function legacyServingReport(refusesPuts: boolean, writes: number | null): ServingReport {
+export function legacyClientServiceReport(refusesPuts: boolean, writes: number | null): ClientServiceReport {
   return { probes: [], servedMsAgo: writes && !refusesPuts ? 0 : null, refusal: null, refusesPuts, stalledMs: 0 };
 }
 
 export function probedPathsOf(
   nodes: readonly ServingNode[],
   fromConsole: readonly ConsoleProbePath[],
-): ClientsView['paths'] {
+): ClientServiceView['paths'] {
   const probers = [
     ...nodes.map(({ memberSlot, report }) => ({ from: memberSlot, probes: report?.probes ?? [] })),
     { from: CONSOLE_MEMBER_SLOT, probes: fromConsole },
@@ -97,7 +99,7 @@ export function probedPathsOf(
   );
 }
 
-type Path = ClientsView['paths'][number];
+type Path = ClientServiceView['paths'][number];
 
 const timesOut = ({ state }: Path) => state === 'dropped' || state === 'unanswered';
 
@@ -122,7 +124,7 @@ export function poorlyConnectedNodes(paths: readonly Path[]): number[] {
 }
 
 /** Clients that are already connected may go on working, so closed ports alone do not stop a cluster. */
-function brokenPaths(nodes: readonly ServingNode[], paths: ClientsView['paths'], servedMsAgo: number): Judged {
+function brokenPaths(nodes: readonly ServingNode[], paths: ClientServiceView['paths'], servedMsAgo: number): Judged {
   const poor = poorlyConnectedNodes(paths);
   const ports = nodes.map(({ memberSlot }) => {
     const inward = paths.filter((path) => path.to === memberSlot && !(poor.includes(path.from) && timesOut(path)));
@@ -153,7 +155,7 @@ function refusedPuts(nodes: readonly ServingNode[]): Judged {
 }
 
 function stall(nodes: readonly ServingNode[]): Judged {
-  const stalled = nodes.filter(({ report }) => (report?.stalledMs ?? 0) >= STALLED_MS);
+  const stalled = nodes.filter(({ report }) => (report?.stalledMs ?? 0) >= REQUESTS_STALLED_AFTER_MS);
   return { findings: findingAt('stalled', stalled), isStopped: stalled.length > 0 };
 }
 
@@ -179,7 +181,7 @@ function lockedOut(nodes: readonly ServingNode[]): Judged {
 }
 
 /** Whether a misconfigured client could have caused this refusal itself. `forMs` 0: the client may still read. */
-export function mayBeUnknownClients({ reason, wasServed, forMs }: ClientRefusal): boolean {
+export function mayBeClientMisconfiguration({ reason, wasServed, forMs }: ClientRefusal): boolean {
   return !wasServed && forMs > 0 && !ownFaults.has(reason) && reason !== 'timedOut';
 }
 
@@ -197,7 +199,7 @@ function refusedClients(nodes: readonly ServingNode[], servedMsAgo: number): Jud
     servedMsAgo > JUST_SERVED_MS && !isOtherServed(refusal) && wouldBeServed(refusal);
   // Nodes that have served nobody since their start cannot tell which clients are new.
   const isOfStranger = (refusal: ClientRefusal) =>
-    mayBeUnknownClients(refusal) && !wouldBeServed(refusal) && servedMsAgo < Infinity;
+    mayBeClientMisconfiguration(refusal) && !wouldBeServed(refusal) && servedMsAgo < Infinity;
   const refusing = nodes.flatMap((node) => {
     const refusal = node.report?.refusal;
     return refusal && (ownFaults.has(refusal.reason) || !(isAmongWorking(refusal) || isOfStranger(refusal)))

@@ -76,12 +76,12 @@ const words: Readonly<Record<ClientFinding['kind'], Words>> = {
 };
 
 /** null: there is no finding. */
-export function clientHeadline({ state, findings: [first] }: ClientServiceStatus): string | null {
+export function clientServiceHeadline({ state, findings: [first] }: ClientServiceStatus): string | null {
   return first === undefined ? null : words[first.kind].headlines[state === 'stopped' ? 0 : 1];
 }
 
 /** One sentence. */
-export function clientReason(finding: ClientFinding, nameOf: (slot: number) => string): string {
+export function describeClientFinding(finding: ClientFinding, nameOf: (slot: number) => string): string {
   const { kind, memberSlots, seenBy, client, failure } = finding;
   if (client !== undefined && failure !== undefined)
     return `${client} was served before, and is now refused at ${formatList(memberSlots.map(nameOf))}: ${failures[failure].text}.`;
@@ -94,6 +94,6 @@ export function proberName(slot: number, nameOf: (slot: number) => string): stri
   return slot === CONSOLE_MEMBER_SLOT ? 'this console' : nameOf(slot);
 }
 
-export function runbookFor({ kind }: ClientFinding): Runbook {
+export function runbookForClientFinding({ kind }: ClientFinding): Runbook {
   return words[kind].runbook ?? 'clients-not-served';
 }

@@ -1,21 +1,21 @@
 /** The rows of the table of conditions that are about a cluster as a whole. */
 import type { ClientFinding } from '../contract/clients/client-service.ts';
-import { PATH_BROKEN_AFTER_MS } from '../contract/clients/probes.ts';
+import { PROBE_PATH_BROKEN_AFTER_MS } from '../contract/clients/probes.ts';
 import { type ExpiringCertificate, mostUrgentCertificates } from '../contract/clients/serving.ts';
 import { NOTICEABLE_COMMIT_MS, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
-import { describeGrowthForecast, describeRate } from '../contract/common/growth.ts';
+import { describeGrowthForecast, describeGrowthRate } from '../contract/common/growth.ts';
 import { formatList } from '../contract/common/wording.ts';
 import type { BackupProblem } from '../contract/services/backups.ts';
-import { demandConditions, signOfRefusal } from './client-conditions.ts';
-import { STALLED_MS } from './client-service.ts';
-import { clientHeadline, clientReason } from './client-words.ts';
+import { clientDemandConditions, causeSignOfRefusal } from './client-conditions.ts';
+import { REQUESTS_STALLED_AFTER_MS } from './client-service.ts';
+import { clientServiceHeadline, describeClientFinding } from './client-words.ts';
 import {
   type HealthCondition,
   nodeNameLookup,
   type ConditionOccurrence,
-  clusterRule,
-  quotedOccurrence,
-  occurrence,
+  clusterHealthRule,
+  tenselessOccurrence,
+  conditionOccurrence,
   type ClusterSituation,
 } from './condition.ts';
 import { isDueToDisks } from './stalls.ts';
@@ -41,10 +41,10 @@ const aboutClients = {
 export const outageConditions = {
   noQuorum: {
     ...outage,
-    rule: clusterRule(({ quorum: { hasQuorum, working, size }, voters, phase }) => {
+    rule: clusterHealthRule(({ quorum: { hasQuorum, working, size }, voters, phase }) => {
       if (hasQuorum !== false || working.length >= size || phase) return null;
       const fewer = `Fewer than ${size} of ${voters.length} nodes`;
-      return occurrence(
+      return conditionOccurrence(
         `${fewer} are working together. The cluster accepts no writes.`,
         `${fewer} were working together. The cluster accepted no writes.`,
       );
@@ -56,12 +56,12 @@ export const outageConditions = {
   },
   noLeader: {
     ...outage,
-    rule: clusterRule(
+    rule: clusterHealthRule(
       (now) =>
         now.quorum.hasQuorum === false &&
         !now.phase &&
         now.quorum.working.length >= now.quorum.size &&
-        occurrence(`${countIn(now)}. Writes are waiting.`, `${countIn(now, 'worked')}. Writes waited.`),
+        conditionOccurrence(`${countIn(now)}. Writes are waiting.`, `${countIn(now, 'worked')}. Writes waited.`),
     ),
     says: ['has no leader', 'had no leader'],
     headline: 'Writes are waiting for a leader',
@@ -71,14 +71,14 @@ export const outageConditions = {
   },
   notCommitting: {
     ...outage,
-    rule: clusterRule(
+    rule: clusterHealthRule(
       (now) =>
         stoppedBy(now) === 'stalled' && {
-          ...occurrence(
+          ...conditionOccurrence(
             'The cluster has a leader, but is not committing pending writes.',
             'The cluster had a leader, but writes waited.',
           ),
-          hasLastedMs: STALLED_MS,
+          hasLastedMs: REQUESTS_STALLED_AFTER_MS,
         },
     ),
     says: ['is not committing writes', 'did not commit writes'],
@@ -88,7 +88,7 @@ export const outageConditions = {
   },
   putsRefused: {
     ...outage,
-    rule: clusterRule((now) => stoppedBy(now) === 'putsRefused' && clientsFailing(now)),
+    rule: clusterHealthRule((now) => stoppedBy(now) === 'putsRefused' && clientsFailing(now)),
     says: ['refuses puts', 'refused puts'],
     advice: () => 'Delete keys and compact the history, raise the quota, or disarm the alarm.',
     runbook: 'quota-reached',
@@ -96,7 +96,7 @@ export const outageConditions = {
   clientsNotServed: {
     ...outage,
     ...aboutClients,
-    rule: clusterRule((now) => {
+    rule: clusterHealthRule((now) => {
       const kind = stoppedBy(now);
       return kind !== null && kind !== 'stalled' && kind !== 'putsRefused' && clientsFailing(now);
     }),
@@ -108,10 +108,10 @@ export const outageConditions = {
 /** These conditions explain the findings at individual nodes, so they are listed first. */
 export const overridingConditions = {
   certificatesExpired: {
-    rule: clusterRule(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {
+    rule: clusterHealthRule(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {
       if (!endUnixMs || endUnixMs > atUnixMs) return null;
       const expired = `Certificates expired on ${timeOf(endUnixMs)}`;
-      return occurrence(`${expired}: new connections fail until they are replaced.`, `${expired}.`);
+      return conditionOccurrence(`${expired}: new connections fail until they are replaced.`, `${expired}.`);
     }),
     health: 'warn',
     cause: 'certificatesExpired',
@@ -121,20 +121,22 @@ export const overridingConditions = {
     explains: ['expired', 'handshake'],
   },
   notInService: {
-    rule: clusterRule(
+    rule: clusterHealthRule(
       ({ phase, quorum }) =>
-        phase && !quorum.hasQuorum && { ...quotedOccurrence(`${PHASES[phase]}.`), headline: PHASES[phase] },
+        phase && !quorum.hasQuorum && { ...tenselessOccurrence(`${PHASES[phase]}.`), headline: PHASES[phase] },
     ),
     health: 'unknown',
     isSummary: true,
     says: ['is not in service', 'was not in service'],
   },
   consoleSlow: {
-    rule: clusterRule(
+    rule: clusterHealthRule(
       ({ isConsoleSlow, quorum }) =>
         quorum.hasQuorum === null &&
         isConsoleSlow &&
-        quotedOccurrence('This console gets too little CPU time, or was asleep. That says nothing about the cluster.'),
+        tenselessOccurrence(
+          'This console gets too little CPU time, or was asleep. That says nothing about the cluster.',
+        ),
     ),
     health: 'unknown',
     says: ['is not visible to this console', 'was not visible to this console'],
@@ -142,12 +144,12 @@ export const overridingConditions = {
     advice: () => 'Wait a moment, or stop the programs that keep this computer busy.',
   },
   silence: {
-    rule: clusterRule(
+    rule: clusterHealthRule(
       ({ quorum, isConsoleSlow, phase }) =>
         quorum.hasQuorum === null &&
         !isConsoleSlow &&
         !phase &&
-        occurrence(
+        conditionOccurrence(
           'This console cannot see whether the cluster accepts writes.',
           'This console could not see whether the cluster accepted writes.',
         ),
@@ -165,7 +167,7 @@ export const overridingConditions = {
 export const warningConditions = {
   clientsImpaired: {
     ...aboutClients,
-    rule: clusterRule((now) => now.quorum.hasQuorum && now.clients.state === 'impaired' && clientsFailing(now)),
+    rule: clusterHealthRule((now) => now.quorum.hasQuorum && now.clients.state === 'impaired' && clientsFailing(now)),
     health: 'warn',
     isSummary: true,
     says: ['is failing to serve some clients', 'failed to serve some clients'],
@@ -177,9 +179,9 @@ export const warningConditions = {
       now.clients.findings
         .filter((finding) => !isExplained(finding, now) && !isDueToDisks(finding, now))
         .map((ofClients) => ({
-          ...quotedOccurrence(clientReason(ofClients, nodeNameLookup(now))),
+          ...tenselessOccurrence(describeClientFinding(ofClients, nodeNameLookup(now))),
           ofClients,
-          sign: signOfRefusal(ofClients, now),
+          sign: causeSignOfRefusal(ofClients, now),
         })),
     health: 'warn',
     says: ['is failing client requests', 'failed client requests'],
@@ -189,8 +191,9 @@ export const warningConditions = {
     diagnosis: ['clientsFail', 'warn'],
   },
   faultInjected: {
-    rule: clusterRule(
-      ({ faults = [] }) => faults.length > 0 && quotedOccurrence(`An injected fault is active: ${formatList(faults)}.`),
+    rule: clusterHealthRule(
+      ({ faults = [] }) =>
+        faults.length > 0 && tenselessOccurrence(`An injected fault is active: ${formatList(faults)}.`),
     ),
     health: 'warn',
     isSummary: true,
@@ -199,19 +202,19 @@ export const warningConditions = {
     diagnosis: ['injectedFault', 'warn'],
   },
   unstable: {
-    rule: ({ recurring = [] }) => recurring.map((title) => quotedOccurrence(`${title}.`)),
+    rule: ({ recurring = [] }) => recurring.map((title) => tenselessOccurrence(`${title}.`)),
     health: 'warn',
     says: ['has a recurring problem', 'had a recurring problem'],
     advice: () => 'See the incident for its cause.',
   },
   noMargin: {
-    rule: clusterRule(
+    rule: clusterHealthRule(
       (now) =>
         now.quorum.hasQuorum &&
         now.voters.length >= 3 &&
         workingIn(now) === now.quorum.size &&
         !now.nodes.some(({ absence, memberSlot }) => absence === 'awaited' && now.voters.includes(memberSlot)) &&
-        occurrence(
+        conditionOccurrence(
           `${countIn(now)}, and all of them are needed.`,
           `${countIn(now, 'worked')}, and all of them were needed.`,
         ),
@@ -224,8 +227,8 @@ export const warningConditions = {
     ifPlanned: 'expected',
   },
   votersMissing: {
-    rule: clusterRule(
-      (now) => now.quorum.hasQuorum && workingIn(now) < now.voters.length && quotedOccurrence(`${countIn(now)}.`),
+    rule: clusterHealthRule(
+      (now) => now.quorum.hasQuorum && workingIn(now) < now.voters.length && tenselessOccurrence(`${countIn(now)}.`),
     ),
     health: 'warn',
     isSummary: true,
@@ -234,10 +237,10 @@ export const warningConditions = {
   },
   // Clients that reach such a node get old data, or have writes acknowledged that the cluster never gets.
   formerMembersRun: {
-    rule: clusterRule(
+    rule: clusterHealthRule(
       ({ formerMembers: names = [] }) =>
         names.length > 0 &&
-        quotedOccurrence(
+        tenselessOccurrence(
           `The former member${names.length === 1 ? '' : 's'} ${formatList(names)} may still serve clients.`,
         ),
     ),
@@ -245,11 +248,11 @@ export const warningConditions = {
     says: ['has a former member that may still be running', 'had a former member that may have been running'],
   },
   slowCommits: {
-    rule: clusterRule(({ slowCommits, quorum }) => {
+    rule: clusterHealthRule(({ slowCommits, quorum }) => {
       if (!slowCommits || !quorum.hasQuorum) return null;
       const reached = `The 99th percentile of commit latency reached ${Math.round(slowCommits.worstMs)} ms, far more than usual.`;
       const isSlight = slowCommits.worstMs < NOTICEABLE_COMMIT_MS;
-      return { ...occurrence(reached, reached), isSlight };
+      return { ...conditionOccurrence(reached, reached), isSlight };
     }),
     health: 'warn',
     says: ['commits slowly', 'committed slowly'],
@@ -258,9 +261,9 @@ export const warningConditions = {
     ifPlanned: 'harmlessIfIdle',
   },
   changeUnfinished: {
-    rule: clusterRule(
+    rule: clusterHealthRule(
       ({ change }) =>
-        change?.state === 'blocking' && quotedOccurrence('An unfinished change is blocking other changes.'),
+        change?.state === 'blocking' && tenselessOccurrence('An unfinished change is blocking other changes.'),
     ),
     health: 'warn',
     isSummary: true,
@@ -269,10 +272,10 @@ export const warningConditions = {
   backupFailed: { ...ofBackups('backupFailed'), says: ['has a backup problem', 'had a backup problem'] },
   backupOverdue: { ...ofBackups('backupOverdue'), says: ['has an overdue backup', 'had an overdue backup'] },
   certificatesExpiring: {
-    rule: clusterRule(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {
+    rule: clusterHealthRule(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {
       if (!endUnixMs || endUnixMs <= atUnixMs || endUnixMs - atUnixMs > RENEW_CERTIFICATES_BEFORE_MS) return null;
       const end = timeOf(endUnixMs);
-      return occurrence(
+      return conditionOccurrence(
         `Certificates expire on ${end}: replace them before then.`,
         `The first certificate would have expired on ${end}.`,
       );
@@ -287,7 +290,7 @@ export const warningConditions = {
     rule: (now) =>
       presentedIn(now)
         .filter(({ isDue }) => isDue)
-        .map((one) => ({ ...quotedOccurrence(expiryOf(one, now)), part: one.name })),
+        .map((one) => ({ ...tenselessOccurrence(expiryOf(one, now)), part: one.name })),
     health: 'warn',
     says: ['has a client whose certificate needs renewal', 'had a client whose certificate needed renewal'],
     advice: () =>
@@ -297,22 +300,28 @@ export const warningConditions = {
     diagnosis: ['certificatesExpiring', 'warn'],
   },
   clientCertificateShortLived: {
-    rule: clusterRule((now) => {
+    rule: clusterHealthRule((now) => {
       const first = presentedIn(now).find(({ isDue }) => !isDue);
-      return first && quotedOccurrence(`${expiryOf(first, now)} It is short-lived, so automatic renewal is assumed.`);
+      return (
+        first && tenselessOccurrence(`${expiryOf(first, now)} It is short-lived, so automatic renewal is assumed.`)
+      );
     }),
     health: 'note',
     says: ['has a client with a short-lived certificate', 'had a client with a short-lived certificate'],
   },
-  ...demandConditions,
+  ...clientDemandConditions,
   // All nodes hold the same database, so this is one finding, for the node that has the least time.
   quotaFilling: {
-    rule: clusterRule(({ nodes }) => {
+    rule: clusterHealthRule(({ nodes }) => {
       const [first] = nodes
         .flatMap(({ report }) => report?.growth?.quota ?? [])
         .sort((a, b) => a.fullInMs - b.fullInMs);
       return (
-        first && occurrence(describeGrowthForecast('quota', first), `The database grew by ${describeRate(first)}.`)
+        first &&
+        conditionOccurrence(
+          describeGrowthForecast('quota', first),
+          `The database grew by ${describeGrowthRate(first)}.`,
+        )
       );
     }),
     health: 'note',
@@ -323,10 +332,12 @@ export const warningConditions = {
     incident: ['growth', 'warn'],
   },
   clientRevoked: {
-    rule: clusterRule(({ nodes }) => {
+    rule: clusterHealthRule(({ nodes }) => {
       const refused = nodes.flatMap(({ report }) => report?.serving?.lockedOut ?? []);
       const names = new Set(refused.filter(({ failure }) => failure === 'revoked').map(({ client }) => client));
-      return names.size > 0 && quotedOccurrence(`A revoked certificate is still in use by ${formatList([...names])}.`);
+      return (
+        names.size > 0 && tenselessOccurrence(`A revoked certificate is still in use by ${formatList([...names])}.`)
+      );
     }),
     health: 'note',
     says: ['refuses a revoked client', 'refused a revoked client'],
@@ -334,10 +345,10 @@ export const warningConditions = {
 } as const satisfies Record<string, HealthCondition>;
 
 function ofBackups(condition: BackupProblem['condition']) {
-  const rule = clusterRule(
+  const rule = clusterHealthRule(
     ({ backupTrouble: found }) =>
       found?.condition === condition &&
-      occurrence(`${found.text} ${found.nextStep}`, quotedOccurrence(found.text).text[1]),
+      conditionOccurrence(`${found.text} ${found.nextStep}`, tenselessOccurrence(found.text).text[1]),
   );
   return { rule, health: 'note', incident: ['backup', 'warn'] } as const;
 }
@@ -377,9 +388,9 @@ function stoppedBy({
 function clientsFailing(now: ClusterSituation): ConditionOccurrence {
   const { findings } = now.clients;
   return {
-    ...quotedOccurrence(findings.map((finding) => clientReason(finding, nodeNameLookup(now))).join(' ')),
-    headline: clientHeadline(now.clients)?.slice(0, -1) ?? '',
-    ...(findings[0]?.kind !== 'putsRefused' && { hasLastedMs: PATH_BROKEN_AFTER_MS }),
+    ...tenselessOccurrence(findings.map((finding) => describeClientFinding(finding, nodeNameLookup(now))).join(' ')),
+    headline: clientServiceHeadline(now.clients)?.slice(0, -1) ?? '',
+    ...(findings[0]?.kind !== 'putsRefused' && { hasLastedMs: PROBE_PATH_BROKEN_AFTER_MS }),
   };
 }
 

@@ -8,11 +8,11 @@ import type { AdviceTargets, RemedyKind } from './causes/description.ts';
 import type { CauseSign } from './causes/diagnosis.ts';
 import type { HealthEvidence, NodeEvidence } from './evidence.ts';
 import type { RefusedLink } from './peer-refusals.ts';
-import type { Quorum } from './quorum.ts';
+import type { QuorumStatus } from './quorum.ts';
 
 /** The evidence, with the conclusions that most rules need. */
 export interface ClusterSituation extends HealthEvidence {
-  readonly quorum: Quorum;
+  readonly quorum: QuorumStatus;
   readonly clients: ClientServiceStatus;
   readonly refusedLinks: readonly RefusedLink[];
   /** Member slots. */
@@ -88,7 +88,7 @@ export interface HealthCondition {
 type Maybe = ConditionOccurrence | false | null | undefined;
 
 /** Builds a rule that is evaluated once for the whole cluster. */
-export function clusterRule(find: (situation: ClusterSituation) => Maybe): HealthCondition['rule'] {
+export function clusterHealthRule(find: (situation: ClusterSituation) => Maybe): HealthCondition['rule'] {
   return (situation) => {
     const found = find(situation);
     return found ? [found] : [];
@@ -96,7 +96,9 @@ export function clusterRule(find: (situation: ClusterSituation) => Maybe): Healt
 }
 
 /** Builds a rule that is evaluated for each node. */
-export function nodeRule(find: (node: NodeEvidence, situation: ClusterSituation) => Maybe): HealthCondition['rule'] {
+export function nodeHealthRule(
+  find: (node: NodeEvidence, situation: ClusterSituation) => Maybe,
+): HealthCondition['rule'] {
   return (situation) => {
     const all: ConditionOccurrence[] = [];
     for (const node of situation.nodes) {
@@ -107,13 +109,13 @@ export function nodeRule(find: (node: NodeEvidence, situation: ClusterSituation)
   };
 }
 
-export function occurrence(present: string, past: string): ConditionOccurrence {
+export function conditionOccurrence(present: string, past: string): ConditionOccurrence {
   return { text: [present, past] };
 }
 
 /** Builds an occurrence from a text that has no past-tense form. */
-export function quotedOccurrence(text: string): ConditionOccurrence {
-  return occurrence(text, `The report was: “${text}”`);
+export function tenselessOccurrence(text: string): ConditionOccurrence {
+  return conditionOccurrence(text, `The report was: “${text}”`);
 }
 
 export function nodeNameLookup({ nodes }: Pick<HealthEvidence, 'nodes'>): (memberSlot: number) => string {

@@ -1,12 +1,12 @@
 /** Judges the storage devices under the data, and the network cards. */
 import {
   type NetworkCard,
-  formatSpeed,
+  formatLinkSpeed,
   type StorageLayer,
-  layerDetails,
-  layerName,
-  layersBelow,
-  describeLayerState,
+  storageLayerDetails,
+  storageLayerName,
+  storageLayersBelow,
+  describeStorageLayerState,
   storageLayerStates,
 } from '../contract/host/devices.ts';
 import { formatList } from '../contract/common/wording.ts';
@@ -28,16 +28,16 @@ const repairs: Readonly<Partial<Record<StorageLayer['kind'], (name: string) => s
 };
 
 /** One problem for each unhealthy layer, unless a layer above it is as bad. So a mirror represents its drives. */
-export function storageProblems(layers: readonly StorageLayer[]): HostProblem[] {
+export function storageLayerProblems(layers: readonly StorageLayer[]): HostProblem[] {
   const reasons = new Map<string, HostProblem>();
   const covered = new Set<StorageLayer>();
   for (const layer of layers) {
     const { level } = storageLayerStates[layer.state];
     // A read-only file system is found by the disk's own rule, and ends the node.
     if (level === 'ok' || level === 'unknown' || layer.kind === 'fileSystem' || covered.has(layer)) continue;
-    const below = layersBelow(layers, layer);
+    const below = storageLayersBelow(layers, layer);
     for (const one of below) if (level === 'bad' || storageLayerStates[one.state].level !== 'bad') covered.add(one);
-    const subject = layerName(layer);
+    const subject = storageLayerName(layer);
     reasons.set(subject, { level, subject, text: describe(layer, below), nextStep: adviceOn(layer) });
   }
   return [...reasons.values()];
@@ -50,7 +50,7 @@ function describe(layer: StorageLayer, below: readonly StorageLayer[]): string {
       describeDrive(drive, layer.kind === 'multipath' ? 'path' : 'drive'),
     ),
   );
-  const own = layer.state === 'failed' ? 'has failed' : `is ${describeLayerState(layer)}`;
+  const own = layer.state === 'failed' ? 'has failed' : `is ${describeStorageLayerState(layer)}`;
   const first = layer.kind === 'drive' ? [] : [`It stores node data and ${own}.`];
   const more = drives.size > MAX_NAMED_DRIVES ? [`${drives.size} drives are affected.`] : [];
   const errors = layer.kind === 'pool' && layer.detail ? [`ZFS reports ${layer.detail}.`] : [];
@@ -61,7 +61,7 @@ function describe(layer: StorageLayer, below: readonly StorageLayer[]): string {
 export function drivesAtFault(layers: readonly StorageLayer[]): StorageLayer[] {
   const isAtFault = ({ state }: StorageLayer) => state === 'failed' || state === 'missing' || state === 'errors';
   return layers.filter(isAtFault).flatMap((layer) => {
-    const below = layersBelow(layers, layer);
+    const below = storageLayersBelow(layers, layer);
     const drives = below.some(isAtFault) ? [] : [layer, ...below].filter(({ kind }) => kind === 'drive');
     return drives.map((drive) => ({ ...drive, state: layer.state }));
   });
@@ -70,7 +70,7 @@ export function drivesAtFault(layers: readonly StorageLayer[]): StorageLayer[] {
 function describeDrive(drive: StorageLayer, noun: string): string {
   const what = drive.state === 'missing' ? 'is missing' : drive.state === 'failed' ? 'has failed' : 'has errors';
   // A replacement drive may have taken a missing drive's name.
-  return `The ${noun} ${drive.state === 'missing' ? 'that was ' : ''}${drive.name}${layerDetails(drive) && ` (${layerDetails(drive)})`} ${what}.`;
+  return `The ${noun} ${drive.state === 'missing' ? 'that was ' : ''}${drive.name}${storageLayerDetails(drive) && ` (${storageLayerDetails(drive)})`} ${what}.`;
 }
 
 function adviceOn({ kind, name, state }: StorageLayer): string {
@@ -82,7 +82,7 @@ function adviceOn({ kind, name, state }: StorageLayer): string {
   return repair ?? 'See the kernel log (`dmesg`), and replace the drive. If the data is lost, replace the node.';
 }
 
-export function networkProblems(cards: readonly NetworkCard[]): HostProblem[] {
+export function networkCardProblems(cards: readonly NetworkCard[]): HostProblem[] {
   const ofBonds = [...Map.groupBy(cards, ({ bond }) => bond)].flatMap(([bond, legs]): HostProblem[] => {
     const lost = legs.filter(({ link }) => link === 'down' || link === 'missing');
     if (bond === undefined || lost.length === 0) return [];
@@ -108,7 +108,7 @@ function cardReasons({ name, speed, bestSpeed, burst }: NetworkCard): HostProble
     found.push({ level: 'warn', subject: `card ${name}`, card: name, text, nextStep });
   if (speed !== null && bestSpeed !== null && speed < bestSpeed)
     say(
-      `It runs at ${formatSpeed(speed)}, down from ${formatSpeed(bestSpeed)}.`,
+      `It runs at ${formatLinkSpeed(speed)}, down from ${formatLinkSpeed(bestSpeed)}.`,
       `Check its cable and its switch port. ${ACCEPT}`,
     );
   if (burst !== undefined && burst.errors >= MANY_ERRORS)

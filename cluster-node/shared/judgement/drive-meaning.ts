@@ -131,12 +131,12 @@ const criticalBits: readonly { readonly text: string; readonly cause: DriveProbl
   { text: 'its persistent memory has become read-only', cause: 'drive' },
 ];
 
-export function criticalWarnings(bits: number): { text: string; cause: DriveProblemCause }[] {
+export function nvmeCriticalWarnings(bits: number): { text: string; cause: DriveProblemCause }[] {
   return criticalBits.filter((_, at) => (bits & (1 << at)) !== 0);
 }
 
 /** SPC-5: "warning - specified temperature exceeded", as additional sense code and qualifier. */
-export const TOO_HOT_EXCEPTION = 0x0b01;
+export const SCSI_OVERHEAT_SENSE_CODE = 0x0b01;
 
 /** These attributes count usage, not problems: starts, hours, power cycles, retractions and load cycles. */
 const counters: ReadonlySet<string> = new Set(['ata-4', 'ata-9', 'ata-12', 'ata-192', 'ata-193']);
@@ -145,7 +145,13 @@ const counters: ReadonlySet<string> = new Set(['ata-4', 'ata-9', 'ata-12', 'ata-
  * The cause when an attribute reaches the manufacturer's threshold. Also checks the name, because manufacturers use
  * some numbers for different things.
  */
-export function attributeCauseOf({ key, name }: { readonly key: string; readonly name: string }): DriveProblemCause {
+export function smartAttributeCauseOf({
+  key,
+  name,
+}: {
+  readonly key: string;
+  readonly name: string;
+}): DriveProblemCause {
   if (key === 'ata-194' || /temperature/i.test(name)) return 'heat';
   if (key === 'ata-199') return 'cable';
   return counters.has(key) ? 'use' : 'drive';

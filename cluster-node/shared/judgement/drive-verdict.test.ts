@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { Drive } from '../contract/host/hardware.ts';
-import { parseDrive } from '../formats/smartctl.ts';
+import { parseSmartctlDrive } from '../formats/smartctl.ts';
 import { driveBaselineOf, driveIdentityOf, judgeDrive, driveName } from './drive-verdict.ts';
 
 const T = 1_700_000_000_000;
@@ -102,7 +102,7 @@ describe('a drive', () => {
 
   it('is not to be replaced for heat, age, or a block that a spare one has replaced', () => {
     const written = (name: string) =>
-      parseDrive(readFileSync(new URL(`../../../test/fixtures/hardware/${name}`, import.meta.url), 'utf8'), {
+      parseSmartctlDrive(readFileSync(new URL(`../../../test/fixtures/hardware/${name}`, import.meta.url), 'utf8'), {
         device: '/dev/sda',
         type: 'auto',
       });

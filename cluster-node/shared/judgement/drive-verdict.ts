@@ -2,12 +2,12 @@
 import type { Drive, DriveBaseline, DriveHealth } from '../contract/host/hardware.ts';
 import {
   type DriveProblemCause,
-  attributeCauseOf,
-  criticalWarnings,
+  smartAttributeCauseOf,
+  nvmeCriticalWarnings,
   smartMeaningOf,
-  TOO_HOT_EXCEPTION,
+  SCSI_OVERHEAT_SENSE_CODE,
 } from './drive-meaning.ts';
-import { lifeUsedPercent } from './drive-wear.ts';
+import { driveLifeUsedPercent } from './drive-wear.ts';
 import type { HostProblem } from './host-problems.ts';
 
 export interface DriveVerdict {
@@ -95,13 +95,13 @@ function changesOf(drive: Drive, baseline: DriveBaseline | null): DriveHealth['c
 
 function ownVerdict(drive: Drive): Omit<HostProblem, 'subject'>[] {
   const critical = drive.attributes.find(({ key }) => key === 'nvme-critical-warning')?.value ?? 0;
-  const found = criticalWarnings(critical);
+  const found = nvmeCriticalWarnings(critical);
   const warnings = found.map(({ text, cause }) => ({
     level: 'bad' as const,
     text: `The drive warns: ${text}.`,
     nextStep: byCause[cause].nextStep,
   }));
-  if (drive.attributes.some(({ key, value }) => key === 'scsi-exception' && value === TOO_HOT_EXCEPTION))
+  if (drive.attributes.some(({ key, value }) => key === 'scsi-exception' && value === SCSI_OVERHEAT_SENSE_CODE))
     return [{ level: 'bad', text: 'The drive warns: the temperature is out of range.', nextStep: cool }];
   // An NVMe drive with any critical warning also reports that it has not passed.
   const isHeatAlone = found.length > 0 && found.every(({ cause }) => cause === 'heat');
@@ -134,13 +134,13 @@ function thresholds({ attributes }: Drive): Omit<HostProblem, 'subject'>[] {
     const { name, normalised, threshold } = attribute;
     if (normalised === null || threshold === null || threshold === 0 || normalised > threshold) return [];
     const text = `${name} is at ${normalised}, the manufacturer's limit is ${threshold}.`;
-    const cause = attributeCauseOf(attribute);
+    const cause = smartAttributeCauseOf(attribute);
     return [{ text, ...byCause[cause === 'drive' && attribute.isPrefail === false ? 'use' : cause] }];
   });
 }
 
 function life(drive: Drive): Omit<HostProblem, 'subject'>[] {
-  const used = lifeUsedPercent(drive);
+  const used = driveLifeUsedPercent(drive);
   if (used === null || used < LIFE_WARN_PERCENT) return [];
   const level = used >= LIFE_BAD_PERCENT ? 'bad' : 'warn';
   return [{ level, text: `${used} % of its rated write endurance is used up.`, nextStep: replace }];

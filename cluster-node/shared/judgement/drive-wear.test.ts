@@ -1,9 +1,11 @@
 import { expect, it } from 'vitest';
-import { parseDrive } from '../formats/smartctl.ts';
-import { lifeUsedPercent } from './drive-wear.ts';
+import { parseSmartctlDrive } from '../formats/smartctl.ts';
+import { driveLifeUsedPercent } from './drive-wear.ts';
 
 const usedBy = (answer: object) =>
-  lifeUsedPercent(parseDrive(JSON.stringify({ smartctl: {}, ...answer }), { device: '/dev/sda', type: 'sat' }));
+  driveLifeUsedPercent(
+    parseSmartctlDrive(JSON.stringify({ smartctl: {}, ...answer }), { device: '/dev/sda', type: 'sat' }),
+  );
 
 it.for([
   [233, 'Media_Wearout_Indicator', 15, 0, 85],

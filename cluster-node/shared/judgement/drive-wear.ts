@@ -15,7 +15,7 @@ const AMBIGUOUS = 'ata-230';
 const MAX_BY_MAKER = 99;
 
 /** null: the drive does not say. */
-export function lifeUsedPercent({ attributes, isFlash }: Pick<Drive, 'attributes' | 'isFlash'>): number | null {
+export function driveLifeUsedPercent({ attributes, isFlash }: Pick<Drive, 'attributes' | 'isFlash'>): number | null {
   const standard = attributes.find(({ key }) => STANDARD.has(key));
   if (standard !== undefined) return standard.value;
   const figures = isFlash === false ? [] : attributes.flatMap((attribute) => usedByMaker(attribute) ?? []);

@@ -4,18 +4,18 @@
  */
 import type { BriefNodeSample, RepeatedCrashes, ResourceShortage } from '../contract/calls/sample.ts';
 import type { ConsoleProbePath } from '../contract/clients/client-service.ts';
-import type { ServingReport } from '../contract/clients/serving.ts';
+import type { ClientServiceReport } from '../contract/clients/serving.ts';
 import type { CapacitySettings } from '../contract/cluster/cluster-settings.ts';
-import type { PathProblem, PeerRefusal } from '../contract/cluster/link-problems.ts';
+import type { NetworkPathProblem, PeerRefusal } from '../contract/cluster/link-problems.ts';
 import type { Alarm } from '../contract/common/alarms.ts';
-import type { ErrorDetails } from '../contract/common/error-kinds.ts';
+import type { NodeErrorDetails } from '../contract/common/error-kinds.ts';
 import type { StorageGrowth } from '../contract/common/growth.ts';
 import type { HostFinding } from '../contract/host/host-report.ts';
 import type { BackupProblem } from '../contract/services/backups.ts';
 import type { NodeLocation } from './causes/diagnosis.ts';
 
 /** What a node says of itself. Lists hold member slots. */
-export interface NodeReport {
+export interface NodeHealthReport {
   /** 0: none. */
   readonly believedLeader: number;
   readonly leaderBallot: number;
@@ -28,9 +28,9 @@ export interface NodeReport {
   readonly votes: boolean;
   readonly alarms: readonly Alarm[];
   /** null: unknown. */
-  readonly serving: ServingReport | null;
+  readonly serving: ClientServiceReport | null;
   readonly refusals?: readonly PeerRefusal[] | undefined;
-  readonly pathFlaws?: readonly PathProblem[] | undefined;
+  readonly pathFlaws?: readonly NetworkPathProblem[] | undefined;
   /** See `longSilentPeers`. */
   readonly longSilent?: readonly number[] | undefined;
   readonly crashes?: RepeatedCrashes | undefined;
@@ -40,7 +40,7 @@ export interface NodeReport {
 }
 
 /** Why a node does not report, and whether it may work all the same. */
-export const mayWorkWhileAbsent = {
+export const mayWorkByAbsenceReason = {
   /** The node was stopped on request. */
   stopped: false,
   /** The node's process has ended by itself. */
@@ -59,18 +59,18 @@ export const mayWorkWhileAbsent = {
   /** The observer is still connecting, or is itself too slow to tell. */
   awaited: true,
 } as const;
-export type AbsenceReason = keyof typeof mayWorkWhileAbsent;
+export type AbsenceReason = keyof typeof mayWorkByAbsenceReason;
 
 export interface NodeEvidence extends NodeLocation {
   readonly memberSlot: number;
   readonly nodeId: string;
-  readonly report: NodeReport | null;
+  readonly report: NodeHealthReport | null;
   /** null: the node reports. */
   readonly absence: AbsenceReason | null;
   /** A sentence with what else is known of the node's absence. */
   readonly absenceText?: string | undefined;
   /** How the node's process ended. */
-  readonly exit?: (ErrorDetails & { readonly isRestarting: boolean }) | undefined;
+  readonly exit?: (NodeErrorDetails & { readonly isRestarting: boolean }) | undefined;
   /** A write to the node's log does not complete, according to the node or the leader. */
   readonly isDiskHanging: boolean;
   /** How long the current write to the node's log has been waiting for the disk. */
@@ -98,7 +98,7 @@ export interface SlowCommits {
 }
 
 /** What Synod itself is doing to the cluster. */
-export interface ManagedChange {
+export interface OngoingClusterChange {
   /** `blocking`: the change was interrupted, and other changes are refused until it is continued or abandoned. */
   readonly state: 'running' | 'blocking' | 'interrupted' | 'unapplied' | 'maintenance';
   /** A clause for the headline, such as "a recovery did not finish". */
@@ -127,19 +127,19 @@ export interface HealthEvidence {
   readonly faults?: readonly string[];
   /** Names of former members that may still run. */
   readonly formerMembers?: readonly string[];
-  readonly change?: ManagedChange | null;
+  readonly change?: OngoingClusterChange | null;
   /** The cluster is not meant to serve yet, or any more. */
   readonly phase?: 'installing' | 'halfInstalled' | 'starting' | 'removing' | undefined;
 }
 
 /** A lossy or saturated link can deliver nothing for this long. */
-export const MAX_SILENCE_MS = 10_000;
+export const MAX_PEER_SILENCE_MS = 10_000;
 
 /** The members that have been silent for longer than moderate packet loss would explain. */
 export const longSilentPeers = (peers: BriefNodeSample['peers']) =>
-  peers.flatMap(({ memberSlot, heardMsAgo }) => ((heardMsAgo ?? 0) > MAX_SILENCE_MS ? memberSlot : []));
+  peers.flatMap(({ memberSlot, heardMsAgo }) => ((heardMsAgo ?? 0) > MAX_PEER_SILENCE_MS ? memberSlot : []));
 
 /** Shorter pauses between a peer's messages are normal. */
-export function silenceLimitMs(electionTimeoutMs: number): number {
+export function peerSilenceLimitMs(electionTimeoutMs: number): number {
   return Math.max(1000, 2 * electionTimeoutMs);
 }

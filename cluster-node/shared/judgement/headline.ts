@@ -2,7 +2,7 @@
 import { formatList } from '../contract/common/wording.ts';
 import { causeCatalog } from './causes/catalog.ts';
 import { healthConditions, type HealthFinding, isCausedByChange, type HealthVerdict } from './judge.ts';
-import { pathConditions } from './link-conditions.ts';
+import { networkPathConditions } from './link-conditions.ts';
 import { isDueToDisks } from './stalls.ts';
 
 /** Above this number, nodes are counted instead of named. */
@@ -16,7 +16,7 @@ const PLURALS: Readonly<Record<string, string>> = {
 };
 
 /** `ifServed` begins the sentence while all clients can write. */
-export function headlineOf(verdict: HealthVerdict, ifServed: string): string {
+export function healthHeadlineOf(verdict: HealthVerdict, ifServed: string): string {
   const [effect, cause] = [effectIn(verdict), describeMainCause(verdict)];
   const { change, phase } = verdict.situation;
   const doing =
@@ -58,7 +58,9 @@ export function mainCauseOf(verdict: HealthVerdict): HealthFinding | undefined {
   const waitingForDisk = failure && isDueToDisks(failure, situation) ? failure.memberSlots : [];
   const isMain = ({ condition, node, ofClients }: HealthFinding) => {
     if (quorum.hasQuorum === false)
-      return node ? !works.has(node.memberSlot) : condition === 'certificatesExpired' || condition in pathConditions;
+      return node
+        ? !works.has(node.memberSlot)
+        : condition === 'certificatesExpired' || condition in networkPathConditions;
     const isOfDisk = condition === 'diskHangs' || condition === 'diskSlow';
     if (isOfDisk && node && waitingForDisk.includes(node.memberSlot)) return true;
     const explains = healthConditions[condition].explains?.some((kind) => kind === failure?.kind);
@@ -73,7 +75,7 @@ export function mainCauseOf(verdict: HealthVerdict): HealthFinding | undefined {
 }
 
 /** A sentence with the cause of a finding. Empty: none is known, or the finding's own words say it. */
-export function describeCauseBehind({ condition, diagnosis, node, alarm }: HealthFinding): string[] {
+export function describeFindingCause({ condition, diagnosis, node, alarm }: HealthFinding): string[] {
   const isSaid = !node || alarm || node.absence === 'exited' || condition === 'nodeStarved';
   if (!diagnosis || isSaid || (diagnosis.name === healthConditions[condition].cause && !diagnosis.isShared)) return [];
   return [`Cause: ${causeCatalog[diagnosis.name].brief(formatList(diagnosis.nodes.map(({ name }) => name)))}.`];

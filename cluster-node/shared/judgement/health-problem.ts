@@ -2,7 +2,7 @@
 import type { AlarmKind } from '../contract/common/alarms.ts';
 import type { IncidentKind } from '../contract/common/conditions.ts';
 import type { ConditionOccurrence } from './condition.ts';
-import { type ConditionName, healthConditions, type HealthVerdict } from './judge.ts';
+import { type HealthConditionName, healthConditions, type HealthVerdict } from './judge.ts';
 
 interface Affected {
   /** null: the problem is about a host. */
@@ -20,7 +20,7 @@ export interface HealthProblem extends Affected, Words {
   readonly key: string;
   readonly kind: IncidentKind;
   readonly level: 'warn' | 'bad';
-  readonly condition: ConditionName;
+  readonly condition: HealthConditionName;
   /** The texts to use once the problem is over. */
   readonly past: Words;
   /** The problem has lasted at least this long when it is first seen. */
@@ -66,7 +66,7 @@ export function healthProblemsOf({
 }
 
 export function healthProblemOf(
-  condition: ConditionName,
+  condition: HealthConditionName,
   { id, name, ...place }: ProblemSubject,
   found: ConditionOccurrence,
 ): HealthProblem {
@@ -88,7 +88,7 @@ export function healthProblemOf(
 }
 
 /** Throws for a condition that opens no incident. */
-export function incidentKindOf(condition: ConditionName): Pick<HealthProblem, 'kind' | 'level'> {
+export function incidentKindOf(condition: HealthConditionName): Pick<HealthProblem, 'kind' | 'level'> {
   const { incident } = healthConditions[condition];
   if (incident === undefined) throw new Error(`${condition} opens no incident`);
   return { kind: incident[0], level: incident[1] };

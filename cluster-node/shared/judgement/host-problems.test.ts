@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Hardware } from '../contract/host/hardware.ts';
+import type { HardwareReadings } from '../contract/host/hardware.ts';
 import {
   cpuProblems,
   type HostProblem,
@@ -7,15 +7,15 @@ import {
   hostHealthProblems,
   memoryErrorProblems,
   raidProblems,
-  usedShare,
+  usedRatioOf,
   diskSpaceProblems,
 } from './host-problems.ts';
 
-type Found<Part extends keyof Hardware> = Partial<Hardware[Part]['found'][number]>;
+type Found<Part extends keyof HardwareReadings> = Partial<HardwareReadings[Part]['found'][number]>;
 
 const worst = (reasons: readonly HostProblem[]) => reasons.map(({ level }) => level).join() || 'ok';
 const nothing = { found: [], unknown: null };
-const bare: Hardware = { temperatures: nothing, memory: nothing, raids: nothing };
+const bare: HardwareReadings = { temperatures: nothing, memory: nothing, raids: nothing };
 
 it('judges space from 85 and 97 %, and inodes from 90 and 97 %', () => {
   const disk = { mountPoint: '/', totalBytes: 100, freeBytes: 100, inodesTotal: 100, inodesFree: 100 };
@@ -25,8 +25,8 @@ it('judges space from 85 and 97 %, and inodes from 90 and 97 %', () => {
 });
 
 it('knows no share of what is unknown or empty', () => {
-  expect([usedShare(null, 1), usedShare(1, null), usedShare(0, 0)]).toEqual([null, null, null]);
-  expect([usedShare(4, 1), usedShare(4, 5), usedShare(4, -1)]).toEqual([0.75, 0, 1]);
+  expect([usedRatioOf(null, 1), usedRatioOf(1, null), usedRatioOf(0, 0)]).toEqual([null, null, null]);
+  expect([usedRatioOf(4, 1), usedRatioOf(4, 5), usedRatioOf(4, -1)]).toEqual([0.75, 0, 1]);
 });
 
 it.each<[Found<'raids'>, string, string?]>([

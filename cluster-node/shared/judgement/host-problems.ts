@@ -1,7 +1,7 @@
 /** Judges what anybody on a host can read: space, CPU, arrays, memory errors and temperatures. */
 import { BUSY_CPU_RATIO, FULL_DISK_RATIO } from '../contract/common/conditions.ts';
 import type { StorageLayer } from '../contract/host/devices.ts';
-import { type Hardware, raidSeverity } from '../contract/host/hardware.ts';
+import { type HardwareReadings, raidSeverity } from '../contract/host/hardware.ts';
 import type { DiskSample, HostSample } from '../contract/calls/sample.ts';
 import { formatPercent } from '../contract/common/wording.ts';
 import { badHostComponents } from './node-conditions.ts';
@@ -32,11 +32,11 @@ export function diskSpaceProblems(disk: DiskSpace): HostProblem[] {
   const subject = `disk ${disk.mountPoint}`;
   const found: HostProblem[] = [];
   const say = (level: 'warn' | 'bad', text: string, nextStep: string) => found.push({ level, subject, text, nextStep });
-  const used = usedShare(disk.totalBytes, disk.freeBytes);
+  const used = usedRatioOf(disk.totalBytes, disk.freeBytes);
   if (used !== null && used >= 0.97) say('bad', `${formatPercent(used)} of its space is used.`, FREE_SPACE_ADVICE);
   else if (used !== null && used >= FULL_DISK_RATIO)
     say('warn', `${formatPercent(used)} of its space is used.`, FREE_SPACE_ADVICE);
-  const inodes = usedShare(disk.inodesTotal, disk.inodesFree);
+  const inodes = usedRatioOf(disk.inodesTotal, disk.inodesFree);
   if (inodes !== null && inodes >= 0.9)
     say(inodes >= 0.97 ? 'bad' : 'warn', `${formatPercent(inodes)} of its inodes are used.`, 'Remove unneeded files.');
   return found;
@@ -52,8 +52,11 @@ export function cpuProblems(host: Pick<HostSample, 'cpuRatio' | 'cpuCount' | 'lo
   return isFull ? [{ ...reason, text: `${formatPercent(used)} of it is in use.` }] : [];
 }
 
-/** Leaves out the arrays among `underData`, of which `storageProblems` says more. */
-export function raidProblems(hardware: Hardware | null, underData: readonly StorageLayer[] = []): HostProblem[] {
+/** Leaves out the arrays among `underData`, of which `storageLayerProblems` says more. */
+export function raidProblems(
+  hardware: HardwareReadings | null,
+  underData: readonly StorageLayer[] = [],
+): HostProblem[] {
   const others = hardware?.raids.found.filter(
     (raid) => !underData.some(({ kind, name }) => kind === 'md' && name === raid.name),
   );
@@ -76,7 +79,7 @@ export function raidProblems(hardware: Hardware | null, underData: readonly Stor
   });
 }
 
-export function memoryErrorProblems(hardware: Hardware | null): HostProblem[] {
+export function memoryErrorProblems(hardware: HardwareReadings | null): HostProblem[] {
   return (hardware?.memory.found ?? []).flatMap((controller): HostProblem[] => {
     const { name, corrected, uncorrected, modules } = controller;
     const where = modules.length === 0 ? name : modules.map(({ label }) => label).join(', ');
@@ -103,7 +106,7 @@ export function memoryErrorProblems(hardware: Hardware | null): HostProblem[] {
   });
 }
 
-export function temperatureProblems(hardware: Hardware | null): HostProblem[] {
+export function temperatureProblems(hardware: HardwareReadings | null): HostProblem[] {
   return (hardware?.temperatures.found ?? []).flatMap(({ sensor, celsius, criticalCelsius }) => {
     if (criticalCelsius === null || celsius < criticalCelsius - 10) return [];
     const level = celsius >= criticalCelsius ? 'bad' : 'warn';
@@ -115,6 +118,6 @@ export function temperatureProblems(hardware: Hardware | null): HostProblem[] {
 }
 
 /** The part that is used. */
-export function usedShare(total: number | null, free: number | null): number | null {
+export function usedRatioOf(total: number | null, free: number | null): number | null {
   return total === null || free === null || total <= 0 ? null : Math.min(1, Math.max(0, 1 - free / total));
 }

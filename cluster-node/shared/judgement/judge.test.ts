@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest';
-import { isRefusal, type LinkProblem, linkProblemSchema } from '../contract/cluster/link-problems.ts';
+import { isLinkRefusal, type LinkProblem, linkProblemSchema } from '../contract/cluster/link-problems.ts';
 import type { AlarmKind } from '../contract/common/alarms.ts';
 import { isOutage, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
-import type { ServingReport } from '../contract/clients/serving.ts';
-import type { AbsenceReason, HealthEvidence, NodeEvidence, NodeReport } from './evidence.ts';
-import { headlineOf } from './headline.ts';
-import { type ConditionName, conditionNames, healthConditions, judgeHealth } from './judge.ts';
+import type { ClientServiceReport } from '../contract/clients/serving.ts';
+import type { AbsenceReason, HealthEvidence, NodeEvidence, NodeHealthReport } from './evidence.ts';
+import { healthHeadlineOf } from './headline.ts';
+import { type HealthConditionName, healthConditionNames, healthConditions, judgeHealth } from './judge.ts';
 import { healthProblemsOf } from './health-problem.ts';
 
 const NOW = 1_700_000_000_000;
-const quiet: ServingReport = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0 };
+const quiet: ClientServiceReport = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0 };
 
 type Node =
   | AbsenceReason
-  | (Partial<NodeReport> &
+  | (Partial<NodeHealthReport> &
       Partial<
         Pick<
           NodeEvidence,
@@ -60,7 +60,7 @@ function verdictOn(given: readonly Node[], also: Partial<HealthEvidence> = {}) {
 const alone = { believedLeader: 0, reachesQuorum: false, hears: [] };
 const electing = { believedLeader: 0 };
 const under = (kind: AlarmKind, votes = true) => ({ alarms: [{ kind, text: 'it hurts' }], votes });
-const serving = (changes: Partial<ServingReport>) => ({ serving: { ...quiet, ...changes } });
+const serving = (changes: Partial<ClientServiceReport>) => ({ serving: { ...quiet, ...changes } });
 const full = { ...under('memoryShort'), ...serving({ refusesPuts: true }) };
 const presenting = (isDue: boolean) =>
   serving({
@@ -86,7 +86,7 @@ const flawed = (flaw: LinkProblem) => ({
 const third = (node: Node) => [{}, {}, node];
 
 /** Every condition needs an example here: the nodes, level and headline, and other evidence. */
-const examples: Record<ConditionName, [Node[], string, Partial<HealthEvidence>?]> = {
+const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvidence>?]> = {
   noQuorum: [[alone, 'unreachable', 'unreachable'], 'bad Writes have stopped: node-2 and node-3 do not respond.'],
   noLeader: [[electing, electing, electing], 'bad Writes are waiting for a leader.'],
   notCommitting: [[serving({ stalledMs: 3000 }), {}, 'stopped'], 'bad Writes are not committed in time.'],
@@ -233,9 +233,9 @@ const examples: Record<ConditionName, [Node[], string, Partial<HealthEvidence>?]
 const conditionsOf = (...given: Parameters<typeof verdictOn>) =>
   verdictOn(...given).findings.map(({ condition }) => condition);
 const say = (...given: Parameters<typeof verdictOn>) =>
-  `${verdictOn(...given).level} ${headlineOf(verdictOn(...given), 'Fine')}`;
+  `${verdictOn(...given).level} ${healthHeadlineOf(verdictOn(...given), 'Fine')}`;
 
-it.each(conditionNames)('%s', (condition) => {
+it.each(healthConditionNames)('%s', (condition) => {
   const [nodes, said, also] = examples[condition];
   expect(conditionsOf(nodes, also)).toContain(condition);
   expect(say(nodes, also)).toBe(said);
@@ -339,7 +339,7 @@ it('makes one trouble of the alarms of a node, under the released key', () => {
   ]);
 });
 
-it.each(linkProblemSchema.options.filter(isRefusal))('does not blame the network for the refusal %s', (flaw) => {
+it.each(linkProblemSchema.options.filter(isLinkRefusal))('does not blame the network for the refusal %s', (flaw) => {
   expect(conditionsOf(third(refusing(flaw, 1, 2)))).not.toContain('nodeCutOff');
   expect(conditionsOf([alone, refusing(flaw, 1, 3), refusing(flaw, 1, 2)])).not.toContain('nodeIsolated');
 });

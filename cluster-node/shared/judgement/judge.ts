@@ -4,7 +4,7 @@
  */
 import type { CauseName } from './causes/catalog.ts';
 import {
-  adviceAtNodes,
+  adviceForNodes,
   adviceOnDiagnosis,
   diagnose,
   type Diagnosis,
@@ -13,7 +13,7 @@ import {
 } from './causes/diagnosis.ts';
 import {
   judgeClientService,
-  legacyServingReport,
+  legacyClientServiceReport,
   probedPathsOf,
   poorlyConnectedNodes,
   type ServingNode,
@@ -21,22 +21,22 @@ import {
 import { outageConditions, overridingConditions, warningConditions } from './cluster-conditions.ts';
 import type { HealthCondition, ConditionOccurrence, ClusterSituation } from './condition.ts';
 import type { AbsenceReason, HealthEvidence, NodeEvidence } from './evidence.ts';
-import { pathConditions } from './link-conditions.ts';
+import { networkPathConditions } from './link-conditions.ts';
 import { nodeConditions } from './node-conditions.ts';
 import { refusedLinksIn } from './peer-refusals.ts';
-import { type Quorum, quorumOf } from './quorum.ts';
-import { signsOfSlowDisks } from './signs.ts';
+import { type QuorumStatus, quorumStatusOf } from './quorum.ts';
+import { causeSignsOfSlowDisks } from './signs.ts';
 
 const table = { ...outageConditions, ...overridingConditions, ...nodeConditions, ...warningConditions };
 /** Incidents and alerts store these names. */
-export type ConditionName = keyof typeof table;
+export type HealthConditionName = keyof typeof table;
 
 /** The most serious first. */
-export const healthConditions: Readonly<Record<ConditionName, HealthCondition>> = table;
-export const conditionNames = Object.keys(table) as ConditionName[];
+export const healthConditions: Readonly<Record<HealthConditionName, HealthCondition>> = table;
+export const healthConditionNames = Object.keys(table) as HealthConditionName[];
 
 export interface HealthFinding extends ConditionOccurrence {
-  readonly condition: ConditionName;
+  readonly condition: HealthConditionName;
   readonly health: HealthCondition['health'];
   /** Missing: the evidence shows only the symptom. */
   readonly diagnosis?: Diagnosis<NodeEvidence> | undefined;
@@ -54,7 +54,7 @@ const UNPLANNED = new Set<AbsenceReason | null | undefined>(['unreachable', 'fro
 const WORST_FIRST = ['bad', 'unknown', 'warn'] as const;
 
 export function judgeHealth(evidence: HealthEvidence): HealthVerdict {
-  const quorum = quorumOf(evidence);
+  const quorum = quorumStatusOf(evidence);
   const serving = servingNodes(evidence, quorum);
   const clients = judgeClientService(serving, evidence.consolePaths);
   const paths = probedPathsOf(serving, evidence.consolePaths ?? []);
@@ -66,7 +66,7 @@ export function judgeHealth(evidence: HealthEvidence): HealthVerdict {
     ...evidence,
   };
   const findings: HealthFinding[] = [];
-  for (const condition of conditionNames) {
+  for (const condition of healthConditionNames) {
     const { rule, health } = healthConditions[condition];
     for (const found of rule(situation))
       findings.push({ ...found, condition, health: found.isSlight ? 'note' : health });
@@ -82,11 +82,11 @@ function diagnosed(findings: readonly HealthFinding[], situation: ClusterSituati
   });
   const signsOf = (name: CauseName) => signs.filter((sign) => sign.name === name);
   const withWeakSigns = (name: CauseName) =>
-    [...signs, ...signsOfSlowDisks(situation)].filter((sign) => sign.name === name);
+    [...signs, ...causeSignsOfSlowDisks(situation)].filter((sign) => sign.name === name);
   return signs.flatMap((sign) => {
     const { name, nodes, details, finding } = underlyingSignOf(sign, signsOf) ?? sign;
     // Bad paths cut off one node after another, and none of these nodes is at fault.
-    if (finding !== sign.finding && finding.condition in pathConditions) return [];
+    if (finding !== sign.finding && finding.condition in networkPathConditions) return [];
     return { ...sign.finding, diagnosis: name && diagnose({ name, nodes, details }, withWeakSigns) };
   });
 }
@@ -101,7 +101,7 @@ export function adviceOnFinding(
   const known = diagnosis ?? (cause && !advice && { name: cause, nodes });
   return known
     ? adviceOnDiagnosis(known, members)
-    : adviceAtNodes(nodes, (places) => [advice?.(places) ?? '', remedies, runbook]);
+    : adviceForNodes(nodes, (places) => [advice?.(places) ?? '', remedies, runbook]);
 }
 
 /** Whether Synod's own work accounts for a finding. A change stops and starts nodes, but it loses no host and crashes nothing. */
@@ -112,10 +112,10 @@ export function isCausedByChange({ condition, node }: HealthFinding, { change }:
 }
 
 /** The voters that have a leader. */
-export function servingNodes({ nodes, voters }: HealthEvidence, { vouchedFor }: Quorum): ServingNode[] {
+export function servingNodes({ nodes, voters }: HealthEvidence, { vouchedFor }: QuorumStatus): ServingNode[] {
   // An activated alarm is in the log, so it holds at the nodes that do not report, too.
   const isAlarmed = nodes.some(({ report }) => report?.alarms.some(({ kind }) => kind === 'activated'));
-  const unseen = isAlarmed ? legacyServingReport(true, null) : null;
+  const unseen = isAlarmed ? legacyClientServiceReport(true, null) : null;
   return nodes
     .filter(
       ({ memberSlot, report }) =>

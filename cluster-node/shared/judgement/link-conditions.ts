@@ -2,11 +2,11 @@
 import { CONSOLE_MEMBER_SLOT } from '../contract/clients/client-service.ts';
 import { LINK_PROBLEM_REPEAT_MS, type LinkProblem, type PeerRefusalReason } from '../contract/cluster/link-problems.ts';
 import type { AdviceTargets } from './causes/description.ts';
-import { commonLinkNodes, CORRUPTION_THRESHOLDS } from './causes/diagnosis.ts';
+import { nodesCommonToBadLinks, LINK_CORRUPTION_THRESHOLDS } from './causes/diagnosis.ts';
 import { networkPathCauses } from './causes/network-causes.ts';
-import { type HealthCondition, clusterRule, nodeRule, quotedOccurrence } from './condition.ts';
-import { mayWorkWhileAbsent } from './evidence.ts';
-import { nodesAtFault } from './peer-refusals.ts';
+import { type HealthCondition, clusterHealthRule, nodeHealthRule, tenselessOccurrence } from './condition.ts';
+import { mayWorkByAbsenceReason } from './evidence.ts';
+import { nodesCausingRefusals } from './peer-refusals.ts';
 
 const ofLink = {
   health: 'warn',
@@ -21,7 +21,7 @@ const ofPath = {
   explains: ['dropped', 'closed', 'unanswered', 'timedOut', 'stalled', 'handshake'],
 } as const;
 
-export const refusalConditions = {
+export const peerRefusalConditions = {
   clockBehind: {
     ...refused,
     rule: atFaultFor({ clock: "According to that clock, the cluster's certificates are not valid yet." }),
@@ -47,7 +47,7 @@ export const refusalConditions = {
 } as const satisfies Record<string, HealthCondition>;
 
 /** These are about the cluster, so that nodes which see different links send the same alert. */
-export const pathConditions = {
+export const networkPathConditions = {
   packetsCorrupted: {
     ...ofPath,
     rule: onPathsWith('corrupted', 'TLS detects and rejects corrupted packets'),
@@ -70,12 +70,12 @@ export const networkSymptomDefaults = {
   symptomOf: networkPathCauses,
 } as const;
 
-export const portConditions = {
+export const clientPortConditions = {
   linePoor: {
-    rule: nodeRule(
+    rule: nodeHealthRule(
       ({ memberSlot }, { poorlyConnected }) =>
         poorlyConnected.includes(memberSlot) &&
-        quotedOccurrence('Its connections time out at ports that other hosts reach.'),
+        tenselessOccurrence('Its connections time out at ports that other hosts reach.'),
     ),
     health: 'warn',
     says: ['has a network that is saturated or drops packets', 'had a network that was saturated or dropped packets'],
@@ -86,7 +86,7 @@ export const portConditions = {
   },
   portBlocked: {
     ...networkSymptomDefaults,
-    rule: nodeRule(({ memberSlot, report }, { clients, poorlyConnected }) => {
+    rule: nodeHealthRule(({ memberSlot, report }, { clients, poorlyConnected }) => {
       if (poorlyConnected.includes(memberSlot)) return null;
       const ofClients = clients.findings.find(
         ({ kind, memberSlots }) => (kind === 'dropped' || kind === 'rejected') && memberSlots.includes(memberSlot),
@@ -98,7 +98,7 @@ export const portConditions = {
       );
       return (
         ofClients && {
-          ...quotedOccurrence(`The client port ${how}.`),
+          ...tenselessOccurrence(`The client port ${how}.`),
           ofClients,
           sign: isPathUp ? {} : { name: undefined },
         }
@@ -113,11 +113,11 @@ export const portConditions = {
 } as const satisfies Record<string, HealthCondition>;
 
 function onPathsWith(wanted: LinkProblem, text: string): HealthCondition['rule'] {
-  return clusterRule(({ nodes, faults = [] }) => {
+  return clusterHealthRule(({ nodes, faults = [] }) => {
     const links = nodes.flatMap((node) =>
       (node.report?.pathFlaws ?? []).flatMap(({ memberSlot, flaw, agoMs }) => {
         const peer = nodes.find((one) => one.memberSlot === memberSlot);
-        if (flaw !== wanted || !peer || (peer.absence !== null && !mayWorkWhileAbsent[peer.absence])) return [];
+        if (flaw !== wanted || !peer || (peer.absence !== null && !mayWorkByAbsenceReason[peer.absence])) return [];
         const isSilent =
           !node.report?.hears.includes(memberSlot) || peer.report?.hears.includes(node.memberSlot) === false;
         return { ends: [node, peer], weight: 1, agoMs, isSilent };
@@ -126,27 +126,29 @@ function onPathsWith(wanted: LinkProblem, text: string): HealthCondition['rule']
     const isCurrent = ({ agoMs, isSilent }: (typeof links)[number]) =>
       isSilent
         ? agoMs <= 2 * LINK_PROBLEM_REPEAT_MS
-        : wanted === 'corrupted' && agoMs <= CORRUPTION_THRESHOLDS.maxGapMs;
+        : wanted === 'corrupted' && agoMs <= LINK_CORRUPTION_THRESHOLDS.maxGapMs;
     // Random loss also stalls a handshake now and then, but its link recovers.
     const isChance =
-      (wanted === 'corrupted' ? links : links.filter(isCurrent)).length < CORRUPTION_THRESHOLDS.minFindings;
+      (wanted === 'corrupted' ? links : links.filter(isCurrent)).length < LINK_CORRUPTION_THRESHOLDS.minFindings;
     // A node cannot tell an injected fault from a real one.
     if (isChance || !links.some(isCurrent) || faults.length > 0) return null;
     // A node that knows only its own links would always blame itself.
-    if (nodes.filter(({ report }) => report).length < 2) return quotedOccurrence(`${text}.`);
-    const place = commonLinkNodes(links);
-    return { ...quotedOccurrence(`${text} on ${place.words}.`), sign: { nodes: place.nodes } };
+    if (nodes.filter(({ report }) => report).length < 2) return tenselessOccurrence(`${text}.`);
+    const place = nodesCommonToBadLinks(links);
+    return { ...tenselessOccurrence(`${text} on ${place.words}.`), sign: { nodes: place.nodes } };
   });
 }
 
 function atFaultFor(texts: Partial<Record<PeerRefusalReason, string>>): HealthCondition['rule'] {
-  return nodeRule(({ memberSlot, absence }, { refusedLinks, quorum, voters, certificatesExpireAtUnixMs, atUnixMs }) => {
-    if (refusedLinks.length === 0 || (absence !== null && !mayWorkWhileAbsent[absence])) return null;
-    if (!voters.includes(memberSlot) || [...quorum.working, ...quorum.vouchedFor].includes(memberSlot)) return null;
-    const reason = nodesAtFault(refusedLinks).get(memberSlot);
-    // Certificates that have really expired have a row of their own.
-    if (reason === 'expired' && (certificatesExpireAtUnixMs ?? Infinity) <= atUnixMs) return null;
-    const text = reason && texts[reason];
-    return text !== undefined && { ...quotedOccurrence(text), sign: { details: { refusal: reason } } };
-  });
+  return nodeHealthRule(
+    ({ memberSlot, absence }, { refusedLinks, quorum, voters, certificatesExpireAtUnixMs, atUnixMs }) => {
+      if (refusedLinks.length === 0 || (absence !== null && !mayWorkByAbsenceReason[absence])) return null;
+      if (!voters.includes(memberSlot) || [...quorum.working, ...quorum.vouchedFor].includes(memberSlot)) return null;
+      const reason = nodesCausingRefusals(refusedLinks).get(memberSlot);
+      // Certificates that have really expired have a row of their own.
+      if (reason === 'expired' && (certificatesExpireAtUnixMs ?? Infinity) <= atUnixMs) return null;
+      const text = reason && texts[reason];
+      return text !== undefined && { ...tenselessOccurrence(text), sign: { details: { refusal: reason } } };
+    },
+  );
 }

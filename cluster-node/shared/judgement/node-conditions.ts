@@ -3,33 +3,44 @@ import { type AlarmKind, stoppedByAlarm } from '../contract/common/alarms.ts';
 import {
   DISK_HANGS_AFTER_MS,
   FULL_QUOTA_RATIO,
-  LONG_PAUSE_MS,
+  LONG_EVENT_LOOP_PAUSE_MS,
   NOTICEABLE_COMMIT_MS,
 } from '../contract/common/conditions.ts';
-import { describeGrowthForecast, describeRate } from '../contract/common/growth.ts';
+import { describeGrowthForecast, describeGrowthRate } from '../contract/common/growth.ts';
 import { formatBytes, formatDuration, roundDuration } from '../contract/common/wording.ts';
 import type { AdviceTargets } from './causes/description.ts';
 import { networkPathCauses } from './causes/network-causes.ts';
 import {
   type HealthCondition,
   type ConditionOccurrence,
-  nodeRule,
-  quotedOccurrence,
-  occurrence,
+  nodeHealthRule,
+  tenselessOccurrence,
+  conditionOccurrence,
   type ClusterSituation,
 } from './condition.ts';
-import type { AbsenceReason, NodeEvidence, NodeReport } from './evidence.ts';
-import { networkSymptomDefaults, pathConditions, portConditions, refusalConditions } from './link-conditions.ts';
+import type { AbsenceReason, NodeEvidence, NodeHealthReport } from './evidence.ts';
+import {
+  networkSymptomDefaults,
+  networkPathConditions,
+  clientPortConditions,
+  peerRefusalConditions,
+} from './link-conditions.ts';
 import { linkInvolves } from './peer-refusals.ts';
 import { isVotingNode } from './quorum.ts';
-import { causeOfShortage, isCommitting, signOfAbsence, signOfAlarm, signOfCutLink } from './signs.ts';
+import {
+  causeOfShortage,
+  isClusterCommitting,
+  causeSignOfAbsence,
+  causeSignOfAlarm,
+  causeSignOfCutLink,
+} from './signs.ts';
 import { pausesExplainSyncs } from './stalls.ts';
 
 const down = { health: 'warn', incident: ['nodeDown', 'warn'], ifPlanned: 'expected' } as const;
 const alarmed = { health: 'warn', incident: ['alarm', 'bad'] } as const;
 const seeLog = { advice: ({ nodes }: AdviceTargets) => `See the log of ${nodes}.`, remedies: ['showLog'] } as const;
 const cutOff = { ...networkSymptomDefaults, diagnosis: ['cutOff', 'bad'] } as const;
-const notCounted = occurrence(
+const notCounted = conditionOccurrence(
   'It is running, but does not count towards the quorum.',
   'It was running, but did not count towards the quorum.',
 );
@@ -80,7 +91,7 @@ export const nodeConditions = {
     ...down,
     advice: ({ nodes }) => `Start ${nodes}.`,
     remedies: ['startNode'],
-    rule: whileAbsent('exited', occurrence('Its process has exited.', 'Its process exited.')),
+    rule: whileAbsent('exited', conditionOccurrence('Its process has exited.', 'Its process exited.')),
     says: ['is down', 'was down'],
     diagnosis: ['failed', 'bad'],
   },
@@ -88,14 +99,17 @@ export const nodeConditions = {
     ...down,
     rule: whileAbsent(
       'frozen',
-      occurrence('Its process is running but does not respond.', 'Its process was running but did not respond.'),
+      conditionOccurrence(
+        'Its process is running but does not respond.',
+        'Its process was running but did not respond.',
+      ),
     ),
     cause: 'paused',
     says: ['is frozen', 'was frozen'],
     diagnosis: ['frozen', 'bad'],
   },
   nodeStopped: {
-    rule: whileAbsent('stopped', quotedOccurrence('It was stopped on request.')),
+    rule: whileAbsent('stopped', tenselessOccurrence('It was stopped on request.')),
     health: 'warn',
     cause: 'stopped',
     says: ['is stopped', 'was stopped'],
@@ -103,14 +117,14 @@ export const nodeConditions = {
     ifPlanned: 'expected',
   },
   diskHangs: {
-    rule: nodeRule(({ isDiskHanging }, now) => {
+    rule: nodeHealthRule(({ isDiskHanging }, now) => {
       if (!isDiskHanging) return null;
       const long = `more than ${formatDuration(DISK_HANGS_AFTER_MS)}`;
-      const pending = occurrence(`A write has been pending for ${long}.`, `A write was pending for ${long}.`);
+      const pending = conditionOccurrence(`A write has been pending for ${long}.`, `A write was pending for ${long}.`);
       return {
         ...pending,
         hasLastedMs: DISK_HANGS_AFTER_MS,
-        sign: { details: { hangs: isCommitting(now) ? 'alone' : 'inOutage' } },
+        sign: { details: { hangs: isClusterCommitting(now) ? 'alone' : 'inOutage' } },
       };
     }),
     health: 'warn',
@@ -124,7 +138,10 @@ export const nodeConditions = {
     ...down,
     rule: whileAbsent(
       'missing',
-      occurrence('Its host responds, but does not list the node.', 'Its host responded, but did not list the node.'),
+      conditionOccurrence(
+        'Its host responds, but does not list the node.',
+        'Its host responded, but did not list the node.',
+      ),
     ),
     says: ['is not found', 'was not found'],
     advice: ({ hosts }) => `If a disk of ${hosts} is not mounted, mount it.`,
@@ -132,13 +149,13 @@ export const nodeConditions = {
     runbook: 'disk-or-host-dead',
     diagnosis: ['notReporting', 'bad'],
   },
-  ...refusalConditions,
-  ...pathConditions,
+  ...peerRefusalConditions,
+  ...networkPathConditions,
   nodeSilent: {
     ...down,
     rule: whileAbsent(
       'unreachable',
-      occurrence('There is no contact with the node.', 'There was no contact with the node.'),
+      conditionOccurrence('There is no contact with the node.', 'There was no contact with the node.'),
     ),
     says: ['does not respond', 'did not respond'],
     symptomOf: networkPathCauses,
@@ -151,7 +168,7 @@ export const nodeConditions = {
   },
   nodeUnreported: {
     ...down,
-    rule: whileAbsent('unreported', occurrence('Its state is unknown.', 'Its state was unknown.')),
+    rule: whileAbsent('unreported', conditionOccurrence('Its state is unknown.', 'Its state was unknown.')),
     says: ['does not report', 'did not report'],
     advice: ({ hosts }) => `Find out what prevents ${hosts} from reporting.`,
     remedies: ['showHost'],
@@ -168,14 +185,15 @@ export const nodeConditions = {
   nodeCutOff: {
     ...down,
     ...cutOff,
-    rule: nodeRule(
-      (node, now) => isLeftOut(node, now) && isCutOff(node, now) && { ...notCounted, sign: signOfCutLink(node, now) },
+    rule: nodeHealthRule(
+      (node, now) =>
+        isLeftOut(node, now) && isCutOff(node, now) && { ...notCounted, sign: causeSignOfCutLink(node, now) },
     ),
     says: ['is cut off from the leader', 'was cut off from the leader'],
   },
   nodeIsolated: {
     ...cutOff,
-    rule: nodeRule((node, now) => {
+    rule: nodeHealthRule((node, now) => {
       const { quorum, nodes, voters, refusedLinks } = now;
       if (quorum.hasQuorum || node.report?.reachesQuorum !== false || node.report.believedLeader !== 0) return null;
       // If too few nodes can vote, this node is only waiting for the others.
@@ -184,7 +202,7 @@ export const nodeConditions = {
       return (
         able.includes(node) &&
         able.length >= quorum.size &&
-        !isRefused && { ...notCounted, sign: signOfCutLink(node, now) }
+        !isRefused && { ...notCounted, sign: causeSignOfCutLink(node, now) }
       );
     }),
     health: 'warn',
@@ -195,21 +213,21 @@ export const nodeConditions = {
   nodeAstray: {
     ...down,
     ...seeLog,
-    rule: nodeRule((node, now) => isLeftOut(node, now) && !isCutOff(node, now) && notCounted),
+    rule: nodeHealthRule((node, now) => isLeftOut(node, now) && !isCutOff(node, now) && notCounted),
     formerly: 'nodeCutOff',
     symptomOf: networkPathCauses,
     says: ['does not follow the leader', 'did not follow the leader'],
   },
   nodeStarting: {
-    rule: whileAbsent('starting', quotedOccurrence('Its process does not respond yet.')),
+    rule: whileAbsent('starting', tenselessOccurrence('Its process does not respond yet.')),
     health: 'warn',
     says: ['is starting', 'was starting'],
     ifPlanned: 'expected',
   },
   nodeStalls: {
     ...down,
-    rule: nodeRule(
-      ({ hasStoodStill }) => hasStoodStill && quotedOccurrence('Its process stalled for several seconds.'),
+    rule: nodeHealthRule(
+      ({ hasStoodStill }) => hasStoodStill && tenselessOccurrence('Its process stalled for several seconds.'),
     ),
     formerly: 'nodeFrozen',
     says: ['is frozen', 'was frozen'],
@@ -217,11 +235,11 @@ export const nodeConditions = {
   },
   nodeCrashing: {
     ...seeLog,
-    rule: nodeRule(({ report }) => {
+    rule: nodeHealthRule(({ report }) => {
       if (!report?.crashes) return null;
       const { count, withinMs, last } = report.crashes;
       const text = `It crashed ${count} times within ${formatDuration(roundDuration(withinMs))}. The last time, it ${last}.`;
-      return occurrence(text, text);
+      return conditionOccurrence(text, text);
     }),
     health: 'warn',
     says: ['keeps crashing', 'kept crashing'],
@@ -230,7 +248,7 @@ export const nodeConditions = {
     formerly: 'nodeFrozen',
     diagnosis: ['alarm', 'warn'],
   },
-  ...portConditions,
+  ...clientPortConditions,
   alarm: {
     ...alarmed,
     rule: underAlarm((kind) => kind !== 'nameUnresolved' && stoppedByAlarm[kind] === null),
@@ -239,18 +257,18 @@ export const nodeConditions = {
     diagnosis: ['alarm', 'warn'],
   },
   nodeStarved: {
-    rule: nodeRule((node, { slowCommits, clients }) => {
+    rule: nodeHealthRule((node, { slowCommits, clients }) => {
       const { shortage, pauseMs = 0 } = node;
       const isNoticed =
         (slowCommits?.worstMs ?? 0) >= NOTICEABLE_COMMIT_MS ||
         clients.findings.some(
           ({ kind, memberSlots }) => kind === 'unanswered' && memberSlots.includes(node.memberSlot),
         );
-      const delaysClients = isNoticed && pauseMs >= LONG_PAUSE_MS;
+      const delaysClients = isNoticed && pauseMs >= LONG_EVENT_LOOP_PAUSE_MS;
       if (!shortage || !(delaysClients || isSlowFromShortage(node))) return null;
       const pause = formatDuration(Number(pauseMs.toPrecision(2)));
       const text = `It is short of ${shortage === 'cpu' ? 'CPU' : 'memory'} and pauses for up to ${pause}.`;
-      return { ...quotedOccurrence(text), sign: { name: causeOfShortage[shortage] } };
+      return { ...tenselessOccurrence(text), sign: { name: causeOfShortage[shortage] } };
     }),
     health: 'warn',
     cause: 'cpuStarved',
@@ -259,12 +277,12 @@ export const nodeConditions = {
     explains: ['stalled', 'timedOut', 'unanswered'],
   },
   diskSlow: {
-    rule: nodeRule(
+    rule: nodeHealthRule(
       (node) =>
         node.slowSyncMs !== undefined &&
         !node.isDiskHanging &&
         !isSlowFromShortage(node) &&
-        quotedOccurrence(`The median sync takes ${formatDuration(Number(node.slowSyncMs.toPrecision(2)))}.`),
+        tenselessOccurrence(`The median sync takes ${formatDuration(Number(node.slowSyncMs.toPrecision(2)))}.`),
     ),
     health: 'warn',
     cause: 'slowDisk',
@@ -273,9 +291,9 @@ export const nodeConditions = {
     explains: ['stalled', 'timedOut'],
   },
   nodeUnsupervised: {
-    rule: nodeRule(
+    rule: nodeHealthRule(
       ({ report, isUnsupervised }) =>
-        report && isUnsupervised && quotedOccurrence('Nothing would restart it after a crash.'),
+        report && isUnsupervised && tenselessOccurrence('Nothing would restart it after a crash.'),
     ),
     health: 'warn',
     says: ['has no supervisor', 'had no supervisor'],
@@ -285,9 +303,9 @@ export const nodeConditions = {
     ifPlanned: 'expected',
   },
   nodeUnwatched: {
-    rule: nodeRule(
+    rule: nodeHealthRule(
       ({ memberSlot }, { quorum }) =>
-        quorum.vouchedFor.includes(memberSlot) && quotedOccurrence('Its peers report that it is working.'),
+        quorum.vouchedFor.includes(memberSlot) && tenselessOccurrence('Its peers report that it is working.'),
     ),
     health: 'warn',
     says: ['does not respond to this console', 'did not respond to this console'],
@@ -304,7 +322,7 @@ export const nodeConditions = {
     incident: ['host', 'bad'],
   },
   hostBusy: {
-    rule: nodeRule(({ isHostBusy }) => isHostBusy && quotedOccurrence('Its host is short of CPU.')),
+    rule: nodeHealthRule(({ isHostBusy }) => isHostBusy && tenselessOccurrence('Its host is short of CPU.')),
     health: 'note',
     isSummary: true,
     says: ['has a busy host', 'had a busy host'],
@@ -312,11 +330,11 @@ export const nodeConditions = {
       `Check which clients send the most requests, and which programs are using the CPU on ${hosts}.`,
   },
   quotaNearlyFull: {
-    rule: nodeRule(({ report }) => {
+    rule: nodeHealthRule(({ report }) => {
       const { store, alarms } = report ?? {};
       if (alarms?.length || !store?.quotaBytes || store.bytes < FULL_QUOTA_RATIO * store.quotaBytes) return null;
       const share = `more than ${100 * FULL_QUOTA_RATIO} % of ${formatBytes(store.quotaBytes)}`;
-      return occurrence(
+      return conditionOccurrence(
         `Keys and history take ${share}. Above the quota, puts are refused.`,
         `Keys and history took ${share}.`,
       );
@@ -328,9 +346,12 @@ export const nodeConditions = {
     incident: ['alarm', 'warn'],
   },
   diskFilling: {
-    rule: nodeRule(({ report }) => {
+    rule: nodeHealthRule(({ report }) => {
       const disk = report?.growth?.disk;
-      return disk && occurrence(describeGrowthForecast('disk', disk), `The used space grew by ${describeRate(disk)}.`);
+      return (
+        disk &&
+        conditionOccurrence(describeGrowthForecast('disk', disk), `The used space grew by ${describeGrowthRate(disk)}.`)
+      );
     }),
     health: 'note',
     says: ['is running out of disk space', 'was running out of disk space'],
@@ -342,12 +363,12 @@ export const nodeConditions = {
 } as const satisfies Record<string, HealthCondition>;
 
 /** One occurrence for each part of a host that is judged bad. */
-export function badHostComponents(reasons: NodeReport['host'] = []): ConditionOccurrence[] {
+export function badHostComponents(reasons: NodeHealthReport['host'] = []): ConditionOccurrence[] {
   const bad = reasons.filter(({ level }) => level === 'bad');
   if (bad.length === 0) return [];
   return [...Map.groupBy(bad, ({ subject }) => subject)].map(([part, all]) => {
-    const [, past] = quotedOccurrence(all.map(({ text }) => text).join(' ')).text;
-    return { ...occurrence(all.map(({ text, nextStep }) => `${text} ${nextStep}`).join(' '), past), part };
+    const [, past] = tenselessOccurrence(all.map(({ text }) => text).join(' ')).text;
+    return { ...conditionOccurrence(all.map(({ text, nextStep }) => `${text} ${nextStep}`).join(' '), past), part };
   });
 }
 
@@ -357,18 +378,18 @@ function underAlarm(isMeant: (kind: AlarmKind) => boolean): HealthCondition['rul
     for (const node of now.nodes)
       for (const alarm of node.report?.alarms ?? [])
         if (isMeant(alarm.kind))
-          all.push({ ...quotedOccurrence(sentenceOf(alarm.text)), node, alarm, sign: signOfAlarm(alarm, now) });
+          all.push({ ...tenselessOccurrence(sentenceOf(alarm.text)), node, alarm, sign: causeSignOfAlarm(alarm, now) });
     return all;
   };
 }
 
 /** An absent node is no problem if its peers vouch for it. An absent learner does not affect the health. */
 function whileAbsent(wanted: AbsenceReason, usual: ConditionOccurrence): HealthCondition['rule'] {
-  return nodeRule((node, { quorum, voters }) => {
+  return nodeHealthRule((node, { quorum, voters }) => {
     const { absence, absenceText, memberSlot } = node;
     if (absence !== wanted || quorum.vouchedFor.includes(memberSlot)) return null;
-    const words = absenceText ? occurrence(absenceText, absenceText) : usual;
-    return { ...words, isSlight: !voters.includes(memberSlot), sign: signOfAbsence(node) };
+    const words = absenceText ? conditionOccurrence(absenceText, absenceText) : usual;
+    return { ...words, isSlight: !voters.includes(memberSlot), sign: causeSignOfAbsence(node) };
   });
 }
 

@@ -1,6 +1,6 @@
 /** Decides which node is at fault when nodes refuse each other's connections. Numbers are member slots. */
 import {
-  isRefusalByPeer,
+  isLinkRefusalByPeer,
   type LinkProblem,
   type PeerRefusal,
   type PeerRefusalReason,
@@ -26,7 +26,7 @@ export interface RefusedLink {
 }
 
 export function refusedLink(reporter: number, { memberSlot, flaw }: PeerRefusal): RefusedLink {
-  const [refuser, refused] = isRefusalByPeer(flaw) ? [memberSlot, reporter] : [reporter, memberSlot];
+  const [refuser, refused] = isLinkRefusalByPeer(flaw) ? [memberSlot, reporter] : [reporter, memberSlot];
   return { refuser, refused, reason: reasonOfFlaw[flaw] ?? 'unknown' };
 }
 
@@ -48,7 +48,7 @@ export const linkInvolves = ({ refuser, refused }: RefusedLink, slot: number) =>
  * A node that finds a certificate not valid yet has a clock that is behind. Otherwise the end that takes part in more
  * refusals is at fault, or in a tie the end that is refused.
  */
-export function nodesAtFault(links: readonly RefusedLink[]): Map<number, PeerRefusalReason> {
+export function nodesCausingRefusals(links: readonly RefusedLink[]): Map<number, PeerRefusalReason> {
   const count = (slot: number) =>
     new Set(links.filter((link) => linkInvolves(link, slot)).map(({ refuser, refused }) => `${refuser} ${refused}`))
       .size;

@@ -1,6 +1,6 @@
 /** Finds the leader, the voters that work with it, and whether they are a quorum. Lists hold member slots. */
 import { majorityOf } from '../contract/cluster/configuration.ts';
-import { type HealthEvidence, mayWorkWhileAbsent, type NodeEvidence } from './evidence.ts';
+import { type HealthEvidence, mayWorkByAbsenceReason, type NodeEvidence } from './evidence.ts';
 
 export interface BelievedLeader {
   readonly memberSlot: number;
@@ -10,7 +10,7 @@ export interface BelievedLeader {
   readonly asked: number;
 }
 
-export interface Quorum {
+export interface QuorumStatus {
   readonly size: number;
   /** null: no reporting node leads or knows a leader. */
   readonly leader: BelievedLeader | null;
@@ -23,9 +23,9 @@ export interface Quorum {
 }
 
 type Known = Pick<HealthEvidence, 'voters' | 'nodes' | 'consolePaths'>;
-type Reign = Pick<Quorum, 'leader' | 'working' | 'vouchedFor'>;
+type Reign = Pick<QuorumStatus, 'leader' | 'working' | 'vouchedFor'>;
 
-export function quorumOf(known: Known): Quorum {
+export function quorumStatusOf(known: Known): QuorumStatus {
   const size = majorityOf(known.voters.length);
   const voting = known.nodes.filter(({ memberSlot }) => known.voters.includes(memberSlot));
   const reigns = claimedLeaders(known.nodes).map((leader) => reignOf(leader, voting));
@@ -60,7 +60,9 @@ export function reachableUnreportedNodes({ nodes, consolePaths = [] }: Known): N
 /** A process that does not answer its host in time may only be busy. */
 function mayBeHeard({ absence, isDisabled }: NodeEvidence): boolean {
   return (
-    absence !== null && !isDisabled && (mayWorkWhileAbsent[absence] || absence === 'frozen' || absence === 'missing')
+    absence !== null &&
+    !isDisabled &&
+    (mayWorkByAbsenceReason[absence] || absence === 'frozen' || absence === 'missing')
   );
 }
 
@@ -99,7 +101,7 @@ function mayWorkUnseen({ voters, nodes }: Known, { leader }: Reign): number[] {
   );
   return voters.filter((slot) => {
     const { absence = 'unrecorded', isDiskHanging } = nodes.find(({ memberSlot }) => memberSlot === slot) ?? {};
-    if (absence === null || !mayWorkWhileAbsent[absence] || isDiskHanging) return false;
+    if (absence === null || !mayWorkByAbsenceReason[absence] || isDiskHanging) return false;
     return (
       absence === 'awaited' || witnesses.length === 0 || witnesses.some(({ report }) => report?.hears.includes(slot))
     );

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { quotedOccurrence } from './condition.ts';
+import { tenselessOccurrence } from './condition.ts';
 import { RecurrenceTracker } from './recurrence.ts';
 import { healthProblemOf } from './health-problem.ts';
 
@@ -7,7 +7,7 @@ test('a recurrence does not reach back over a long pause', () => {
   const trouble = healthProblemOf(
     'nodeSilent',
     { id: 'n', name: 'node-1', clusterId: 'c', hostId: 'h' },
-    quotedOccurrence('Silent.'),
+    tenselessOccurrence('Silent.'),
   );
   const recurrences = new RecurrenceTracker();
   const seen = Array.from({ length: 340 }, (_, second) => {

@@ -4,20 +4,20 @@
  */
 import { isOutage } from '../contract/common/conditions.ts';
 import { formatDuration, roundDuration } from '../contract/common/wording.ts';
-import { conditionNames, healthConditions } from './judge.ts';
+import { healthConditionNames, healthConditions } from './judge.ts';
 import type { HealthProblem } from './health-problem.ts';
 
 const WINDOW_UNITS = 60;
 /** The episodes must fill this share of the time since the first of them, and this many units. */
 const SHARE = 0.05;
-const LEAST_UNITS = 1.5;
+const MIN_UNITS = 1.5;
 const MIN_SPELLS = 4;
 /** A problem has stopped recurring after twice its longest recent pause, or at most this long. */
 const MAX_PAUSE_UNITS = 24;
 /** A problem caused by planned work must last this long, so that a restart is not reported. */
 const PLANNED_UNITS = 6;
 /** The maximum time that a single observation accounts for. */
-export const MAX_OBSERVATION_MS = 2000;
+export const MAX_OBSERVATION_SPAN_MS = 2000;
 
 export interface ProblemRecurrence<T extends HealthProblem> {
   /** The problem as seen in its last episode, with a text that says how often it occurred. */
@@ -34,7 +34,7 @@ interface Spell {
 }
 
 /** How long a problem must last to be reported by itself. */
-export function reportAfterMs({ condition }: Pick<HealthProblem, 'condition'>, unitMs: number): number {
+export function problemReportDelayMs({ condition }: Pick<HealthProblem, 'condition'>, unitMs: number): number {
   const { alertAfterUnits, ifPlanned } = healthConditions[condition];
   return unitMs * (alertAfterUnits ?? (ifPlanned === 'expected' ? PLANNED_UNITS : 1));
 }
@@ -45,7 +45,7 @@ export class RecurrenceTracker<T extends HealthProblem> {
 
   /** Call once for each observation, in order. Returns the recurring problems, even between their episodes. */
   take(troubles: readonly T[], nowMs: number, unitMs: number): ProblemRecurrence<T>[] {
-    const fromMs = Math.max(this.#checkedAtMs, nowMs - MAX_OBSERVATION_MS);
+    const fromMs = Math.max(this.#checkedAtMs, nowMs - MAX_OBSERVATION_SPAN_MS);
     for (const trouble of troubles.filter(addsUp)) {
       const spells = (this.#kept.get(trouble.key)?.spells ?? []).filter(
         ({ toMs }) => nowMs - toMs < WINDOW_UNITS * unitMs,
@@ -54,7 +54,8 @@ export class RecurrenceTracker<T extends HealthProblem> {
       const spell = (spells.at(-1)?.toMs === this.#checkedAtMs && spells.pop()) || { fromMs, toMs: nowMs };
       spell.toMs = nowMs;
       // An episode that is long enough to be reported by itself restarts the count.
-      const isLong = ({ fromMs, toMs }: Spell) => toMs - fromMs > reportAfterMs(trouble, unitMs) + MAX_OBSERVATION_MS;
+      const isLong = ({ fromMs, toMs }: Spell) =>
+        toMs - fromMs > problemReportDelayMs(trouble, unitMs) + MAX_OBSERVATION_SPAN_MS;
       this.#kept.set(trouble.key, {
         trouble: earlier && isRecoveryFrom(earlier, trouble) ? earlier : trouble,
         spells: isLong(spell) || spells.some(isLong) ? [spell] : [...spells, spell],
@@ -100,7 +101,7 @@ function addingUp(spells: readonly Spell[], unitMs: number): readonly Spell[] {
   for (const [at, { fromMs, toMs }] of spells.toReversed().entries()) {
     if ((spells[spells.length - at]?.fromMs ?? toMs) - toMs > MAX_PAUSE_UNITS * unitMs) break;
     totalMs += toMs - fromMs;
-    if (totalMs >= Math.max(LEAST_UNITS * unitMs, SHARE * (endMs - fromMs))) count = at + 1;
+    if (totalMs >= Math.max(MIN_UNITS * unitMs, SHARE * (endMs - fromMs))) count = at + 1;
   }
   return count < MIN_SPELLS ? [] : spells.slice(-count);
 }
@@ -112,7 +113,7 @@ function addsUp(trouble: HealthProblem): boolean {
 /** A node that resumes has no contact with the leader at first. That does not say why it was away. */
 function isRecoveryFrom(earlier: HealthProblem, { condition }: HealthProblem): boolean {
   const isRejoining = condition === 'nodeCutOff' || condition === 'nodeAstray';
-  return isRejoining && conditionNames.indexOf(earlier.condition) < conditionNames.indexOf(condition);
+  return isRejoining && healthConditionNames.indexOf(earlier.condition) < healthConditionNames.indexOf(condition);
 }
 
 /** An episode can end before a node is recognized as frozen, so short episodes do not prove a network fault. */

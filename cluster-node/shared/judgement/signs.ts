@@ -1,9 +1,9 @@
 /** What a single observation shows about the cause of a finding. undefined: too little to name a cause. */
 import type { Alarm } from '../contract/common/alarms.ts';
-import { LONG_PAUSE_MS, SLOW_SYNC_MS, STALLED_SYNC_MS } from '../contract/common/conditions.ts';
+import { LONG_EVENT_LOOP_PAUSE_MS, SLOW_SYNC_MS, STALLED_SYNC_MS } from '../contract/common/conditions.ts';
 import { causeOfAlarm, causeOfExit } from './causes/catalog.ts';
-import { commonLinkNodes, type CauseSign } from './causes/diagnosis.ts';
-import { signOfQuota } from './client-conditions.ts';
+import { nodesCommonToBadLinks, type CauseSign } from './causes/diagnosis.ts';
+import { causeSignOfQuota } from './client-conditions.ts';
 import type { ConditionOccurrence, ClusterSituation } from './condition.ts';
 import type { NodeEvidence } from './evidence.ts';
 import { isSyncStalled } from './stalls.ts';
@@ -12,23 +12,23 @@ const COMPARABLE_RATIO = 0.2;
 
 export const causeOfShortage = { cpu: 'cpuStarved', memory: 'memoryPressure' } as const;
 
-export function signOfAbsence({ absence, exit, shortage }: NodeEvidence): ConditionOccurrence['sign'] {
+export function causeSignOfAbsence({ absence, exit, shortage }: NodeEvidence): ConditionOccurrence['sign'] {
   if (absence === 'frozen' && shortage) return { name: causeOfShortage[shortage] };
   const details = { isDown: !exit?.isRestarting };
   return absence === 'exited' && exit?.exitReason ? { name: causeOfExit(exit), details } : { details };
 }
 
-export function signOfAlarm(alarm: Alarm, now: ClusterSituation): ConditionOccurrence['sign'] {
+export function causeSignOfAlarm(alarm: Alarm, now: ClusterSituation): ConditionOccurrence['sign'] {
   const name = causeOfAlarm(alarm);
-  if (name === 'quotaReached') return signOfQuota(now);
+  if (name === 'quotaReached') return causeSignOfQuota(now);
   if (name !== 'peerRefused') return { name, details: { isAlarm: true } };
   return { name, nodes: now.nodes.filter(({ memberSlot }) => memberSlot === alarm.memberSlot) };
 }
 
 /** A link is cut only if both ends are running, both have long heard nothing, and neither has found another reason. */
-export function signOfCutLink(node: NodeEvidence, { nodes }: ClusterSituation): ConditionOccurrence['sign'] {
+export function causeSignOfCutLink(node: NodeEvidence, { nodes }: ClusterSituation): ConditionOccurrence['sign'] {
   const starved = node.shortage && { name: causeOfShortage[node.shortage] };
-  if ((node.pauseMs ?? 0) >= LONG_PAUSE_MS) return starved;
+  if ((node.pauseMs ?? 0) >= LONG_EVENT_LOOP_PAUSE_MS) return starved;
   const running = nodes.filter(({ report }) => report?.pathFlaws?.length === 0);
   const links = running.flatMap((receiver) =>
     running
@@ -38,13 +38,13 @@ export function signOfCutLink(node: NodeEvidence, { nodes }: ClusterSituation): 
   const own = links.filter(({ ends }) => ends.includes(node));
   // Heavy loss can silence one direction while a few messages pass in the other. Only a flight record shows that.
   const isMutual = own.every(({ ends: [from, to] }) => own.some(({ ends }) => ends[0] === to && ends[1] === from));
-  if (own.length > 0 && isMutual) return { name: 'linkCut', nodes: commonLinkNodes(links).nodes };
+  if (own.length > 0 && isMutual) return { name: 'linkCut', nodes: nodesCommonToBadLinks(links).nodes };
   // A host that is merely busy does not cut a node off.
   return node.isHostBusy && node.shortage === 'cpu' ? undefined : starved;
 }
 
 /** Disks that are not slow enough for a finding of their own, but show that another slow disk is not the only one. */
-export function signsOfSlowDisks({ nodes }: ClusterSituation): CauseSign<NodeEvidence>[] {
+export function causeSignsOfSlowDisks({ nodes }: ClusterSituation): CauseSign<NodeEvidence>[] {
   // Healthy disks have a slow sync now and then, which does not compare with a hang or a far slower disk.
   const slowestMs = Math.max(
     ...nodes.map(({ isDiskHanging, slowSyncMs = 0 }) => (isDiskHanging ? Infinity : slowSyncMs)),
@@ -58,5 +58,5 @@ export function signsOfSlowDisks({ nodes }: ClusterSituation): CauseSign<NodeEvi
 }
 
 /** Without commits the disks have nothing to write, so an idle disk is not known to be healthy. */
-export const isCommitting = ({ quorum, clients }: ClusterSituation) =>
+export const isClusterCommitting = ({ quorum, clients }: ClusterSituation) =>
   quorum.hasQuorum === true && clients.state !== 'stopped';

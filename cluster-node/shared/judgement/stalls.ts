@@ -5,7 +5,7 @@ import {
   FULL_CGROUP_RATIO,
   FULL_MEMORY_RATIO,
   LONG_SYNC_MS,
-  PAUSES_PER_SYNC,
+  MAX_CPU_WAITS_PER_SYNC,
   SLOW_SYNC_MS,
   STALLED_SYNC_MS,
 } from '../contract/common/conditions.ts';
@@ -14,7 +14,7 @@ import type { HealthEvidence, NodeEvidence } from './evidence.ts';
 /** A process is starved if it cannot run for this share of the time. */
 export const CPU_STARVED_RATIO = 0.4;
 /** After a stall of this length, even a well-behaved client may have many pending requests. */
-export const BACKLOG_AFTER_MS = 1000;
+export const BACKLOG_AFTER_STALL_MS = 1000;
 
 /** An overload can slow a disk down, so only a hanging disk counts as its cause. */
 export function isDueToDisks({ kind, memberSlots }: ClientFinding, { nodes }: HealthEvidence): boolean {
@@ -28,7 +28,7 @@ export function isDueToDisks({ kind, memberSlots }: ClientFinding, { nodes }: He
 export const isSyncStalled = (syncMs: number, pauseMs: number) => syncMs - pauseMs >= STALLED_SYNC_MS;
 
 /** A node times its own syncs, so they appear slow while its process cannot run. */
-export const pausesExplainSyncs = (medianMs: number, pauseMs: number) => medianMs <= pauseMs * PAUSES_PER_SYNC;
+export const pausesExplainSyncs = (medianMs: number, pauseMs: number) => medianMs <= pauseMs * MAX_CPU_WAITS_PER_SYNC;
 
 /** A node detects a busy host by the time that its own thread waits. */
 export const waitsForCpu = ({ cpuWaitMs, spanMs }: Pick<RecordedSample, 'cpuWaitMs' | 'spanMs'>) =>
@@ -39,8 +39,8 @@ export const isMemoryFull = (sample: RecordedSample) =>
   isCgroupFull(sample) || (sample.memoryUsedRatio ?? 0) >= FULL_MEMORY_RATIO;
 
 /** A pause of the node does not count, because a client's costly request may have caused it. */
-export function backlogMsOf(waitMs: number, pauseMs: number): number {
-  return waitMs - pauseMs >= BACKLOG_AFTER_MS ? waitMs - pauseMs : 0;
+export function requestBacklogMs(waitMs: number, pauseMs: number): number {
+  return waitMs - pauseMs >= BACKLOG_AFTER_STALL_MS ? waitMs - pauseMs : 0;
 }
 
 /** What requests may wait for at a node. The status measures it live, and explanations read it from flight records. */
@@ -51,7 +51,7 @@ export interface RequestWaits {
 }
 
 /** Whether requests accumulate at a node through no fault of their clients. `all` includes that node. */
-export function hasBacklog(own: RequestWaits, all: readonly RequestWaits[]): boolean {
+export function hasRequestBacklog(own: RequestWaits, all: readonly RequestWaits[]): boolean {
   const waitsForDisk = (one: RequestWaits) => one.isSyncStalled || one.medianSyncMs >= SLOW_SYNC_MS;
   return (
     waitsForDisk(own) ||

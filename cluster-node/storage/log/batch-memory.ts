@@ -5,7 +5,7 @@ const MAX_SPARE_BUFFERS = 8;
 const LARGE = 4;
 const MAX_SPARE_LARGE_BUFFERS = 3;
 
-export class BatchMemory {
+export class BatchBufferPool {
   readonly #allocate: (bytes: number) => Uint8Array;
   readonly #sizes: readonly { readonly bytes: number; readonly atMost: number; readonly spare: ArrayBufferLike[] }[];
 

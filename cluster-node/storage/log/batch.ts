@@ -1,16 +1,23 @@
 /** The records of one write: a head, then votes, then at most one decided record. Encoded as they come, into its own memory. */
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import { checksum } from './checksum.ts';
-import type { EntryLocation } from './entry-index.ts';
-import { type HeadRecord, headRecordBytes, writeHeadRecord, type Vote } from './head.ts';
-import { type ByteView, byteViewOf, putHeader, RECORD_HEADER_BYTES, type RecordKind, recordBytes } from './record.ts';
+import { logCrc32 } from './checksum.ts';
+import type { LogEntryLocation } from './entry-index.ts';
+import { type BatchHeadRecord, batchHeadRecordBytes, writeBatchHeadRecord, type LogVote } from './head.ts';
+import {
+  type ByteView,
+  byteViewOf,
+  writeLogRecordHeader,
+  LOG_RECORD_HEADER_BYTES,
+  type LogRecordKind,
+  logRecordBytes,
+} from './record.ts';
 
 /** Every segment begins with these bytes; they identify the file type, but nothing depends on them. */
-export const SEGMENT_MAGIC = Buffer.from('SYNODLG2');
-export const SEGMENT_START = SEGMENT_MAGIC.length;
-const DECIDED_BYTES = RECORD_HEADER_BYTES;
+export const LOG_SEGMENT_MAGIC = Buffer.from('SYNODLG2');
+export const FIRST_LOG_RECORD_OFFSET = LOG_SEGMENT_MAGIC.length;
+const DECIDED_BYTES = LOG_RECORD_HEADER_BYTES;
 
-export type LocatedVote = Vote & EntryLocation;
+export type LocatedLogVote = LogVote & LogEntryLocation;
 
 interface BatchStart {
   readonly memory: Uint8Array;
@@ -26,7 +33,7 @@ export class WriteBatch {
   readonly frame: ByteView;
   readonly segment: number;
   readonly firstNumber: number;
-  readonly votes: LocatedVote[] = [];
+  readonly votes: LocatedLogVote[] = [];
   /** The value of this batch's decided record; 0 if it has none. */
   decidedUpTo: Slot = 0;
   /** Sequence number of the last record in the batch, whatever its encoding; 0 when there is none. */
@@ -46,10 +53,10 @@ export class WriteBatch {
     this.segment = start.segment;
     this.firstNumber = this.#nextNumber = start.firstNumber;
     this.#start = start;
-    const isFirst = start.offset === SEGMENT_START;
+    const isFirst = start.offset === FIRST_LOG_RECORD_OFFSET;
     this.#origin = isFirst ? 0 : start.offset;
-    this.#length = isFirst ? SEGMENT_START : 0;
-    if (isFirst) start.memory.set(SEGMENT_MAGIC);
+    this.#length = isFirst ? FIRST_LOG_RECORD_OFFSET : 0;
+    if (isFirst) start.memory.set(LOG_SEGMENT_MAGIC);
   }
 
   get bytes(): Uint8Array {
@@ -82,14 +89,14 @@ export class WriteBatch {
 
   /** Where the payload of the next record goes in `frame`. */
   get payloadAt(): number {
-    return this.#length + RECORD_HEADER_BYTES;
+    return this.#length + LOG_RECORD_HEADER_BYTES;
   }
 
-  addHead(head: HeadRecord, decidedUpTo: Slot, promised: Ballot): void {
+  addHead(head: BatchHeadRecord, decidedUpTo: Slot, promised: Ballot): void {
     const start = this.payloadAt;
-    const payloadBytes = headRecordBytes(head.votes.length);
-    writeHeadRecord(this.frame, start, head);
-    const digest = checksum(this.frame.bytes, { start, end: start + payloadBytes, seed: 0 });
+    const payloadBytes = batchHeadRecordBytes(head.votes.length);
+    writeBatchHeadRecord(this.frame, start, head);
+    const digest = logCrc32(this.frame.bytes, { start, end: start + payloadBytes, seed: 0 });
     this.add('head', { slot: decidedUpTo, ballot: promised, payloadBytes, digest });
     this.baseSlot = head.baseSlot;
     this.firstSegment = head.firstSegment;
@@ -97,19 +104,19 @@ export class WriteBatch {
 
   /** Completes a record whose payload is already at `payloadAt`. */
   add(
-    kind: RecordKind,
+    kind: LogRecordKind,
     fields: { readonly slot: number; readonly ballot: number; readonly payloadBytes: number; readonly digest: number },
   ): void {
     const { firstNumber, life, salt, segment } = this.#start;
     const { slot, ballot, digest, payloadBytes } = fields;
     const at = this.#length;
-    const end = at + recordBytes(payloadBytes);
-    for (let zero = at + RECORD_HEADER_BYTES + payloadBytes; zero < end; zero++) this.frame.bytes[zero] = 0;
+    const end = at + logRecordBytes(payloadBytes);
+    for (let zero = at + LOG_RECORD_HEADER_BYTES + payloadBytes; zero < end; zero++) this.frame.bytes[zero] = 0;
     const number = this.#nextNumber;
     const offset = this.#origin + at;
     const syncedUpTo = firstNumber - 1;
     const header = { kind, payloadBytes, number, syncedUpTo, segment, offset, slot, ballot, digest, life };
-    putHeader(this.frame, at, { header, salt });
+    writeLogRecordHeader(this.frame, at, { header, salt });
     if (kind === 'accepted' || kind === 'promised') this.votes.push({ number, slot, ballot, digest, segment, offset });
     this.#nextNumber += 1;
     this.#length = end;

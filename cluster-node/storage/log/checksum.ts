@@ -3,12 +3,12 @@
  * in turn is faster for long values.
  */
 import { crc32 } from 'node:zlib';
-import { type DigestPart, crc32OfRange } from '../../shared/basics/digest.ts';
+import { type Crc32Range, crc32OfRange } from '../../shared/basics/digest.ts';
 
 const ZLIB_FROM_BYTES = 256;
 
 /** CRC-32 (IEEE 802.3) of `bytes[start..end)`, continuing from `seed`, as an unsigned 32-bit integer. */
-export function checksum(bytes: Uint8Array, part: DigestPart): number {
+export function logCrc32(bytes: Uint8Array, part: Crc32Range): number {
   const { start, end, seed } = part;
   return end - start < ZLIB_FROM_BYTES ? crc32OfRange(bytes, part) : crc32(bytes.subarray(start, end), seed);
 }

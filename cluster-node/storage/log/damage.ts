@@ -1,7 +1,7 @@
 /** Kinds of disk damage to a log, and where it was found. */
 import type { Alarm } from '../../shared/contract/common/alarms.ts';
 
-export type DamageKind =
+export type LogDamageKind =
   /** Bytes changed. */
   | 'bitRot'
   /** Zeros where a record was synced: the write never arrived. */
@@ -15,7 +15,7 @@ export type DamageKind =
   | 'tornTail';
 
 export interface LogDamage {
-  readonly kind: DamageKind;
+  readonly kind: LogDamageKind;
   /** Relative to the data folder. */
   readonly file: string;
   readonly offset: number;
@@ -28,7 +28,7 @@ export interface LogDamage {
 }
 
 /** The damage to report to the operator at startup: everything except a torn tail, which an ordinary crash leaves. */
-export function damageAlarms(damages: readonly LogDamage[]): Alarm[] {
+export function logDamageAlarms(damages: readonly LogDamage[]): Alarm[] {
   const real = damages.filter(({ kind }) => kind !== 'tornTail');
   return real.map(({ kind, file, offset, text }) => ({
     kind: 'logDamaged',

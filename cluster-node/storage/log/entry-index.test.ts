@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { EntryIndex } from './entry-index.ts';
+import { LogEntryIndex } from './entry-index.ts';
 
 const at = (offset: number) => ({ segment: offset + 1, offset });
 
 test('the highest ballot counts, then the later record, until the slot is decided', () => {
-  const index = new EntryIndex();
+  const index = new LogEntryIndex();
   index.accepted(1, 20, at(8));
   index.accepted(1, 20, at(16));
   index.accepted(1, 10, at(24));
@@ -17,7 +17,7 @@ test('the highest ballot counts, then the later record, until the slot is decide
 });
 
 test.for([2, 1e12])('deciding up to slot %i releases the ballots up to it', (upTo) => {
-  const index = new EntryIndex();
+  const index = new LogEntryIndex();
   const slots = [1, upTo, upTo + 1];
   for (const slot of slots) index.accepted(slot, 10, at(8));
   index.decided(upTo);
@@ -26,7 +26,7 @@ test.for([2, 1e12])('deciding up to slot %i releases the ballots up to it', (upT
 });
 
 test('forgetting and trimming affect no other slot, across chunks', () => {
-  const index = new EntryIndex();
+  const index = new LogEntryIndex();
   const slots = [1, 4095, 4096, 4097, 4098, 8191, 8192];
   for (const slot of slots) index.accepted(slot, 10, at(slot));
   expect(slots.map((slot) => index.find(slot))).toEqual(slots.map(at));

@@ -9,14 +9,14 @@ import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 
 const CHUNK_SLOTS = 4096;
 
-export interface EntryLocation {
+export interface LogEntryLocation {
   /** Segments are numbered from 1. */
   readonly segment: number;
   /** Byte offset of the record in the segment; never 0, which is the segment's header. */
   readonly offset: number;
 }
 
-export class EntryIndex {
+export class LogEntryIndex {
   /** Per chunk: segment and offset of each slot, interleaved. */
   readonly #chunks = new Map<number, Uint32Array>();
   readonly #undecidedBallots = new NumberMap<Ballot>();
@@ -37,7 +37,7 @@ export class EntryIndex {
    * Indexes an accepted record. Of two records for one slot the higher ballot wins, or the later one if the ballots are
    * equal.
    */
-  accepted(slot: Slot, ballot: Ballot, { segment, offset }: EntryLocation): void {
+  accepted(slot: Slot, ballot: Ballot, { segment, offset }: LogEntryLocation): void {
     if (slot <= this.#decidedUpTo) {
       if (this.find(slot) !== null) return;
     } else {
@@ -87,7 +87,7 @@ export class EntryIndex {
     for (const number of this.#chunks.keys()) if (number < firstChunk) this.#chunks.delete(number);
   }
 
-  find(slot: Slot): EntryLocation | null {
+  find(slot: Slot): LogEntryLocation | null {
     if (slot < this.#firstSlot) return null;
     const chunk = this.#chunks.get(Math.floor(slot / CHUNK_SLOTS));
     const at = (slot % CHUNK_SLOTS) * 2;

@@ -1,14 +1,14 @@
 import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { readSafeInteger, writeSafeInteger } from '../safe-integer.ts';
-import { acceptedHeaderAt } from '../segment-reader.ts';
+import { acceptedRecordHeaderAt } from '../segment-reader.ts';
 import { WriteBatch } from './batch.ts';
-import { BatchMemory } from './batch-memory.ts';
-import { parseSegmentNumber } from './commands.ts';
-import { readHeadRecord, headRecordBytes, writeHeadRecord } from './head.ts';
+import { BatchBufferPool } from './batch-memory.ts';
+import { parseLogSegmentNumber } from './commands.ts';
+import { readBatchHeadRecord, batchHeadRecordBytes, writeBatchHeadRecord } from './head.ts';
 import { History, LogUnderTest, randomFrom } from './log-under-test.ts';
 import { decodeSyncMark, encodeSyncMark, newSyncMark } from './mark.ts';
-import { byteViewOf, readRecordHeader, putHeader, putSafeInteger, safeIntegerAt } from './record.ts';
+import { byteViewOf, readLogRecordHeader, writeLogRecordHeader, putSafeInteger, safeIntegerAt } from './record.ts';
 
 const LARGE = 2 ** 40;
 
@@ -31,26 +31,26 @@ test('a header reads back, but not with a changed byte, a missing byte or anothe
   const numbers = { number: LARGE + 1, syncedUpTo: LARGE, slot: LARGE + 2, ballot: LARGE + 3 };
   const header = { kind: 'accepted', payloadBytes: 1, segment: 2, offset: 8, digest: 4, life: 5, ...numbers } as const;
   const frame = byteViewOf(new Uint8Array(72));
-  putHeader(frame, 8, { header, salt: 7 });
-  expect(readRecordHeader(frame, 8, 7)).toEqual(header);
+  writeLogRecordHeader(frame, 8, { header, salt: 7 });
+  expect(readLogRecordHeader(frame, 8, 7)).toEqual(header);
   const wanted = { slot: header.slot, place: header, salt: 7 };
-  expect(acceptedHeaderAt(frame, 8, wanted)).toEqual(header);
+  expect(acceptedRecordHeaderAt(frame, 8, wanted)).toEqual(header);
   for (const other of [{ slot: 1 }, { place: { segment: 3, offset: 8 } }, { place: { segment: 2, offset: 16 } }])
-    expect(acceptedHeaderAt(frame, 8, { ...wanted, ...other })).toBeNull();
-  expect([readRecordHeader(frame, 8, 6), readRecordHeader(byteViewOf(frame.bytes.subarray(0, 71)), 8, 7)]).toEqual([
-    null,
-    null,
-  ]);
+    expect(acceptedRecordHeaderAt(frame, 8, { ...wanted, ...other })).toBeNull();
+  expect([
+    readLogRecordHeader(frame, 8, 6),
+    readLogRecordHeader(byteViewOf(frame.bytes.subarray(0, 71)), 8, 7),
+  ]).toEqual([null, null]);
   for (let at = 8; at < 72; at++)
-    expect(readRecordHeader(byteViewOf(frame.bytes.with(at, ~(frame.bytes[at] as number))), 8, 7)).toBeNull();
+    expect(readLogRecordHeader(byteViewOf(frame.bytes.with(at, ~(frame.bytes[at] as number))), 8, 7)).toBeNull();
 });
 
 test('a head reads back', () => {
   const votes = [1, 2].map((at) => ({ number: LARGE + at, slot: at, ballot: LARGE - at, digest: 10 + at }));
   const head = { baseSlot: 3, keptFrom: 4, acceptedUpTo: 5, coversFrom: LARGE, firstSegment: 6, votes };
-  const frame = byteViewOf(new Uint8Array(8 + headRecordBytes(2)));
-  writeHeadRecord(frame, 8, head);
-  expect(readHeadRecord(frame, 8)).toEqual(head);
+  const frame = byteViewOf(new Uint8Array(8 + batchHeadRecordBytes(2)));
+  writeBatchHeadRecord(frame, 8, head);
+  expect(readBatchHeadRecord(frame, 8)).toEqual(head);
 });
 
 test('the mark is the higher of its intact copies', () => {
@@ -82,7 +82,7 @@ test.for([
 
 test('only the exact name of a segment counts as one', () => {
   const name = '0000000000000012.log';
-  expect([name, `x${name}`, `${name}.bak`, '12.log', '9999999999999999.log'].map(parseSegmentNumber)).toEqual([
+  expect([name, `x${name}`, `${name}.bak`, '12.log', '9999999999999999.log'].map(parseLogSegmentNumber)).toEqual([
     12,
     null,
     null,
@@ -97,7 +97,7 @@ test.for([
   [101, 3],
   [401, 0],
 ] as const)('of ten batch buffers of %i bytes, %i are used again', ([bytes, reused]) => {
-  const memory = new BatchMemory(100);
+  const memory = new BatchBufferPool(100);
   const takeTen = () => Array.from({ length: 10 }, () => memory.take(bytes));
   const first = takeTen();
   for (const one of first) memory.giveBack(one);

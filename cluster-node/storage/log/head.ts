@@ -17,27 +17,27 @@ const HEAD_BYTES = 40;
 const VOTE_BYTES = 24;
 
 /** A promised (slot 0) or accepted record without its value. */
-export interface Vote {
+export interface LogVote {
   readonly number: number;
   readonly slot: number;
   readonly ballot: number;
   readonly digest: number;
 }
 
-export interface HeadRecord {
+export interface BatchHeadRecord {
   readonly baseSlot: number;
   readonly keptFrom: number;
   readonly acceptedUpTo: number;
   readonly coversFrom: number;
   readonly firstSegment: number;
-  readonly votes: readonly Vote[];
+  readonly votes: readonly LogVote[];
 }
 
-export function headRecordBytes(votes: number): number {
+export function batchHeadRecordBytes(votes: number): number {
   return HEAD_BYTES + votes * VOTE_BYTES;
 }
 
-export function writeHeadRecord(frame: ByteView, at: number, head: HeadRecord): void {
+export function writeBatchHeadRecord(frame: ByteView, at: number, head: BatchHeadRecord): void {
   putSafeInteger(frame, at, head.baseSlot);
   putSafeInteger(frame, at + 8, head.keptFrom);
   putSafeInteger(frame, at + 16, head.acceptedUpTo);
@@ -55,9 +55,9 @@ export function writeHeadRecord(frame: ByteView, at: number, head: HeadRecord): 
 }
 
 /** Decodes the head whose intact payload starts at `at`. */
-export function readHeadRecord(frame: ByteView, at: number): HeadRecord {
+export function readBatchHeadRecord(frame: ByteView, at: number): BatchHeadRecord {
   const coversFrom = safeIntegerAt(frame, at + 24);
-  const votes: Vote[] = [];
+  const votes: LogVote[] = [];
   const count = frame.view.getUint32(at + 36, true);
   for (let index = 0, next = at + HEAD_BYTES; index < count; index++, next += VOTE_BYTES)
     votes.push({

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { LogInvariants, type PlannedBatch } from './invariants.ts';
+import { LogInvariants, type PlannedWriteBatch } from './invariants.ts';
 import { accepted } from '../storage-under-test.ts';
 import { LogUnderTest } from './log-under-test.ts';
-import { emptyPosition } from './position.ts';
+import { emptyLogPosition } from './position.ts';
 
 const violation = (invariant: string) => expect.objectContaining({ name: 'InvariantError', invariant });
 
@@ -37,10 +37,10 @@ test.for<[string, (log: LogUnderTest) => void]>([
   }
 });
 
-const invariants = () => new LogInvariants({ ...emptyPosition(0), segment: 2, offset: 800, nextNumber: 10 }, 4096);
+const invariants = () => new LogInvariants({ ...emptyLogPosition(0), segment: 2, offset: 800, nextNumber: 10 }, 4096);
 const batch = { segment: 2, origin: 800, endOffset: 4096, firstNumber: 10, nextNumber: 12, firstSegment: 2 };
 
-test.for<[Partial<PlannedBatch>, string]>([
+test.for<[Partial<PlannedWriteBatch>, string]>([
   [{ firstNumber: 11 }, 'a batch follows the last durable record'],
   [{ origin: 792 }, 'a batch is written at the end of the log'],
   [{ segment: 3 }, 'a batch is written at the end of the log'],

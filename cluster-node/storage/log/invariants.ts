@@ -2,13 +2,13 @@
  * The log's invariants. This keeps its own account of what was appended and written, and checks each step of the planner
  * against it before anything reaches the disk. Each check takes constant time and allocates nothing.
  */
-import { reportViolation } from '../../shared/basics/invariant.ts';
+import { reportInvariantViolation } from '../../shared/basics/invariant.ts';
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { DurableRecord } from '../../paxos/interface.ts';
-import { type WriteBatch, SEGMENT_START } from './batch.ts';
+import type { DurablePaxosRecord } from '../../paxos/interface.ts';
+import { type WriteBatch, FIRST_LOG_RECORD_OFFSET } from './batch.ts';
 import type { LogPosition } from './position.ts';
 
-export type PlannedBatch = Pick<
+export type PlannedWriteBatch = Pick<
   WriteBatch,
   'segment' | 'origin' | 'endOffset' | 'firstNumber' | 'nextNumber' | 'firstSegment'
 >;
@@ -36,41 +36,51 @@ export class LogInvariants {
   }
 
   /** Sequence 0 marks a copy of an earlier record. */
-  onAppend(sequence: number, record: DurableRecord): void {
+  onAppend(sequence: number, record: DurablePaxosRecord): void {
     if (sequence !== 0) {
       if (sequence <= this.#sequence)
-        reportViolation('records reach the log in order', { sequence, previous: this.#sequence });
+        reportInvariantViolation('records reach the log in order', { sequence, previous: this.#sequence });
       this.#sequence = sequence;
     }
     if (record.kind === 'accepted') this.onHeld(record.entry.slot);
     else if (record.kind === 'promised') {
       if (record.ballot < this.#promised)
-        reportViolation('the promise in the log never decreases', { ballot: record.ballot, promised: this.#promised });
+        reportInvariantViolation('the promise in the log never decreases', {
+          ballot: record.ballot,
+          promised: this.#promised,
+        });
       this.#promised = record.ballot;
     } else if (record.upTo > this.#heldUpTo)
-      reportViolation('a decided slot is in the log or in a snapshot', { slot: record.upTo, heldUpTo: this.#heldUpTo });
+      reportInvariantViolation('a decided slot is in the log or in a snapshot', {
+        slot: record.upTo,
+        heldUpTo: this.#heldUpTo,
+      });
   }
 
   onHeld(slot: Slot): void {
     this.#heldUpTo = Math.max(this.#heldUpTo, slot);
   }
 
-  onWrite({ segment, origin, endOffset, firstNumber, nextNumber, firstSegment }: PlannedBatch): void {
+  onWrite({ segment, origin, endOffset, firstNumber, nextNumber, firstSegment }: PlannedWriteBatch): void {
     if (firstNumber !== this.#syncedUpTo + 1)
-      reportViolation('a batch follows the last durable record', { firstNumber, syncedUpTo: this.#syncedUpTo });
+      reportInvariantViolation('a batch follows the last durable record', {
+        firstNumber,
+        syncedUpTo: this.#syncedUpTo,
+      });
     const isAtEnd =
       segment === this.#segment
-        ? Math.max(origin, SEGMENT_START) === this.#offset
+        ? Math.max(origin, FIRST_LOG_RECORD_OFFSET) === this.#offset
         : segment > this.#segment && origin === 0;
     if (!isAtEnd)
-      reportViolation('a batch is written at the end of the log', {
+      reportInvariantViolation('a batch is written at the end of the log', {
         segment,
         origin,
         endSegment: this.#segment,
         endOffset: this.#offset,
       });
-    if (endOffset > this.#segmentBytes) reportViolation('a batch fits its segment', { segment, endOffset });
-    if (firstSegment > segment) reportViolation('the segment in use is never removed', { segment, firstSegment });
+    if (endOffset > this.#segmentBytes) reportInvariantViolation('a batch fits its segment', { segment, endOffset });
+    if (firstSegment > segment)
+      reportInvariantViolation('the segment in use is never removed', { segment, firstSegment });
     this.#segment = segment;
     this.#offset = endOffset;
     this.#nextNumber = nextNumber;
@@ -78,17 +88,17 @@ export class LogInvariants {
 
   onWritten(): void {
     if (this.#syncedUpTo === this.#nextNumber - 1)
-      reportViolation('only a batch that was written becomes durable', { syncedUpTo: this.#syncedUpTo });
+      reportInvariantViolation('only a batch that was written becomes durable', { syncedUpTo: this.#syncedUpTo });
     this.#syncedUpTo = this.#nextNumber - 1;
   }
 
   onMark(upTo: number): void {
     if (upTo > this.#syncedUpTo)
-      reportViolation('the mark covers only durable records', { upTo, syncedUpTo: this.#syncedUpTo });
+      reportInvariantViolation('the mark covers only durable records', { upTo, syncedUpTo: this.#syncedUpTo });
   }
 
   onCreate(segment: number): void {
     if (segment <= this.#segment)
-      reportViolation('a segment with records is never zeroed', { segment, endSegment: this.#segment });
+      reportInvariantViolation('a segment with records is never zeroed', { segment, endSegment: this.#segment });
   }
 }

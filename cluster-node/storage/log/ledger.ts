@@ -9,10 +9,10 @@
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { FaultySlot } from '../../shared/contract/cluster/peer.ts';
 import type { LogDamage } from './damage.ts';
-import { EntryIndex } from './entry-index.ts';
-import type { HeadRecord, Vote } from './head.ts';
-import type { RecordHeader } from './record.ts';
-import type { FoundRecord } from './segment-scan.ts';
+import { LogEntryIndex } from './entry-index.ts';
+import type { BatchHeadRecord, LogVote } from './head.ts';
+import type { LogRecordHeader } from './record.ts';
+import type { ScannedLogRecord } from './segment-scan.ts';
 
 /** Missing records that no head has explained yet. */
 interface Missing {
@@ -23,11 +23,11 @@ interface Missing {
   readonly acceptedSince: Map<Slot, number>;
 }
 
-export class LogLedger {
-  readonly index = new EntryIndex();
+export class LogRecoveryLedger {
+  readonly index = new LogEntryIndex();
   readonly damages: LogDamage[] = [];
   /** Votes since the last intact head, which the next head must repeat. */
-  uncovered: Vote[] = [];
+  uncovered: LogVote[] = [];
   headNumber = 1;
   promised: Ballot = 0;
   acceptedUpTo: Slot = 0;
@@ -59,7 +59,7 @@ export class LogLedger {
   }
 
   /** Takes the next record that is present; its payload may be damaged. */
-  record({ header, isWhole, head }: FoundRecord): void {
+  record({ header, isWhole, head }: ScannedLogRecord): void {
     if (header.number > this.expected) this.#miss(this.expected, header.number - 1);
     this.expected = header.number + 1;
     switch (header.kind) {
@@ -103,7 +103,7 @@ export class LogLedger {
     return { decidedUpTo, faulty, wanted };
   }
 
-  #accepted(header: RecordHeader, isWhole: boolean): void {
+  #accepted(header: LogRecordHeader, isWhole: boolean): void {
     const { slot, ballot, segment } = header;
     this.promised = Math.max(this.promised, ballot);
     this.acceptedUpTo = Math.max(this.acceptedUpTo, slot);
@@ -117,7 +117,7 @@ export class LogLedger {
   }
 
   /** Adopts the state in a head. The caller applies its decided slot afterwards. */
-  #head(header: RecordHeader, head: HeadRecord): void {
+  #head(header: LogRecordHeader, head: BatchHeadRecord): void {
     this.acceptedUpTo = Math.max(this.acceptedUpTo, head.acceptedUpTo);
     this.baseSlot = Math.max(this.baseSlot, head.baseSlot);
     this.keptFrom = Math.max(this.keptFrom, head.keptFrom);
@@ -133,7 +133,7 @@ export class LogLedger {
     this.#missing.ranges.push({ from, upTo });
   }
 
-  #explain(missing: Missing, header: RecordHeader, head: HeadRecord): void {
+  #explain(missing: Missing, header: LogRecordHeader, head: BatchHeadRecord): void {
     const isMissing = (number: number) => missing.ranges.some(({ from, upTo }) => number >= from && number <= upTo);
     // An intact record between two gaps replaces what the first gap held, but not what the second held.
     const isAcceptedAfter = (slot: Slot, number: number) => (missing.acceptedSince.get(slot) ?? 0) > number;

@@ -5,19 +5,19 @@
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { crc32Of } from '../../shared/basics/digest.ts';
 import type { PaxosEntry } from '../../shared/contract/cluster/peer.ts';
-import type { DurableRecord } from '../../paxos/interface.ts';
-import { type DiskCommand, SYNC_MARK_FILE, segmentFile, parseSegmentNumber } from './commands.ts';
-import { EntryIndex } from './entry-index.ts';
+import type { DurablePaxosRecord } from '../../paxos/interface.ts';
+import { type DiskCommand, SYNC_MARK_FILE, logSegmentPath, parseLogSegmentNumber } from './commands.ts';
+import { LogEntryIndex } from './entry-index.ts';
 import { decodeSyncMark, newSyncMark } from './mark.ts';
-import { LogPlanner } from './planner.ts';
-import { emptyPosition } from './position.ts';
-import { saltOf } from './record.ts';
-import { readLogEntry, type RecoveredLog, type RecoveryOptions, recoverLog } from './scan.ts';
-import type { SealedFiles } from './sealed.ts';
+import { LogWritePlanner } from './planner.ts';
+import { emptyLogPosition } from './position.ts';
+import { logChecksumSaltOf } from './record.ts';
+import { readLogEntry, type RecoveredLog, type LogRecoveryOptions, recoverLog } from './scan.ts';
+import type { SealedLogFiles } from './sealed.ts';
 
 export const SEGMENT_BYTES = 8 * 1024;
 const BATCH_BYTES = 2 * 1024;
-const SALT = saltOf('00c0ffee00c0ffee');
+const SALT = logChecksumSaltOf('00c0ffee00c0ffee');
 
 /** Small, fast, seeded: mulberry32. */
 export function randomFrom(seed: number): (below: number) => number {
@@ -32,24 +32,24 @@ export function randomFrom(seed: number): (below: number) => number {
 
 export class LogUnderTest {
   files = new Map<string, Uint8Array>();
-  planner: LogPlanner;
-  index: EntryIndex;
+  planner: LogWritePlanner;
+  index: LogEntryIndex;
   promised: Ballot = 0;
   decidedUpTo: Slot = 0;
   baseSlot: Slot = 0;
   keptFrom: Slot = 1;
   readonly accepted = new Map<Slot, PaxosEntry>();
   sequence = 0;
-  #unacknowledged: { readonly sequence: number; readonly record: DurableRecord }[] = [];
+  #unacknowledged: { readonly sequence: number; readonly record: DurablePaxosRecord }[] = [];
 
   constructor() {
-    this.files.set(segmentFile(1), new Uint8Array(SEGMENT_BYTES));
+    this.files.set(logSegmentPath(1), new Uint8Array(SEGMENT_BYTES));
     this.files.set(SYNC_MARK_FILE, newSyncMark(SALT));
-    this.index = new EntryIndex();
-    this.planner = this.#plan(emptyPosition(SALT));
+    this.index = new LogEntryIndex();
+    this.planner = this.#plan(emptyLogPosition(SALT));
   }
 
-  append(record: DurableRecord): void {
+  append(record: DurablePaxosRecord): void {
     this.sequence += 1;
     this.#unacknowledged.push({ sequence: this.sequence, record });
     this.planner.append([{ sequence: this.sequence, record }]);
@@ -91,13 +91,13 @@ export class LogUnderTest {
     return recoverLog(...this.onDisk());
   }
 
-  onDisk(): [SealedFiles, RecoveryOptions] {
+  onDisk(): [SealedLogFiles, LogRecoveryOptions] {
     const mark = decodeSyncMark(this.files.get(SYNC_MARK_FILE) as Uint8Array, SALT);
     if (mark === null) throw new Error('no mark');
     const segments = [...this.files.keys()]
-      .map((file) => parseSegmentNumber(file.slice(4)))
+      .map((file) => parseLogSegmentNumber(file.slice(4)))
       .filter((found) => found !== null);
-    const read = (segment: number) => this.files.get(segmentFile(segment)) as Uint8Array;
+    const read = (segment: number) => this.files.get(logSegmentPath(segment)) as Uint8Array;
     const readStart = (segment: number, bytes: number) => read(segment).slice(0, bytes);
     return [
       { segments, read, readStart },
@@ -119,7 +119,7 @@ export class LogUnderTest {
 
   entry(slot: Slot, index = this.index): PaxosEntry | null {
     const place = index.find(slot);
-    const file = place && this.files.get(segmentFile(place.segment));
+    const file = place && this.files.get(logSegmentPath(place.segment));
     return place && file ? readLogEntry(file, place.offset, SALT) : null;
   }
 
@@ -137,14 +137,14 @@ export class LogUnderTest {
     return [...this.accepted.values()].filter((entry) => !isKept(entry)).map(({ slot }) => slot);
   }
 
-  #plan(position: ReturnType<typeof emptyPosition>): LogPlanner {
-    return new LogPlanner({ segmentBytes: SEGMENT_BYTES, batchBytes: BATCH_BYTES, position, index: this.index });
+  #plan(position: ReturnType<typeof emptyLogPosition>): LogWritePlanner {
+    return new LogWritePlanner({ segmentBytes: SEGMENT_BYTES, batchBytes: BATCH_BYTES, position, index: this.index });
   }
 
   #acknowledge(): void {
     const { durableUpTo } = this.planner;
     while ((this.#unacknowledged[0]?.sequence ?? Number.POSITIVE_INFINITY) <= durableUpTo) {
-      const { record } = this.#unacknowledged.shift() as { record: DurableRecord };
+      const { record } = this.#unacknowledged.shift() as { record: DurablePaxosRecord };
       if (record.kind === 'promised') this.promised = Math.max(this.promised, record.ballot);
       else if (record.kind === 'accepted') this.accepted.set(record.entry.slot, record.entry);
       else this.decidedUpTo = Math.max(this.decidedUpTo, record.upTo);

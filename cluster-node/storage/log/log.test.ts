@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
 import type { PaxosEntry } from '../../shared/contract/cluster/peer.ts';
-import { SYNC_MARK_FILE, segmentFile, parseSegmentNumber } from './commands.ts';
+import { SYNC_MARK_FILE, logSegmentPath, parseLogSegmentNumber } from './commands.ts';
 import { History, LogUnderTest, randomFrom, SEGMENT_BYTES } from './log-under-test.ts';
 import type { RecoveredLog } from './scan.ts';
-import { checkSealedSegments, recoverUnsealed } from './sealed.ts';
+import { checkSealedSegments, recoverUnsealedLog } from './sealed.ts';
 
 /** Nothing acknowledged is forgotten or wrong: it is there, or it is reported as faulty. */
 function expectNothingForgotten(log: LogUnderTest, recovered: RecoveredLog): void {
@@ -91,7 +91,7 @@ test('a start that skips sealed segments has every vote, and then finds the dama
     const { promised, decidedUpTo, accepted, position } = log.recover();
     for (let damages = random(3); damages > 0; damages--) damage(log, random);
     const snapshotSlot = position.acceptedUpTo - random(100);
-    const found = recoverUnsealed(...log.onDisk(), snapshotSlot);
+    const found = recoverUnsealedLog(...log.onDisk(), snapshotSlot);
     seen[found === null ? 'refused' : 'skipped'] += 1;
     if (found === null) continue;
     const whole = log.recover();
@@ -107,7 +107,7 @@ test('a start that skips sealed segments has every vote, and then finds the dama
     expect(placesAbove(snapshotSlot, found.log), about).toBe(placesAbove(snapshotSlot, whole));
     const steps = checkSealedSegments(found.sealed, found.log.index);
     let step = steps.next();
-    while (!step.done) step = steps.next(log.files.get(segmentFile(step.value ?? 0)) ?? null);
+    while (!step.done) step = steps.next(log.files.get(logSegmentPath(step.value ?? 0)) ?? null);
     expect(step.value, about).toEqual(whole.damages.filter(({ kind }) => kind !== 'shortSegment'));
     expect(placesAbove(0, found.log), about).toBe(placesAbove(0, whole));
     if (step.value.length > 0) seen.damaged += 1;
@@ -138,7 +138,7 @@ function damage(log: LogUnderTest, random: (below: number) => number): void {
       for (let byte = at; byte < Math.min(used, at + 64); byte++) file[byte] = random(256);
       return;
     default:
-      if (random(4) === 0 && parseSegmentNumber(name.slice(4)) !== 1) log.files.delete(name);
+      if (random(4) === 0 && parseLogSegmentNumber(name.slice(4)) !== 1) log.files.delete(name);
       else file[at] = (file[at] as number) ^ 0xff;
   }
 }
@@ -147,7 +147,7 @@ test('faulty slots that are written anew are whole after the next start', () => 
   const { log } = grow(7, 80);
   log.stop();
   const place = log.index.find(log.decidedUpTo) as { segment: number; offset: number };
-  (log.files.get(segmentFile(place.segment)) as Uint8Array).fill(0xaa, place.offset + 8, place.offset + 40);
+  (log.files.get(logSegmentPath(place.segment)) as Uint8Array).fill(0xaa, place.offset + 8, place.offset + 40);
   const first = log.recover();
   const { ballot } = log.accepted.get(log.decidedUpTo) as PaxosEntry;
   expect(first).toMatchObject({ decidedUpTo: log.decidedUpTo - 1, faulty: [{ slot: log.decidedUpTo, ballot }] });
@@ -206,7 +206,7 @@ test('a log without its end, or with nothing that explains a loss, is amnesiac',
   const { log } = grow(5, 80);
   log.stop();
   const last = log.recover().position.segment;
-  const name = segmentFile(last);
+  const name = logSegmentPath(last);
   const whole = (log.files.get(name) as Uint8Array).slice();
   log.files.delete(name);
   expect(log.recover().amnesia).toMatch(/was on disk once, but the log ends before record/);

@@ -6,7 +6,7 @@
  *
  *   0 "SYNODMRK" · 8 record number u64 · 16 CRC-32 of bytes 0..15, seeded with the log's salt, u32
  */
-import { checksum } from './checksum.ts';
+import { logCrc32 } from './checksum.ts';
 import { byteViewOf, putSafeInteger, safeIntegerAt } from './record.ts';
 
 export const SYNC_MARK_SLOTS = 2;
@@ -26,7 +26,7 @@ export function encodeSyncMark(upTo: number, salt: number): Uint8Array {
   const frame = byteViewOf(new Uint8Array(SYNC_MARK_SLOT_BYTES));
   frame.bytes.set(MAGIC);
   putSafeInteger(frame, 8, upTo);
-  frame.view.setUint32(CRC_AT, checksum(frame.bytes, { start: 0, end: CRC_AT, seed: salt }), true);
+  frame.view.setUint32(CRC_AT, logCrc32(frame.bytes, { start: 0, end: CRC_AT, seed: salt }), true);
   return frame.bytes;
 }
 
@@ -41,7 +41,7 @@ export function decodeSyncMarkSlots(file: Uint8Array, salt: number): (number | n
     const bytes = file.subarray(slot * SYNC_MARK_SLOT_BYTES, (slot + 1) * SYNC_MARK_SLOT_BYTES);
     if (bytes.length < CRC_AT + 4 || !MAGIC.equals(bytes.subarray(0, 8))) return null;
     const frame = byteViewOf(bytes);
-    const crc = checksum(bytes, { start: 0, end: CRC_AT, seed: salt });
+    const crc = logCrc32(bytes, { start: 0, end: CRC_AT, seed: salt });
     return crc === frame.view.getUint32(CRC_AT, true) ? safeIntegerAt(frame, 8) : null;
   });
 }

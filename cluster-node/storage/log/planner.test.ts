@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { accepted, entry } from '../storage-under-test.ts';
-import { type DiskCommand, type LogLane, SYNC_MARK_FILE, segmentFile } from './commands.ts';
-import { EntryIndex } from './entry-index.ts';
+import { type DiskCommand, type DiskCommandLane, SYNC_MARK_FILE, logSegmentPath } from './commands.ts';
+import { LogEntryIndex } from './entry-index.ts';
 import { History, LogUnderTest, randomFrom, SEGMENT_BYTES } from './log-under-test.ts';
-import { LogPlanner } from './planner.ts';
-import { emptyPosition } from './position.ts';
+import { LogWritePlanner } from './planner.ts';
+import { emptyLogPosition } from './position.ts';
 
 /** A log with one slot in each segment. */
 function withSegments(count: number): LogUnderTest {
@@ -14,7 +14,7 @@ function withSegments(count: number): LogUnderTest {
   return log;
 }
 
-const next = (log: LogUnderTest, lane: LogLane) => log.planner.next(lane) as DiskCommand;
+const next = (log: LogUnderTest, lane: DiskCommandLane) => log.planner.next(lane) as DiskCommand;
 
 test.for([1, 2, 3, 4, 5, 6])(
   'however the two lanes interleave, the files hold what the planner reports (seed %i)',
@@ -23,7 +23,7 @@ test.for([1, 2, 3, 4, 5, 6])(
     const log = new LogUnderTest();
     const history = new History(random);
     const { planner } = log;
-    const inFlight: Record<LogLane, DiskCommand | null> = { log: null, side: null };
+    const inFlight: Record<DiskCommandLane, DiskCommand | null> = { log: null, side: null };
     for (let step = 0; step < 300; step++) {
       if (random(2) === 0) history.step(log);
       if (random(3) === 0) planner.flush();
@@ -135,8 +135,8 @@ test('a value that does not match its digest, and a batch size near that of a se
   expect(() => new LogUnderTest().append({ kind: 'accepted', entry: { ...entry(1, 10, 'a'), digest: 1 } })).toThrow(
     'digest',
   );
-  const options = { position: emptyPosition(0), index: new EntryIndex(), segmentBytes: 4096, batchBytes: 1025 };
-  expect(() => new LogPlanner(options)).toThrow(RangeError);
+  const options = { position: emptyLogPosition(0), index: new LogEntryIndex(), segmentBytes: 4096, batchBytes: 1025 };
+  expect(() => new LogWritePlanner(options)).toThrow(RangeError);
 });
 
 test.for([
@@ -168,14 +168,14 @@ test.for([{ kind: 'promised', ballot: 99 } as const, accepted(2, 99, 'b')])(
     const log = withSegments(1);
     log.append(record);
     log.append({ kind: 'decided', upTo: 1 });
-    log.files.get(segmentFile(2))?.fill(0xee);
+    log.files.get(logSegmentPath(2))?.fill(0xee);
     const segment = log.planner.beginAnew();
     log.planner.dropBefore(segment, 2);
     expect([log.planner.hasDropped(segment), log.index.decidedUpTo]).toEqual([false, 2]);
     log.complete(log.run(2) as DiskCommand);
     expect(log.planner.hasDropped(segment)).toBe(false);
     const removal = next(log, 'side');
-    expect([removal, log.planner.hasDropped(segment)]).toMatchObject([{ files: [segmentFile(1)] }, false]);
+    expect([removal, log.planner.hasDropped(segment)]).toMatchObject([{ files: [logSegmentPath(1)] }, false]);
     log.complete(removal);
     log.planner.vouch();
     expect(log.planner.hasDropped(segment)).toBe(true);

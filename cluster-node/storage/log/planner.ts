@@ -8,29 +8,29 @@
  * removals) through the other.
  */
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { DurableRecord } from '../../paxos/interface.ts';
-import { WriteBatch, SEGMENT_START } from './batch.ts';
-import { BatchMemory } from './batch-memory.ts';
-import { checksum } from './checksum.ts';
-import { type DiskCommand, type LogLane, SYNC_MARK_FILE, segmentFile } from './commands.ts';
-import type { EntryIndex } from './entry-index.ts';
-import { headRecordBytes, type Vote } from './head.ts';
+import type { DurablePaxosRecord } from '../../paxos/interface.ts';
+import { WriteBatch, FIRST_LOG_RECORD_OFFSET } from './batch.ts';
+import { BatchBufferPool } from './batch-memory.ts';
+import { logCrc32 } from './checksum.ts';
+import { type DiskCommand, type DiskCommandLane, SYNC_MARK_FILE, logSegmentPath } from './commands.ts';
+import type { LogEntryIndex } from './entry-index.ts';
+import { batchHeadRecordBytes, type LogVote } from './head.ts';
 import { LogInvariants } from './invariants.ts';
 import { encodeSyncMark, SYNC_MARK_SLOT_BYTES, SYNC_MARK_SLOTS, type SyncMark } from './mark.ts';
-import type { LogPlannerOptions, LogSegment } from './position.ts';
-import { RECORD_HEADER_BYTES, recordBytes } from './record.ts';
+import type { LogWritePlannerOptions, LogSegment } from './position.ts';
+import { LOG_RECORD_HEADER_BYTES, logRecordBytes } from './record.ts';
 
 /** The next segment is prepared once this fraction of the current one is used. */
 const PREPARE_AFTER = 0.25;
 
-export interface AppendedRecord {
+export interface AppendedLogRecord {
   readonly sequence: number;
-  readonly record: DurableRecord;
+  readonly record: DurablePaxosRecord;
 }
 
-export class LogPlanner {
-  readonly #options: LogPlannerOptions;
-  readonly #index: EntryIndex;
+export class LogWritePlanner {
+  readonly #options: LogWritePlannerOptions;
+  readonly #index: LogEntryIndex;
   readonly #invariants: LogInvariants;
   readonly #salt: number;
   readonly #segments: LogSegment[];
@@ -46,7 +46,7 @@ export class LogPlanner {
   #baseSlot: Slot;
   #keptFrom: Slot;
   #firstSegment: number;
-  #votes: readonly Vote[];
+  #votes: readonly LogVote[];
   #headNumber: number;
   #mark: SyncMark;
   #filling: WriteBatch | null = null;
@@ -62,16 +62,16 @@ export class LogPlanner {
   readonly #side: DiskCommand[] = [];
   #sideInFlight: DiskCommand | null = null;
   #pendingMark: SyncMark | null = null;
-  readonly #memory: BatchMemory;
+  readonly #memory: BatchBufferPool;
   #unsyncedBytes = 0;
   #unsyncedRecords = 0;
 
-  constructor(options: LogPlannerOptions) {
+  constructor(options: LogWritePlannerOptions) {
     const { position, segmentBytes, batchBytes } = options;
     if (batchBytes > segmentBytes / 4) throw new RangeError('a batch may be at most a quarter of a segment');
     this.#options = options;
     this.#index = options.index;
-    this.#memory = new BatchMemory(batchBytes, options.allocate);
+    this.#memory = new BatchBufferPool(batchBytes, options.allocate);
     this.#invariants = new LogInvariants(position, segmentBytes);
     this.#salt = position.salt;
     this.#segments = position.segments.map((segment) => ({ ...segment }));
@@ -144,7 +144,7 @@ export class LogPlanner {
    * Takes records in order of their sequence. They are written with the first batch that leaves after a `flush`. Throws
    * RangeError for a record that fits no segment, Error for a value that does not match its digest: memory is damaged then.
    */
-  append(records: readonly AppendedRecord[]): void {
+  append(records: readonly AppendedLogRecord[]): void {
     for (const { sequence, record } of records) {
       this.#invariants.onAppend(sequence, record);
       if (record.kind === 'decided') {
@@ -153,7 +153,7 @@ export class LogPlanner {
         this.#decidedUpTo = Math.max(this.#decidedUpTo, record.upTo);
         this.#took(batch, sequence);
       } else if (record.kind === 'promised') {
-        const batch = this.#batchFor(RECORD_HEADER_BYTES);
+        const batch = this.#batchFor(LOG_RECORD_HEADER_BYTES);
         batch.add('promised', { slot: 0, ballot: record.ballot, payloadBytes: 0, digest: 0 });
         this.#promised = Math.max(this.#promised, record.ballot);
         this.#took(batch, sequence);
@@ -239,7 +239,7 @@ export class LogPlanner {
   }
 
   /** The next command in this lane; null if there is none now. The previous one must have been reported with `done`. */
-  next(lane: LogLane): DiskCommand | null {
+  next(lane: DiskCommandLane): DiskCommand | null {
     if (lane === 'side') {
       this.#prepareSegment();
       if (this.#sideInFlight !== null) return null;
@@ -253,7 +253,13 @@ export class LogPlanner {
     this.#invariants.onWrite(batch);
     this.#closed.shift();
     this.#inFlight = batch;
-    return { kind: 'write', lane: 'log', file: segmentFile(batch.segment), offset: batch.origin, bytes: batch.bytes };
+    return {
+      kind: 'write',
+      lane: 'log',
+      file: logSegmentPath(batch.segment),
+      offset: batch.origin,
+      bytes: batch.bytes,
+    };
   }
 
   /** The command has been carried out, durably. */
@@ -269,12 +275,12 @@ export class LogPlanner {
     }
   }
 
-  #accepted({ entry }: Extract<DurableRecord, { kind: 'accepted' }>, sequence: number): void {
+  #accepted({ entry }: Extract<DurablePaxosRecord, { kind: 'accepted' }>, sequence: number): void {
     const { slot, ballot, value, digest } = entry;
     const payloadBytes = value.length;
-    if (checksum(value, { start: 0, end: payloadBytes, seed: 0 }) !== digest)
+    if (logCrc32(value, { start: 0, end: payloadBytes, seed: 0 }) !== digest)
       throw new Error(`the value of slot ${slot} does not match its digest when written; memory is damaged`);
-    const batch = this.#batchFor(recordBytes(payloadBytes));
+    const batch = this.#batchFor(logRecordBytes(payloadBytes));
     batch.frame.bytes.set(value, batch.payloadAt);
     batch.add('accepted', { slot, ballot, payloadBytes, digest });
     this.#promised = Math.max(this.#promised, ballot);
@@ -303,13 +309,14 @@ export class LogPlanner {
    */
   #begin(size: number): WriteBatch {
     const { segmentBytes, batchBytes, position } = this.#options;
-    const headSize = recordBytes(headRecordBytes(this.#votes.length));
-    const needed = headSize + size + RECORD_HEADER_BYTES;
+    const headSize = logRecordBytes(batchHeadRecordBytes(this.#votes.length));
+    const needed = headSize + size + LOG_RECORD_HEADER_BYTES;
     if (this.#offset + needed > segmentBytes) {
-      if (SEGMENT_START + needed > segmentBytes) throw new RangeError(`a record of ${size} bytes fits no segment`);
+      if (FIRST_LOG_RECORD_OFFSET + needed > segmentBytes)
+        throw new RangeError(`a record of ${size} bytes fits no segment`);
       this.#nextSegment();
     }
-    const memory = this.#memory.take(Math.max(batchBytes, needed + SEGMENT_START));
+    const memory = this.#memory.take(Math.max(batchBytes, needed + FIRST_LOG_RECORD_OFFSET));
     const batch = new WriteBatch({
       memory,
       segment: this.#segment,
@@ -326,7 +333,7 @@ export class LogPlanner {
 
   #nextSegment(): void {
     this.#segment += 1;
-    this.#offset = SEGMENT_START;
+    this.#offset = FIRST_LOG_RECORD_OFFSET;
     this.#segments.push({ segment: this.#segment, acceptedUpTo: 0 });
   }
 
@@ -381,7 +388,7 @@ export class LogPlanner {
 
   #removeBelow(segment: number): void {
     const files: string[] = [];
-    for (let old = this.#removedBelow; old < segment; old++) files.push(segmentFile(old));
+    for (let old = this.#removedBelow; old < segment; old++) files.push(logSegmentPath(old));
     this.#removedBelow = segment;
     while ((this.#segments[0]?.segment ?? segment) < segment) this.#segments.shift();
     this.#side.push({ kind: 'remove', lane: 'side', files });
@@ -394,7 +401,7 @@ export class LogPlanner {
     if (this.#readySegment >= wanted) return;
     this.#creating = this.#readySegment + 1;
     this.#invariants.onCreate(this.#creating);
-    const file = segmentFile(this.#creating);
+    const file = logSegmentPath(this.#creating);
     this.#side.unshift({ kind: 'create', lane: 'side', file, sizeBytes: this.segmentBytes });
   }
 }

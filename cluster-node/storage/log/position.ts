@@ -1,8 +1,8 @@
 /** Where a log continues: what the planner must know about the data on disk. */
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import { SEGMENT_START } from './batch.ts';
-import type { EntryIndex } from './entry-index.ts';
-import type { Vote } from './head.ts';
+import { FIRST_LOG_RECORD_OFFSET } from './batch.ts';
+import type { LogEntryIndex } from './entry-index.ts';
+import type { LogVote } from './head.ts';
 import type { SyncMark } from './mark.ts';
 
 export interface LogSizes {
@@ -36,18 +36,18 @@ export interface LogPosition {
   readonly keptFrom: Slot;
   readonly firstSegment: number;
   /** Votes since the last head, and that head's number. */
-  readonly votes: readonly Vote[];
+  readonly votes: readonly LogVote[];
   readonly headNumber: number;
 }
 
 /** Position in a log whose first segment has just been created. */
-export function emptyPosition(salt: number): LogPosition {
+export function emptyLogPosition(salt: number): LogPosition {
   return {
     salt,
     life: 1,
     mark: { upTo: 0, slot: 0 },
     segment: 1,
-    offset: SEGMENT_START,
+    offset: FIRST_LOG_RECORD_OFFSET,
     nextNumber: 1,
     readySegment: 1,
     segments: [{ segment: 1, acceptedUpTo: 0 }],
@@ -62,9 +62,9 @@ export function emptyPosition(salt: number): LogPosition {
   };
 }
 
-export interface LogPlannerOptions extends LogSizes {
+export interface LogWritePlannerOptions extends LogSizes {
   readonly position: LogPosition;
-  readonly index: EntryIndex;
+  readonly index: LogEntryIndex;
   /** Memory for a batch; shared memory where another thread writes it. */
   readonly allocate?: (bytes: number) => Uint8Array;
 }

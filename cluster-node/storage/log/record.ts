@@ -15,21 +15,21 @@
  *   60  CRC-32 of bytes 0..59     u32, seeded with the log's salt, so that no client can smuggle in a record
  *   64  payload (accepted: the value; head: see head.ts), padded with zeros to a multiple of eight
  */
-import { checksum } from './checksum.ts';
+import { logCrc32 } from './checksum.ts';
 
-export const RECORD_HEADER_BYTES = 64;
+export const LOG_RECORD_HEADER_BYTES = 64;
 const CRC_AT = 60;
 const MAGIC = 0x52_4e_59_53;
 /** How every record begins on disk. */
-export const RECORD_MAGIC = Buffer.from('SYNR');
+export const LOG_RECORD_MAGIC = Buffer.from('SYNR');
 const HALF = 0x1_0000_0000;
 
-export const recordKinds = { promised: 1, accepted: 2, decided: 3, head: 4 } as const;
-export type RecordKind = keyof typeof recordKinds;
-const kindNames: readonly (RecordKind | undefined)[] = [undefined, 'promised', 'accepted', 'decided', 'head'];
+export const logRecordKinds = { promised: 1, accepted: 2, decided: 3, head: 4 } as const;
+export type LogRecordKind = keyof typeof logRecordKinds;
+const kindNames: readonly (LogRecordKind | undefined)[] = [undefined, 'promised', 'accepted', 'decided', 'head'];
 
-export interface RecordHeader {
-  readonly kind: RecordKind;
+export interface LogRecordHeader {
+  readonly kind: LogRecordKind;
   readonly payloadBytes: number;
   readonly number: number;
   readonly syncedUpTo: number;
@@ -55,14 +55,14 @@ export function byteViewOf(bytes: Uint8Array): ByteView {
  * The seed for the checksums of one node's log. `incarnation` is chosen randomly at the first start, and no client
  * knows it.
  */
-export function saltOf(incarnation: string): number {
+export function logChecksumSaltOf(incarnation: string): number {
   const bytes = Buffer.from(incarnation);
-  return checksum(bytes, { start: 0, end: bytes.length, seed: 0 });
+  return logCrc32(bytes, { start: 0, end: bytes.length, seed: 0 });
 }
 
 /** Bytes on disk of a record with that payload, header and padding included. */
-export function recordBytes(payloadBytes: number): number {
-  return RECORD_HEADER_BYTES + Math.ceil(payloadBytes / 8) * 8;
+export function logRecordBytes(payloadBytes: number): number {
+  return LOG_RECORD_HEADER_BYTES + Math.ceil(payloadBytes / 8) * 8;
 }
 
 export function putSafeInteger({ view }: ByteView, at: number, value: number): void {
@@ -78,7 +78,11 @@ export function safeIntegerAt({ view }: ByteView, at: number): number {
 }
 
 /** Writes a header at `at`; the padded payload must already follow it. */
-export function putHeader(frame: ByteView, at: number, { header, salt }: { header: RecordHeader; salt: number }): void {
+export function writeLogRecordHeader(
+  frame: ByteView,
+  at: number,
+  { header, salt }: { header: LogRecordHeader; salt: number },
+): void {
   const { view } = frame;
   view.setUint32(at, MAGIC, true);
   view.setUint32(at + 4, header.payloadBytes, true);
@@ -89,16 +93,16 @@ export function putHeader(frame: ByteView, at: number, { header, salt }: { heade
   putSafeInteger(frame, at + 32, header.slot);
   putSafeInteger(frame, at + 40, header.ballot);
   view.setUint32(at + 48, header.digest, true);
-  view.setUint32(at + 52, recordKinds[header.kind], true);
+  view.setUint32(at + 52, logRecordKinds[header.kind], true);
   view.setUint32(at + 56, header.life, true);
-  view.setUint32(at + CRC_AT, checksum(frame.bytes, { start: at, end: at + CRC_AT, seed: salt }), true);
+  view.setUint32(at + CRC_AT, logCrc32(frame.bytes, { start: at, end: at + CRC_AT, seed: salt }), true);
 }
 
 /** Reads the header at `at`, even if it belongs elsewhere; null if there is no intact header. */
-export function readRecordHeader(frame: ByteView, at: number, salt: number): RecordHeader | null {
+export function readLogRecordHeader(frame: ByteView, at: number, salt: number): LogRecordHeader | null {
   const { bytes, view } = frame;
-  if (at + RECORD_HEADER_BYTES > bytes.length || view.getUint32(at, true) !== MAGIC) return null;
-  if (checksum(bytes, { start: at, end: at + CRC_AT, seed: salt }) !== view.getUint32(at + CRC_AT, true)) return null;
+  if (at + LOG_RECORD_HEADER_BYTES > bytes.length || view.getUint32(at, true) !== MAGIC) return null;
+  if (logCrc32(bytes, { start: at, end: at + CRC_AT, seed: salt }) !== view.getUint32(at + CRC_AT, true)) return null;
   const kind = kindNames[view.getUint32(at + 52, true)];
   if (kind === undefined) return null;
   return {
@@ -116,8 +120,8 @@ export function readRecordHeader(frame: ByteView, at: number, salt: number): Rec
 }
 
 /** Whether the payload after the header at `at` is intact. */
-export function isPayloadIntact({ bytes }: ByteView, at: number, header: RecordHeader): boolean {
-  const start = at + RECORD_HEADER_BYTES;
+export function isLogPayloadIntact({ bytes }: ByteView, at: number, header: LogRecordHeader): boolean {
+  const start = at + LOG_RECORD_HEADER_BYTES;
   const end = start + header.payloadBytes;
-  return end <= bytes.length && checksum(bytes, { start, end, seed: 0 }) === header.digest;
+  return end <= bytes.length && logCrc32(bytes, { start, end, seed: 0 }) === header.digest;
 }

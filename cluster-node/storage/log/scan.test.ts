@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
-import type { DurableRecord } from '../../paxos/interface.ts';
+import type { DurablePaxosRecord } from '../../paxos/interface.ts';
 import { accepted, entry } from '../storage-under-test.ts';
 import { WriteBatch } from './batch.ts';
-import { segmentFile } from './commands.ts';
-import { damageAlarms } from './damage.ts';
+import { logSegmentPath } from './commands.ts';
+import { logDamageAlarms } from './damage.ts';
 import { LogUnderTest, SEGMENT_BYTES } from './log-under-test.ts';
-import { RECORD_HEADER_BYTES, type RecordHeader, recordBytes } from './record.ts';
+import { LOG_RECORD_HEADER_BYTES, type LogRecordHeader, logRecordBytes } from './record.ts';
 import { readLogEntry, recoverLog } from './scan.ts';
-import { lastHeadRecord, scanInSteps, scanSegment } from './segment-scan.ts';
+import { lastBatchHeadRecord, scanSegmentInSteps, scanSegment } from './segment-scan.ts';
 
-const promised = (ballot: number): DurableRecord => ({ kind: 'promised', ballot });
-const decided = (upTo: number): DurableRecord => ({ kind: 'decided', upTo });
+const promised = (ballot: number): DurablePaxosRecord => ({ kind: 'promised', ballot });
+const decided = (upTo: number): DurablePaxosRecord => ({ kind: 'decided', upTo });
 /** Two of these do not fit in one segment. */
 const large = (slot: number) => [accepted(slot, 10, 'x'.repeat(5000)), decided(slot)];
 
@@ -22,7 +22,7 @@ const STORY = [
   [accepted(1, 10, 'a'), accepted(4, 20, 'D'), accepted(6, 20, 'f'), promised(30)], // 14 to 17
 ];
 
-function written(batches: readonly DurableRecord[][], { isStopped = true } = {}) {
+function written(batches: readonly DurablePaxosRecord[][], { isStopped = true } = {}) {
   const log = new LogUnderTest();
   for (const batch of batches) {
     for (const record of batch) log.append(record);
@@ -30,7 +30,7 @@ function written(batches: readonly DurableRecord[][], { isStopped = true } = {})
   }
   if (isStopped) log.stop();
   const [files, { salt }] = log.onDisk();
-  const records: RecordHeader[] = [];
+  const records: LogRecordHeader[] = [];
   for (const segment of files.segments)
     scanSegment(files.read(segment), {
       segment,
@@ -39,14 +39,14 @@ function written(batches: readonly DurableRecord[][], { isStopped = true } = {})
       minLife: 1,
       onFound: (found) => found.kind === 'record' && records.push(found.header),
     });
-  const at = (number: number) => records[number - 1] as RecordHeader;
+  const at = (number: number) => records[number - 1] as LogRecordHeader;
   const bytesOf = (number: number) => {
     const { segment, offset, payloadBytes } = at(number);
-    return files.read(segment).subarray(offset, offset + recordBytes(payloadBytes));
+    return files.read(segment).subarray(offset, offset + logRecordBytes(payloadBytes));
   };
   /** Damages a record's header, or the payload for a negative number. A second call undoes it. */
   const flip = (...numbers: number[]) => {
-    for (const number of numbers) (bytesOf(Math.abs(number))[number > 0 ? 9 : RECORD_HEADER_BYTES] as number) ^= 1;
+    for (const number of numbers) (bytesOf(Math.abs(number))[number > 0 ? 9 : LOG_RECORD_HEADER_BYTES] as number) ^= 1;
   };
   return { log, records, at, bytesOf, flip, salt, file: (segment: number) => files.read(segment) };
 }
@@ -135,20 +135,20 @@ test.for<[string, string, number, (story: ReturnType<typeof written>) => unknown
   const story = written(STORY);
   damage(story);
   const place = {
-    file: segmentFile(1),
+    file: logSegmentPath(1),
     offset: story.at(recordNumber).offset,
     endOffset: story.at(recordNumber + 1).offset,
   };
   const { damages } = story.log.recover();
   expect(damages).toEqual([{ kind, ...place, recordNumber, text: expect.stringContaining(text) }]);
-  expect(damageAlarms(damages)).toEqual([{ kind: 'logDamaged', text: expect.stringContaining(text) }]);
+  expect(logDamageAlarms(damages)).toEqual([{ kind: 'logDamaged', text: expect.stringContaining(text) }]);
 });
 
 test.for([15, -15])('a torn tail is dropped from its first damaged record (%i), and raises no alarm', (spot) => {
   const { log, flip, at } = written(STORY, { isStopped: false });
   flip(spot);
   const { offset } = at(15);
-  const droppedBytes = at(17).offset + RECORD_HEADER_BYTES - offset;
+  const droppedBytes = at(17).offset + LOG_RECORD_HEADER_BYTES - offset;
   const found = log.recover();
   expect(found).toMatchObject({
     promised: 20,
@@ -158,7 +158,7 @@ test.for([15, -15])('a torn tail is dropped from its first damaged record (%i), 
     settle: { offset, zeroBytes: droppedBytes, remove: [] },
     position: { offset, nextNumber: 15, life: 2, headNumber: 13, votes: [{ number: 14 }] },
   });
-  expect(damageAlarms(found.damages)).toEqual([]);
+  expect(logDamageAlarms(found.damages)).toEqual([]);
 });
 
 test('a later batch proves that a record was synced, without the mark and even from a wrong place', () => {
@@ -196,7 +196,7 @@ test('a dropped segment does not come back either', () => {
   file(2).fill(0, 0, 64);
   const torn = log.recover();
   expect(torn).toMatchObject({
-    settle: { zeroBytes: 0, remove: [2, 3].map(segmentFile) },
+    settle: { zeroBytes: 0, remove: [2, 3].map(logSegmentPath) },
     position: { readySegment: 1 },
   });
   expect(torn.droppedBytes).toBe(128 + 5064 + 64);
@@ -217,14 +217,16 @@ test('damage at the edges of segments is reported once, with its kind', () => {
     return damages;
   };
   const shorten = (segment: number, bytes: number) =>
-    damagesAfter(({ log, file }) => log.files.set(segmentFile(segment), file(segment).slice(0, bytes)));
+    damagesAfter(({ log, file }) => log.files.set(logSegmentPath(segment), file(segment).slice(0, bytes)));
   expect(damagesAfter(({ bytesOf }) => bytesOf(3).fill(0))).toMatchObject([
-    { kind: 'lostWrite', file: segmentFile(1), offset: 5176, recordNumber: 3 },
+    { kind: 'lostWrite', file: logSegmentPath(1), offset: 5176, recordNumber: 3 },
   ]);
   expect(damagesAfter(({ flip }) => flip(3))).toMatchObject([{ kind: 'bitRot', recordNumber: 3 }]);
-  expect(damagesAfter(({ file }) => file(1).fill(1, 8000))).toMatchObject([{ kind: 'bitRot', file: segmentFile(1) }]);
+  expect(damagesAfter(({ file }) => file(1).fill(1, 8000))).toMatchObject([
+    { kind: 'bitRot', file: logSegmentPath(1) },
+  ]);
   expect(damagesAfter(({ file }) => file(2).set(file(3)))).toMatchObject([{ kind: 'misdirectedWrite' }]);
-  for (const file of [1, 2].map(segmentFile))
+  for (const file of [1, 2].map(logSegmentPath))
     expect(damagesAfter(({ log }) => log.files.delete(file))).toMatchObject([
       { kind: 'missingSegment', file, text: 'the file is missing' },
     ]);
@@ -232,9 +234,9 @@ test('damage at the edges of segments is reported once, with its kind', () => {
   expect(shorten(1, 3000)).toMatchObject([{ kind: 'bitRot', endOffset: 3000 }, { kind: 'shortSegment' }]);
   expect(shorten(3, 7000)).toMatchObject([{ kind: 'shortSegment' }]);
   expect(shorten(4, 100)).toEqual([]);
-  expect(damagesAfter(({ log }) => log.files.set(segmentFile(9000), new Uint8Array(SEGMENT_BYTES)))).toEqual([]);
+  expect(damagesAfter(({ log }) => log.files.set(logSegmentPath(9000), new Uint8Array(SEGMENT_BYTES)))).toEqual([]);
   expect(
-    damagesAfter(({ log, file }) => log.files.set(segmentFile(1), Buffer.concat([file(1), Buffer.of(1)]))),
+    damagesAfter(({ log, file }) => log.files.set(logSegmentPath(1), Buffer.concat([file(1), Buffer.of(1)]))),
   ).toEqual([]);
 });
 
@@ -249,25 +251,28 @@ test('a start keeps a prepared segment only if it is complete, and removes trimm
   const second = file(2);
   log.planner.trim({ snapshotSlot: 2, keepFrom: 3 });
   log.stop();
-  log.files.set(segmentFile(2), second);
+  log.files.set(logSegmentPath(2), second);
   expect(log.recover()).toMatchObject({
     damages: [],
-    settle: { remove: [segmentFile(2)] },
+    settle: { remove: [logSegmentPath(2)] },
     position: { readySegment: 4, segments: [{ segment: 3, acceptedUpTo: 3 }] },
   });
-  log.files.set(segmentFile(4), new Uint8Array(100));
-  expect(log.recover()).toMatchObject({ settle: { remove: [2, 4].map(segmentFile) }, position: { readySegment: 3 } });
+  log.files.set(logSegmentPath(4), new Uint8Array(100));
+  expect(log.recover()).toMatchObject({
+    settle: { remove: [2, 4].map(logSegmentPath) },
+    position: { readySegment: 3 },
+  });
 });
 
 test('a log without records begins in its first segment, and a log without segments is refused', () => {
   const log = new LogUnderTest();
-  log.files.set(segmentFile(2), new Uint8Array(SEGMENT_BYTES));
+  log.files.set(logSegmentPath(2), new Uint8Array(SEGMENT_BYTES));
   expect(log.recover()).toMatchObject({
     amnesia: null,
     position: { segment: 1, votes: [] },
-    settle: { file: segmentFile(1) },
+    settle: { file: logSegmentPath(1) },
   });
-  for (const segment of [1, 2]) log.files.delete(segmentFile(segment));
+  for (const segment of [1, 2]) log.files.delete(logSegmentPath(segment));
   expect(log.recover().amnesia).toBe('the log is gone');
 });
 
@@ -275,9 +280,9 @@ test('only an intact record of the right kind and in its place is read as a head
   const { file, flip, salt, bytesOf } = written(STORY);
   file(1).set(bytesOf(5), 4000);
   flip(-18, -4);
-  expect(lastHeadRecord(file(1), { segment: 1, salt })?.coversFrom).toBe(8);
-  expect(lastHeadRecord(file(1).subarray(0, 200), { segment: 1, salt })?.coversFrom).toBe(1);
-  expect(lastHeadRecord(file(1), { segment: 2, salt })).toBeNull();
+  expect(lastBatchHeadRecord(file(1), { segment: 1, salt })?.coversFrom).toBe(8);
+  expect(lastBatchHeadRecord(file(1).subarray(0, 200), { segment: 1, salt })?.coversFrom).toBe(1);
+  expect(lastBatchHeadRecord(file(1), { segment: 2, salt })).toBeNull();
   expect([2, 3, 4].map((number) => readLogEntry(bytesOf(number), 0, salt))).toEqual([null, entry(1, 10, 'a'), null]);
 });
 
@@ -308,7 +313,7 @@ test('a scan pauses once per 128 KiB', () => {
   const batch = new WriteBatch({ memory, segment: 1, offset: 8, firstNumber: 1, life: 1, salt: 0 });
   while (batch.fits(64, Infinity)) batch.add('promised', { slot: 0, ballot: 1, payloadBytes: 0, digest: 0 });
   expect([
-    ...scanInSteps(memory, { segment: 1, salt: 0, minNumber: 1, minLife: 1, onFound: () => undefined }),
+    ...scanSegmentInSteps(memory, { segment: 1, salt: 0, minNumber: 1, minLife: 1, onFound: () => undefined }),
   ]).toHaveLength(2);
 });
 
@@ -321,8 +326,8 @@ test('a trimmed log does not miss its removed segments, but does miss its oldest
   }
   log.files = new Map([...log.files].reverse());
   expect(log.recover()).toMatchObject({ damages: [], decidedUpTo: 4 });
-  log.files.delete(segmentFile(3));
-  expect(log.recover()).toMatchObject({ damages: [{ file: segmentFile(3) }], faulty: [{ slot: 3 }] });
+  log.files.delete(logSegmentPath(3));
+  expect(log.recover()).toMatchObject({ damages: [{ file: logSegmentPath(3) }], faulty: [{ slot: 3 }] });
 });
 
 test('the last record that the mark covers is damaged, not torn', () => {
@@ -346,7 +351,7 @@ test.for([[1], [2], [1, 2], [1, 3], [2, 3]])(
     for (const isDeleted of [true, false]) {
       const { log, file } = written([1, 2, 3, 4].map((slot) => large(slot).slice(0, 1)));
       for (const segment of segments)
-        if (isDeleted) log.files.delete(segmentFile(segment));
+        if (isDeleted) log.files.delete(logSegmentPath(segment));
         else file(segment).fill(0);
       const found = log.recover();
       expect([found.amnesia, log.forgottenIn(found)]).toEqual([null, []]);

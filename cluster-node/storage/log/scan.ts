@@ -13,15 +13,15 @@
  */
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { PaxosEntry, FaultySlot } from '../../shared/contract/cluster/peer.ts';
-import { SEGMENT_START } from './batch.ts';
-import { segmentFile } from './commands.ts';
+import { FIRST_LOG_RECORD_OFFSET } from './batch.ts';
+import { logSegmentPath } from './commands.ts';
 import type { LogDamage } from './damage.ts';
-import type { EntryIndex } from './entry-index.ts';
-import { LogLedger } from './ledger.ts';
+import type { LogEntryIndex } from './entry-index.ts';
+import { LogRecoveryLedger } from './ledger.ts';
 import type { SyncMark } from './mark.ts';
 import type { LogPosition, LogSegment } from './position.ts';
-import { byteViewOf, readRecordHeader, isPayloadIntact, RECORD_HEADER_BYTES } from './record.ts';
-import { type ScanItem, type SegmentGap, lastHeadRecord, scanInSteps } from './segment-scan.ts';
+import { byteViewOf, readLogRecordHeader, isLogPayloadIntact, LOG_RECORD_HEADER_BYTES } from './record.ts';
+import { type SegmentScanItem, type SegmentGap, lastBatchHeadRecord, scanSegmentInSteps } from './segment-scan.ts';
 
 export interface LogFiles {
   /** Segments whose file is there, in any order. */
@@ -30,7 +30,7 @@ export interface LogFiles {
   read(segment: number): Uint8Array;
 }
 
-export interface RecoveryOptions {
+export interface LogRecoveryOptions {
   readonly salt: number;
   readonly mark: SyncMark;
   readonly segmentBytes: number;
@@ -53,7 +53,7 @@ export interface RecoveredLog {
   readonly amnesia: string | null;
   /** Size of the torn tail that was dropped. */
   readonly droppedBytes: number;
-  readonly index: EntryIndex;
+  readonly index: LogEntryIndex;
   readonly position: LogPosition;
   readonly settle: LogRepair;
 }
@@ -69,13 +69,17 @@ export interface LogRepair {
   readonly remove: readonly string[];
 }
 
-export function recoverLog(files: LogFiles, options: RecoveryOptions): RecoveredLog {
+export function recoverLog(files: LogFiles, options: LogRecoveryOptions): RecoveredLog {
   const segments = withoutStrays([...files.segments].sort((left, right) => left - right));
-  return recoverFromSegment(firstSegmentOf(segments, files, options.salt), { ...files, segments }, options);
+  return recoverLogFromSegment(firstSegmentOf(segments, files, options.salt), { ...files, segments }, options);
 }
 
 /** Reads the segments in the given order. None from `firstSegment` on may be missing. */
-export function recoverFromSegment(firstSegment: number, files: LogFiles, options: RecoveryOptions): RecoveredLog {
+export function recoverLogFromSegment(
+  firstSegment: number,
+  files: LogFiles,
+  options: LogRecoveryOptions,
+): RecoveredLog {
   const scan = new LogScan(options, firstSegment);
   for (const segment of files.segments) Array.from(scan.add(segment, files.read(segment)));
   return scan.finish((segment) => files.read(segment));
@@ -99,32 +103,32 @@ function firstSegmentOf(segments: readonly number[], files: LogFiles, salt: numb
   // Nothing can have been removed while the first segment is there.
   if (segments[0] === 1) return 1;
   for (const segment of segments.toReversed()) {
-    const first = lastHeadRecord(files.read(segment), { segment, salt })?.firstSegment ?? 1;
+    const first = lastBatchHeadRecord(files.read(segment), { segment, salt })?.firstSegment ?? 1;
     if (first > 1) return first;
   }
   return 1;
 }
 
 export class LogScan {
-  readonly #options: RecoveryOptions;
-  readonly #ledger: LogLedger;
+  readonly #options: LogRecoveryOptions;
+  readonly #ledger: LogRecoveryLedger;
   /** The items found so far, starting at the first item that is not yet known to have been synced. */
-  #pending: { readonly found: ScanItem; readonly number: number }[] = [];
+  #pending: { readonly found: SegmentScanItem; readonly number: number }[] = [];
   #nextNumber = 1;
   #life = 1;
   #syncedUpTo: number;
   /** The position after the last record that counts. */
-  #end = { segment: 0, offset: SEGMENT_START };
+  #end = { segment: 0, offset: FIRST_LOG_RECORD_OFFSET };
   /** The position after the last record found. */
-  #tail = { segment: 0, offset: SEGMENT_START };
+  #tail = { segment: 0, offset: FIRST_LOG_RECORD_OFFSET };
   #isAfterGap = false;
   readonly #firstSegment: number;
   readonly #present = new Map<number, { readonly usedEnd: number; readonly sizeBytes: number }>();
   #lastScanned: number;
 
-  constructor(options: RecoveryOptions, firstSegment: number) {
+  constructor(options: LogRecoveryOptions, firstSegment: number) {
     this.#options = options;
-    this.#ledger = new LogLedger();
+    this.#ledger = new LogRecoveryLedger();
     this.#syncedUpTo = options.mark.upTo;
     this.#firstSegment = firstSegment;
     this.#lastScanned = firstSegment - 1;
@@ -139,12 +143,12 @@ export class LogScan {
   *add(segment: number, bytes: Uint8Array): Generator<void, void, void> {
     const { segmentBytes, salt } = this.#options;
     for (let missing = this.#lastScanned + 1; missing < segment; missing++) {
-      const place = { segment: missing, offset: SEGMENT_START, endOffset: segmentBytes };
+      const place = { segment: missing, offset: FIRST_LOG_RECORD_OFFSET, endOffset: segmentBytes };
       this.#take({ kind: 'gap', ...place, damage: 'missingSegment', syncedUpTo: 0 });
     }
     this.#lastScanned = segment;
     let isFirst = true;
-    const usedEnd = yield* scanInSteps(bytes.subarray(0, segmentBytes), {
+    const usedEnd = yield* scanSegmentInSteps(bytes.subarray(0, segmentBytes), {
       segment,
       salt,
       minNumber: this.#nextNumber,
@@ -163,12 +167,12 @@ export class LogScan {
     const ledger = this.#ledger;
     const { firstSegment } = ledger;
     const dropped = this.#droppedBytes();
-    if (torn.length > 0) ledger.note(this.#damageOf(torn[0] as { found: ScanItem; number: number }, true));
+    if (torn.length > 0) ledger.note(this.#damageOf(torn[0] as { found: SegmentScanItem; number: number }, true));
     for (const [segment, { sizeBytes, usedEnd }] of this.#present)
-      if (sizeBytes < this.#options.segmentBytes && usedEnd > SEGMENT_START && segment <= this.#end.segment)
+      if (sizeBytes < this.#options.segmentBytes && usedEnd > FIRST_LOG_RECORD_OFFSET && segment <= this.#end.segment)
         ledger.note({
           kind: 'shortSegment',
-          file: segmentFile(segment),
+          file: logSegmentPath(segment),
           offset: sizeBytes,
           endOffset: this.#options.segmentBytes,
           recordNumber: null,
@@ -210,7 +214,7 @@ export class LogScan {
     }
   }
 
-  #take(found: ScanItem): void {
+  #take(found: SegmentScanItem): void {
     const pending = this.#pending;
     const number = this.#nextNumber;
     this.#isAfterGap = found.kind === 'gap';
@@ -248,7 +252,7 @@ export class LogScan {
     if (count > 0) this.#pending.splice(0, count);
   }
 
-  #apply(item: { readonly found: ScanItem; readonly number: number }): void {
+  #apply(item: { readonly found: SegmentScanItem; readonly number: number }): void {
     const { found } = item;
     if (found.kind === 'gap' || !found.isWhole) this.#ledger.note(this.#damageOf(item, false));
     if (found.kind === 'gap') return;
@@ -256,16 +260,19 @@ export class LogScan {
     this.#end = { segment: found.header.segment, offset: found.endOffset };
   }
 
-  #damageOf({ found, number }: { readonly found: ScanItem; readonly number: number }, isTorn: boolean): LogDamage {
+  #damageOf(
+    { found, number }: { readonly found: SegmentScanItem; readonly number: number },
+    isTorn: boolean,
+  ): LogDamage {
     if (found.kind === 'record') {
       const { segment, offset, kind, slot } = found.header;
       const what = kind === 'accepted' ? `the value of slot ${slot} is damaged` : `a ${kind} record is damaged`;
       const text = isTorn ? 'partially written before a crash, and dropped' : what;
       const { endOffset } = found;
       const damage = isTorn ? 'tornTail' : 'bitRot';
-      return { kind: damage, file: segmentFile(segment), offset, endOffset, recordNumber: number, text };
+      return { kind: damage, file: logSegmentPath(segment), offset, endOffset, recordNumber: number, text };
     }
-    const file = segmentFile(found.segment);
+    const file = logSegmentPath(found.segment);
     const kind = isTorn ? 'tornTail' : found.damage;
     return {
       kind,
@@ -291,7 +298,7 @@ export class LogScan {
     let bytes = 0;
     for (const [segment, { usedEnd }] of this.#present) {
       if (segment < this.#end.segment) continue;
-      bytes += Math.max(0, usedEnd - (segment === this.#end.segment ? this.#end.offset : SEGMENT_START));
+      bytes += Math.max(0, usedEnd - (segment === this.#end.segment ? this.#end.offset : FIRST_LOG_RECORD_OFFSET));
     }
     return bytes;
   }
@@ -325,21 +332,23 @@ export class LogScan {
 
   #settle(firstSegment: number): LogRepair {
     const segment = this.#end.segment || Math.min(...this.#present.keys());
-    const { usedEnd } = this.#present.get(segment) ?? { usedEnd: SEGMENT_START };
+    const { usedEnd } = this.#present.get(segment) ?? { usedEnd: FIRST_LOG_RECORD_OFFSET };
     const remove: string[] = [];
     for (const number of this.#present.keys()) {
       const isUnused = number > segment + 1 || (number === segment + 1 && !this.#isPrepared(number));
-      if (number < firstSegment || isUnused) remove.push(segmentFile(number));
+      if (number < firstSegment || isUnused) remove.push(logSegmentPath(number));
     }
     const { offset } = this.#end;
     const zeroBytes = Math.max(0, usedEnd - offset);
-    return { file: segmentFile(segment), offset, zeroBytes, sizeBytes: this.#options.segmentBytes, remove };
+    return { file: logSegmentPath(segment), offset, zeroBytes, sizeBytes: this.#options.segmentBytes, remove };
   }
 
   /** Whether the segment has its full size and is empty. */
   #isPrepared(segment: number): boolean {
     const found = this.#present.get(segment);
-    return found !== undefined && found.sizeBytes === this.#options.segmentBytes && found.usedEnd === SEGMENT_START;
+    return (
+      found !== undefined && found.sizeBytes === this.#options.segmentBytes && found.usedEnd === FIRST_LOG_RECORD_OFFSET
+    );
   }
 }
 
@@ -355,9 +364,9 @@ function gapText(gap: SegmentGap, isTorn: boolean): string {
 /** The entry whose record is at `offset`; null if it fails its check. The value is a copy. */
 export function readLogEntry(bytes: Uint8Array, offset: number, salt: number): PaxosEntry | null {
   const frame = byteViewOf(bytes);
-  const header = readRecordHeader(frame, offset, salt);
-  if (header?.kind !== 'accepted' || !isPayloadIntact(frame, offset, header)) return null;
-  const start = offset + RECORD_HEADER_BYTES;
+  const header = readLogRecordHeader(frame, offset, salt);
+  if (header?.kind !== 'accepted' || !isLogPayloadIntact(frame, offset, header)) return null;
+  const start = offset + LOG_RECORD_HEADER_BYTES;
   const { slot, ballot, digest, payloadBytes } = header;
   return { slot, ballot, digest, value: new Uint8Array(bytes.subarray(start, start + payloadBytes)) };
 }

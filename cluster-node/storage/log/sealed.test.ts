@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { accepted } from '../storage-under-test.ts';
-import { SYNC_MARK_FILE, segmentFile } from './commands.ts';
+import { SYNC_MARK_FILE, logSegmentPath } from './commands.ts';
 import { LogUnderTest } from './log-under-test.ts';
 import { newSyncMark } from './mark.ts';
-import { recoverUnsealed } from './sealed.ts';
+import { recoverUnsealedLog } from './sealed.ts';
 
 /** Segment N holds slot N. Slots 1 to 3 of 5 are decided. */
 function fiveSegments(): LogUnderTest {
@@ -15,14 +15,14 @@ function fiveSegments(): LogUnderTest {
 }
 
 const firstRead = (log: LogUnderTest, snapshotSlot: number) =>
-  recoverUnsealed(...log.onDisk(), snapshotSlot)?.sealed.seal.segment ?? 1;
-const file = (log: LogUnderTest, segment: number) => log.files.get(segmentFile(segment)) as Uint8Array;
+  recoverUnsealedLog(...log.onDisk(), snapshotSlot)?.sealed.seal.segment ?? 1;
+const file = (log: LogUnderTest, segment: number) => log.files.get(logSegmentPath(segment)) as Uint8Array;
 
 test('only segments that are both decided and in the snapshot are skipped', () => {
   const log = fiveSegments();
   log.files = new Map([...log.files].reverse());
   expect([0, 1, 2, 3, 4].map((slot) => firstRead(log, slot))).toEqual([1, 2, 3, 4, 1]);
-  expect(recoverUnsealed(...log.onDisk(), 3)?.log.position).toEqual(log.recover().position);
+  expect(recoverUnsealedLog(...log.onDisk(), 3)?.log.position).toEqual(log.recover().position);
 });
 
 test.for<[string, number, (log: LogUnderTest) => unknown]>([
@@ -35,8 +35,8 @@ test.for<[string, number, (log: LogUnderTest) => unknown]>([
     2,
     (log) => log.files.set(SYNC_MARK_FILE, newSyncMark(log.onDisk()[1].salt, 3)),
   ],
-  ['a missing first segment', 1, (log) => log.files.delete(segmentFile(1))],
-  ['a missing second segment', 1, (log) => log.files.delete(segmentFile(2))],
+  ['a missing first segment', 1, (log) => log.files.delete(logSegmentPath(1))],
+  ['a missing second segment', 1, (log) => log.files.delete(logSegmentPath(2))],
   ['harmless damage in the unsealed part', 1, (log) => file(log, 4).fill(1, 8000)],
   ['a lost end', 1, (log) => file(log, 5).fill(0, 5264)],
 ])('with %s, a start reads from segment %i', ([, segment, damage]) => {

@@ -5,13 +5,13 @@
  * slot; trimming relies on the same. If anything is unusual, nothing is skipped.
  */
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
-import { SEGMENT_START } from './batch.ts';
-import type { EntryIndex } from './entry-index.ts';
-import { readHeadRecord } from './head.ts';
-import { byteViewOf, readRecordHeader, isPayloadIntact, RECORD_HEADER_BYTES } from './record.ts';
-import { type LogFiles, LogScan, type RecoveredLog, type RecoveryOptions, recoverFromSegment } from './scan.ts';
+import { FIRST_LOG_RECORD_OFFSET } from './batch.ts';
+import type { LogEntryIndex } from './entry-index.ts';
+import { readBatchHeadRecord } from './head.ts';
+import { byteViewOf, readLogRecordHeader, isLogPayloadIntact, LOG_RECORD_HEADER_BYTES } from './record.ts';
+import { type LogFiles, LogScan, type RecoveredLog, type LogRecoveryOptions, recoverLogFromSegment } from './scan.ts';
 
-export interface SealedFiles extends LogFiles {
+export interface SealedLogFiles extends LogFiles {
   /** A copy of the first bytes of a segment. */
   readStart(segment: number, bytes: number): Uint8Array;
 }
@@ -29,13 +29,13 @@ export interface SealedSegments {
   /** The first skipped segment. All segments from here up to the seal's segment were skipped. */
   readonly firstSegment: number;
   readonly seal: Seal;
-  readonly options: RecoveryOptions;
+  readonly options: LogRecoveryOptions;
 }
 
 /** Like `recoverLog`, but the index lacks the sealed entries. null: the whole log must be read. */
-export function recoverUnsealed(
-  files: SealedFiles,
-  options: RecoveryOptions,
+export function recoverUnsealedLog(
+  files: SealedLogFiles,
+  options: LogRecoveryOptions,
   snapshotSlot: Slot,
 ): { readonly log: RecoveredLog; readonly sealed: SealedSegments } | null {
   const segments = files.segments.toSorted((left, right) => left - right);
@@ -49,7 +49,7 @@ export function recoverUnsealed(
   }
   const seal = seals.at(-1);
   if (seal === undefined) return null;
-  const log = recoverFromSegment(
+  const log = recoverLogFromSegment(
     seal.segment,
     { ...files, segments: segments.slice(seals.length) },
     {
@@ -64,16 +64,16 @@ export function recoverUnsealed(
   return { log: { ...log, position: { ...log.position, segments: known } }, sealed: { firstSegment, seal, options } };
 }
 
-function sealOf(files: SealedFiles, segment: number, salt: number): Seal | null {
-  const payloadAt = SEGMENT_START + RECORD_HEADER_BYTES;
-  const header = readRecordHeader(byteViewOf(files.readStart(segment, payloadAt)), SEGMENT_START, salt);
-  if (header?.kind !== 'head' || header.segment !== segment || header.offset !== SEGMENT_START) return null;
+function sealOf(files: SealedLogFiles, segment: number, salt: number): Seal | null {
+  const payloadAt = FIRST_LOG_RECORD_OFFSET + LOG_RECORD_HEADER_BYTES;
+  const header = readLogRecordHeader(byteViewOf(files.readStart(segment, payloadAt)), FIRST_LOG_RECORD_OFFSET, salt);
+  if (header?.kind !== 'head' || header.segment !== segment || header.offset !== FIRST_LOG_RECORD_OFFSET) return null;
   const frame = byteViewOf(files.readStart(segment, payloadAt + header.payloadBytes));
-  if (!isPayloadIntact(frame, SEGMENT_START, header)) return null;
+  if (!isLogPayloadIntact(frame, FIRST_LOG_RECORD_OFFSET, header)) return null;
   return {
     segment,
     number: header.number,
-    acceptedUpTo: readHeadRecord(frame, payloadAt).acceptedUpTo,
+    acceptedUpTo: readBatchHeadRecord(frame, payloadAt).acceptedUpTo,
     bytes: frame.bytes,
   };
 }
@@ -86,7 +86,7 @@ const SLOTS_PER_STEP = 8192;
  */
 export function* checkSealedSegments(
   { firstSegment, seal, options }: SealedSegments,
-  index: EntryIndex,
+  index: LogEntryIndex,
 ): Generator<number | null, RecoveredLog['damages'], Uint8Array | null> {
   const scan = new LogScan(options, firstSegment);
   for (let segment = firstSegment; segment <= seal.segment; segment++) {

@@ -2,31 +2,31 @@
  * Finds the records of one segment and the gaps between them. After damage it resumes at the next intact record that is
  * in its proper place. It draws no conclusions, because those depend on later segments (scan.ts).
  */
-import type { DamageKind } from './damage.ts';
-import { type HeadRecord, readHeadRecord } from './head.ts';
+import type { LogDamageKind } from './damage.ts';
+import { type BatchHeadRecord, readBatchHeadRecord } from './head.ts';
 import {
   type ByteView,
   byteViewOf,
-  readRecordHeader,
-  isPayloadIntact,
-  RECORD_HEADER_BYTES,
-  RECORD_MAGIC,
-  type RecordHeader,
-  recordBytes,
+  readLogRecordHeader,
+  isLogPayloadIntact,
+  LOG_RECORD_HEADER_BYTES,
+  LOG_RECORD_MAGIC,
+  type LogRecordHeader,
+  logRecordBytes,
 } from './record.ts';
-import { SEGMENT_START } from './batch.ts';
+import { FIRST_LOG_RECORD_OFFSET } from './batch.ts';
 
 const ZEROS = Buffer.alloc(64 * 1024);
 /** About a millisecond of small records. */
 const STEP_BYTES = 128 * 1024;
 
-export interface FoundRecord {
+export interface ScannedLogRecord {
   readonly kind: 'record';
-  readonly header: RecordHeader;
+  readonly header: LogRecordHeader;
   /** False if the header is intact but the payload fails its check. */
   readonly isWhole: boolean;
   /** The decoded head, if this record is an intact head. */
-  readonly head: HeadRecord | null;
+  readonly head: BatchHeadRecord | null;
   readonly endOffset: number;
 }
 
@@ -35,12 +35,12 @@ export interface SegmentGap {
   readonly segment: number;
   readonly offset: number;
   readonly endOffset: number;
-  readonly damage: DamageKind;
+  readonly damage: LogDamageKind;
   /** The highest `syncedUpTo` of any intact but misplaced record in the gap; 0 if there is none. */
   readonly syncedUpTo: number;
 }
 
-export type ScanItem = FoundRecord | SegmentGap;
+export type SegmentScanItem = ScannedLogRecord | SegmentGap;
 
 export interface SegmentScanOptions {
   readonly segment: number;
@@ -48,12 +48,12 @@ export interface SegmentScanOptions {
   /** Lowest record number and `life` that are valid here. Records below them are leftovers. */
   readonly minNumber: number;
   readonly minLife: number;
-  readonly onFound: (found: ScanItem) => void;
+  readonly onFound: (found: SegmentScanItem) => void;
 }
 
 /** Reports everything found, in file order. Returns the offset after the last non-zero byte. */
 export function scanSegment(bytes: Uint8Array, options: SegmentScanOptions): number {
-  const steps = scanInSteps(bytes, options);
+  const steps = scanSegmentInSteps(bytes, options);
   for (;;) {
     const { done, value } = steps.next();
     if (done) return value;
@@ -61,22 +61,22 @@ export function scanSegment(bytes: Uint8Array, options: SegmentScanOptions): num
 }
 
 /** Like `scanSegment`, for a caller that has other work between the steps. */
-export function* scanInSteps(bytes: Uint8Array, options: SegmentScanOptions): Generator<void, number, void> {
+export function* scanSegmentInSteps(bytes: Uint8Array, options: SegmentScanOptions): Generator<void, number, void> {
   const { segment, salt, onFound } = options;
   const frame = byteViewOf(bytes);
   let { minNumber, minLife } = options;
-  let usedEnd = SEGMENT_START;
-  const recordAt = (at: number): FoundRecord | null => {
-    const header = readRecordHeader(frame, at, salt);
+  let usedEnd = FIRST_LOG_RECORD_OFFSET;
+  const recordAt = (at: number): ScannedLogRecord | null => {
+    const header = readLogRecordHeader(frame, at, salt);
     if (header === null || header.segment !== segment || header.offset !== at) return null;
     if (!(header.number >= minNumber) || header.life < minLife) return null;
-    const endOffset = at + recordBytes(header.payloadBytes);
+    const endOffset = at + logRecordBytes(header.payloadBytes);
     if (endOffset > bytes.length) return null;
-    const isWhole = isPayloadIntact(frame, at, header);
-    const head = isWhole && header.kind === 'head' ? readHeadRecord(frame, at + RECORD_HEADER_BYTES) : null;
+    const isWhole = isLogPayloadIntact(frame, at, header);
+    const head = isWhole && header.kind === 'head' ? readBatchHeadRecord(frame, at + LOG_RECORD_HEADER_BYTES) : null;
     return { kind: 'record', header, isWhole, head, endOffset };
   };
-  for (let at = SEGMENT_START, stepEnd = STEP_BYTES; ; ) {
+  for (let at = FIRST_LOG_RECORD_OFFSET, stepEnd = STEP_BYTES; ; ) {
     if (at >= stepEnd) {
       stepEnd = at + STEP_BYTES;
       yield;
@@ -99,22 +99,22 @@ export function* scanInSteps(bytes: Uint8Array, options: SegmentScanOptions): Ge
 }
 
 /** The last intact head that is in its place, searched from the end; null if there is none. */
-export function lastHeadRecord(
+export function lastBatchHeadRecord(
   bytes: Uint8Array,
   { segment, salt }: { segment: number; salt: number },
-): HeadRecord | null {
+): BatchHeadRecord | null {
   const frame = byteViewOf(bytes);
-  for (let at = Math.floor(endOfUsedBytes(bytes, 0) / 8) * 8; at >= SEGMENT_START; at -= 8) {
-    const header = readRecordHeader(frame, at, salt);
+  for (let at = Math.floor(endOfUsedBytes(bytes, 0) / 8) * 8; at >= FIRST_LOG_RECORD_OFFSET; at -= 8) {
+    const header = readLogRecordHeader(frame, at, salt);
     if (header?.kind !== 'head' || header.segment !== segment || header.offset !== at) continue;
-    if (isPayloadIntact(frame, at, header)) return readHeadRecord(frame, at + RECORD_HEADER_BYTES);
+    if (isLogPayloadIntact(frame, at, header)) return readBatchHeadRecord(frame, at + LOG_RECORD_HEADER_BYTES);
   }
   return null;
 }
 
-function nextRecord(bytes: Uint8Array, from: number, recordAt: (at: number) => FoundRecord | null): number | null {
+function nextRecord(bytes: Uint8Array, from: number, recordAt: (at: number) => ScannedLogRecord | null): number | null {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  for (let at = buffer.indexOf(RECORD_MAGIC, from); at >= 0; at = buffer.indexOf(RECORD_MAGIC, at + 1))
+  for (let at = buffer.indexOf(LOG_RECORD_MAGIC, from); at >= 0; at = buffer.indexOf(LOG_RECORD_MAGIC, at + 1))
     if (at % 8 === 0 && recordAt(at) !== null) return at;
   return null;
 }
@@ -123,11 +123,11 @@ function gapBetween(
   frame: ByteView,
   { segment, offset, endOffset, salt }: { segment: number; offset: number; endOffset: number; salt: number },
 ): SegmentGap {
-  let damage: DamageKind =
+  let damage: LogDamageKind =
     endOfUsedBytes(frame.bytes.subarray(0, endOffset), offset) === offset ? 'lostWrite' : 'bitRot';
   let syncedUpTo = 0;
-  for (let at = offset; at + RECORD_HEADER_BYTES <= endOffset; at += 8) {
-    const header = readRecordHeader(frame, at, salt);
+  for (let at = offset; at + LOG_RECORD_HEADER_BYTES <= endOffset; at += 8) {
+    const header = readLogRecordHeader(frame, at, salt);
     if (header === null) continue;
     if (header.segment !== segment || header.offset !== at) damage = 'misdirectedWrite';
     syncedUpTo = Math.max(syncedUpTo, header.syncedUpTo);

@@ -3,17 +3,17 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Metafile } from 'esbuild';
 import type { Plugin } from 'vite';
-import { manifestOf } from './packages.ts';
+import { packageJsonPathOf } from './packages.ts';
 
-export function bundledByEsbuild(metafile: Metafile, root: string): string[] {
+export function filesBundledByEsbuild(metafile: Metafile, root: string): string[] {
   const inputs = Object.values(metafile.outputs).flatMap((output) => Object.entries(output.inputs));
   const files = inputs.filter(([, input]) => input.bytesInOutput > 0).map(([path]) => resolve(root, path));
   // esbuild adds helpers of its own.
-  return [...files, manifestOf('esbuild', root)];
+  return [...files, packageJsonPathOf('esbuild', root)];
 }
 
 /** Vite's `build.license` would miss fonts, imported style sheets, the bundler's helpers and NOTICE files. */
-export function bundledByVite(report: (files: readonly string[]) => void): Plugin {
+export function bundledFilesVitePlugin(report: (files: readonly string[]) => void): Plugin {
   return {
     name: 'bundled-files',
     generateBundle(_options, bundle) {
@@ -28,10 +28,10 @@ export function bundledByVite(report: (files: readonly string[]) => void): Plugi
 
 function filesOfModule(id: string, root: string): string[] {
   // A helper that is named after its package, such as "\0rolldown/runtime.js".
-  if (id.startsWith('\0')) return [manifestOf(id.slice(1), root)];
+  if (id.startsWith('\0')) return [packageJsonPathOf(id.slice(1), root)];
   const file = resolve(id.replace(/\?.*/, ''));
   if (!file.endsWith('.css')) return [file];
   // Imported style sheets are inlined before the bundler sees them.
   const imports = readFileSync(file, 'utf8').match(/(?<=^@(?:import|plugin) ["'])[^."'][^"']*/gm) ?? [];
-  return [file, ...imports.map((specifier) => manifestOf(specifier, file))];
+  return [file, ...imports.map((specifier) => packageJsonPathOf(specifier, file))];
 }

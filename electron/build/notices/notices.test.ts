@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { nodeTarget } from '../../engine/state/computer/system.ts';
-import { NODE_LICENCE } from './notices.ts';
-import { manifestOf, packageNotices, readLicenceText } from './packages.ts';
+import { currentPlatformArch } from '../../engine/state/computer/system.ts';
+import { NODEJS_LICENCE_PATH } from './notices.ts';
+import { packageJsonPathOf, packageLicenceNotices, readLicenceText } from './packages.ts';
 
 const manifest = (name: string, more: object = { license: 'MIT' }) => JSON.stringify({ name, version: '1', ...more });
 
@@ -19,7 +19,7 @@ function noticesWith(files: Readonly<Record<string, string>>) {
     writeFileSync(path, text);
     if (name.endsWith('/used.js')) bundled.push(path);
   }
-  return packageNotices(bundled, root);
+  return packageLicenceNotices(bundled, root);
 }
 
 it("gives a package's licence and NOTICE, and the terms of bundled code that it has from others", () => {
@@ -58,7 +58,7 @@ it.each([
   expect(() => noticesWith(files)).toThrow(message);
 });
 
-it.runIf(nodeTarget.startsWith('linux'))("has the licence of the hosts' runtime as it is published", () => {
-  const runtime = dirname(manifestOf(`node-${nodeTarget}`, import.meta.dirname));
-  expect(readLicenceText(NODE_LICENCE)).toBe(readLicenceText(join(runtime, 'LICENSE')));
+it.runIf(currentPlatformArch.startsWith('linux'))("has the licence of the hosts' runtime as it is published", () => {
+  const runtime = dirname(packageJsonPathOf(`node-${currentPlatformArch}`, import.meta.dirname));
+  expect(readLicenceText(NODEJS_LICENCE_PATH)).toBe(readLicenceText(join(runtime, 'LICENSE')));
 });

@@ -3,12 +3,12 @@ import { globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { HOST_RUNTIME_VERSION } from '../../engine/state/computer/host-runtime.ts';
 import type { LicenceNotice, LicenceNotices } from '../../shared/notices.ts';
-import { copyrightComments, manifestOf, packageNotices, readLicenceText } from './packages.ts';
+import { copyrightComments, packageJsonPathOf, packageLicenceNotices, readLicenceText } from './packages.ts';
 
 /** A copy of the runtime's LICENSE, because npm installs the runtime only on Linux. */
-export const NODE_LICENCE = join(import.meta.dirname, `node-${HOST_RUNTIME_VERSION}.txt`);
+export const NODEJS_LICENCE_PATH = join(import.meta.dirname, `node-${HOST_RUNTIME_VERSION}.txt`);
 
-export function collectNotices(bundled: readonly string[], root: string, version: string): LicenceNotices {
+export function collectLicenceNotices(bundled: readonly string[], root: string, version: string): LicenceNotices {
   return {
     own: { name: 'Synod', version, licence: 'Apache-2.0', text: readLicenceText(join(root, 'LICENSE')) },
     others: [
@@ -17,10 +17,10 @@ export function collectNotices(bundled: readonly string[], root: string, version
         name: 'Node.js',
         version: HOST_RUNTIME_VERSION,
         licence: 'MIT and others',
-        text: readLicenceText(NODE_LICENCE),
+        text: readLicenceText(NODEJS_LICENCE_PATH),
       },
       protocolNotice(root),
-      ...packageNotices(bundled, root),
+      ...packageLicenceNotices(bundled, root),
     ],
   };
 }
@@ -32,7 +32,7 @@ function electronNotice(root: string): LicenceNotice {
     'parts are in LICENSES.chromium.html beside the program; on a Mac, in',
     'Synod.app/Contents/Resources.',
     '',
-    readLicenceText(join(dirname(manifestOf('electron', root)), 'LICENSE')),
+    readLicenceText(join(dirname(packageJsonPathOf('electron', root)), 'LICENSE')),
   ].join('\n');
   return { name: 'Electron and Chromium', licence: 'MIT and others', text };
 }
@@ -46,7 +46,7 @@ function protocolNotice(root: string): LicenceNotice {
   return { name: 'Protocol files of etcd and gRPC', licence: 'Apache-2.0', text };
 }
 
-export function formatNotices({ own, others }: LicenceNotices): string {
+export function formatLicenceNotices({ own, others }: LicenceNotices): string {
   const rule = '='.repeat(80);
   const sections = [own, ...others].map(({ name, version, licence, text }) =>
     [rule, version === undefined ? name : `${name} ${version}`, `Licence: ${licence}`, rule, '', text].join('\n'),

@@ -38,7 +38,7 @@ const manifestSchema = z.object({
 type Package = z.infer<typeof manifestSchema> & { readonly folder: string };
 
 /** One notice for each package and version. Throws if a licence is unknown. Files of `root`'s own package need none. */
-export function packageNotices(bundled: readonly string[], root: string): LicenceNotice[] {
+export function packageLicenceNotices(bundled: readonly string[], root: string): LicenceNotice[] {
   const packages = new Map<string, { owner: Package; files: string[] }>();
   const owners = new Map<string, Package>();
   // The set grows during iteration.
@@ -51,7 +51,7 @@ export function packageNotices(bundled: readonly string[], root: string): Licenc
     if (!packages.has(key)) packages.set(key, { owner, files: [] });
     packages.get(key)?.files.push(file);
     if (PREBUNDLED.has(owner.name))
-      for (const name of Object.keys(owner.dependencies)) queue.add(manifestOf(name, owner.folder));
+      for (const name of Object.keys(owner.dependencies)) queue.add(packageJsonPathOf(name, owner.folder));
   }
   return [...packages].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, { owner, files }]) => noticeOf(owner, files));
 }
@@ -94,7 +94,7 @@ export function copyrightComments(files: readonly string[]): string[] {
 export const readLicenceText = (file: string): string => readFileSync(file, 'utf8').replaceAll('\r\n', '\n').trimEnd();
 
 /** The package.json of the package that `specifier` names when it is imported in `from`. */
-export function manifestOf(specifier: string, from: string): string {
+export function packageJsonPathOf(specifier: string, from: string): string {
   const name = specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
   const places = [from, ...ancestors(from)].map((folder) => join(folder, 'node_modules', name, 'package.json'));
   const found = places.find((path) => existsSync(path));

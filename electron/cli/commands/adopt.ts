@@ -4,27 +4,27 @@ import { dirname } from 'node:path';
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type ClusterAdoption,
-  hasMajorityAnswered,
-  MAX_SEALED_KEYS_LENGTH,
+  hasHostMajorityAnswered,
+  MAX_CA_KEY_FILE_CHARACTERS,
   passphraseSchema,
-  type SharedClusterRecord,
+  type ClusterRecordStatus,
 } from '../../contract/adoption.ts';
-import { adoptedColumns } from '../../contract/tables.ts';
+import { adoptedNodeColumns } from '../../contract/tables.ts';
 import { createPrivateFile, syncFolder } from '../../engine/state/computer/private-files.ts';
-import { command } from '../command.ts';
+import { defineCommand } from '../command.ts';
 import { requireConsent } from '../consent.ts';
 import { toCliFailure, printNote, printResult, UsageError } from '../context.ts';
-import { findHost, storedCluster } from '../find.ts';
-import { withHints } from '../hints.ts';
+import { findHost, fetchStoredCluster } from '../find.ts';
+import { nextStepWithHints } from '../hints.ts';
 import { type OutputLines, labelledLines } from '../lines.ts';
-import { localPath } from '../local-path.ts';
-import { clusterOption, outOption, passphraseOption, repeatedOption } from '../options.ts';
-import { table } from '../table.ts';
+import { resolveLocalPath } from '../local-path.ts';
+import { clusterOption, outputFileOption, passphraseOption, repeatedOption } from '../options.ts';
+import { formatTable } from '../table.ts';
 import { askUser, withPromptLock, isAtTerminal } from '../terminal.ts';
-import { readSecretVariants, readTextInput, secretFromStdin } from '../text-input.ts';
+import { readSecretDecodings, readTextInput, secretFromStdin } from '../text-input.ts';
 
 export const adoptCommands = [
-  command('cluster adopt', {
+  defineCommand('cluster adopt', {
     about:
       'start managing a Synod cluster that was created from another computer; run it again to trust a new host or CA of the cluster',
     options: {
@@ -48,12 +48,12 @@ export const adoptCommands = [
       for (const { name } of newHosts) printNote(`${name} was added. Trust its host key: synod host trust ${name}`);
     },
   }),
-  command('cluster export-keys <cluster>', {
+  defineCommand('cluster export-keys <cluster>', {
     about:
       "write the private key of the cluster's CA to an encrypted file, which you can import on another computer or keep as a backup",
-    options: { ...outOption, ...passphraseOption },
+    options: { ...outputFileOption, ...passphraseOption },
     async run({ out: file, ...given }, client) {
-      const { clusterId, name } = await storedCluster(client, given.cluster);
+      const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
       const passphrase = await newPassphrase(given.passphraseStdin === true);
       const { authority } = await writeNew(file, () => client.clusters.exportKeys({ clusterId, passphrase }));
       await client.clusters.noteKeysSaved({ clusterId, authority });
@@ -61,14 +61,17 @@ export const adoptCommands = [
       printResult(given, { file, authority }, () => text);
     },
   }),
-  command('cluster import-keys <file>', {
+  defineCommand('cluster import-keys <file>', {
     about: 'import a CA key written by "cluster export-keys"; you can do this before or after "cluster adopt"',
     options: passphraseOption,
     engine: 'anew',
     async run({ file, ...given }, client) {
-      const { text: sealed } = await readTextInput(file, { what: 'a key file', maxCharacters: MAX_SEALED_KEYS_LENGTH });
+      const { text: sealed } = await readTextInput(file, {
+        what: 'a key file',
+        maxCharacters: MAX_CA_KEY_FILE_CHARACTERS,
+      });
       const { secret, undecoded } = given.passphraseStdin
-        ? await readSecretVariants('--passphrase-stdin', 'Passphrase: ')
+        ? await readSecretDecodings('--passphrase-stdin', 'Passphrase: ')
         : { secret: await asked('Passphrase: ') };
       const taken = await client.clusters.importKeys({ sealed, passphrase: secret }).catch((error: unknown) => {
         // An earlier release may have sealed the file.
@@ -79,11 +82,11 @@ export const adoptCommands = [
       printResult(given, taken, () => text);
     },
   }),
-  command('cluster shared <cluster>', {
+  defineCommand('cluster shared <cluster>', {
     about:
       'show who is changing the cluster now, and whether this computer has missed configuration changes made from other computers',
     async run(given, client) {
-      const { clusterId } = await storedCluster(client, given.cluster);
+      const { clusterId } = await fetchStoredCluster(client, given.cluster);
       const shared = await client.clusters.shared({ clusterId });
       printResult(given, { shared }, () => describeShared(shared));
     },
@@ -95,16 +98,16 @@ async function writeNew<T extends { sealed: string }>(name: string, exportKeys: 
   const notWritten = (error: unknown) => {
     throw new UsageError(`cannot write ${name}: ${(error as Error).message}`);
   };
-  const file = await createPrivateFile(localPath(name)).catch(notWritten);
+  const file = await createPrivateFile(resolveLocalPath(name)).catch(notWritten);
   try {
     const exported = await exportKeys();
     await file.writeFile(exported.sealed).catch(notWritten);
     await file.sync().catch(notWritten);
     // Some file systems and permissions do not let a folder be synced.
-    await syncFolder(dirname(localPath(name))).catch(() => undefined);
+    await syncFolder(dirname(resolveLocalPath(name))).catch(() => undefined);
     return exported;
   } catch (error) {
-    await rm(localPath(name), { force: true });
+    await rm(resolveLocalPath(name), { force: true });
     throw error;
   } finally {
     await file.close();
@@ -130,7 +133,7 @@ function describe(found: ClusterAdoption): OutputLines {
       ? 'the CA key is on this console: all commands work'
       : 'the CA key is not on this console: status, kv, backup, restart, failover and destroy work. For other commands, run import-keys first, or rotate-certificates --authority if the key is lost',
     `last: "${last.title}" by ${last.who} at ${when}: ${last.result}`,
-    table(found.members, adoptedColumns) ?? [],
+    formatTable(found.members, adoptedNodeColumns) ?? [],
     ...found.differences.map((difference) => `differs: ${difference}`),
   ];
 }
@@ -152,9 +155,9 @@ async function asked(question: string): Promise<string> {
   return answer;
 }
 
-function describeShared(shared: SharedClusterRecord): OutputLines {
+function describeShared(shared: ClusterRecordStatus): OutputLines {
   const { behind, lock, record, hosts, unreached } = shared;
-  const isKnown = hasMajorityAnswered(shared);
+  const isKnown = hasHostMajorityAnswered(shared);
   const by = lock?.owner == null ? '' : ` by ${lock.owner.who}: "${lock.owner.title}"`;
   const noLock = isKnown
     ? 'no console is changing the cluster'
@@ -165,7 +168,7 @@ function describeShared(shared: SharedClusterRecord): OutputLines {
     record === null
       ? 'no record was found'
       : `record ${record.sequence}: "${record.title}" by ${record.who} at ${new Date(record.startedAtUnixMs).toISOString()}: ${record.result}`,
-    behind === null ? upToDate : [behind.message, labelledLines('  next: ', withHints(behind))],
+    behind === null ? upToDate : [behind.message, labelledLines('  next: ', nextStepWithHints(behind))],
     `${hosts - unreached.length} of ${pluralize(hosts, 'host')} responded`,
     ...unreached,
   ];

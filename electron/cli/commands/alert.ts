@@ -3,32 +3,32 @@ import { InvalidArgumentError } from 'commander';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { webhookFormats } from '../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { alertDelayBounds, type DeliveryFailureCause } from '../../../cluster-node/shared/contract/services/alerts.ts';
-import { receiverKinds } from '../../contract/alert-view.ts';
+import { alertReceiverKinds } from '../../contract/alert-view.ts';
 import {
   type AlertChange,
   consoleUrlSchema,
-  type NewReceiver,
-  newReceiverSchema,
-  SMTP_FORMS,
-  silenceBounds,
+  type NewAlertReceiver,
+  newAlertReceiverSchema,
+  SMTP_URL_FORMATS,
+  silenceDurationBounds,
 } from '../../contract/alerts.ts';
 import type { ClusterView } from '../../contract/model.ts';
 import { describeProxy } from '../../contract/proxy.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { deliveryAdvice } from '../../shared/delivery-advice.ts';
+import { alertDeliveryAdvice } from '../../shared/delivery-advice.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { commandLine } from '../rerun-command.ts';
-import { command, type CommandArgs, commandGroup, type OptionValues } from '../command.ts';
+import { formatSynodCommand } from '../rerun-command.ts';
+import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../command.ts';
 import { printPlannedSteps } from '../consent.ts';
 import { printResult, UsageError } from '../context.ts';
-import { findHost, storedCluster } from '../find.ts';
-import { followAndPrint, withWaitIndicator } from '../follow.ts';
+import { findHost, fetchStoredCluster } from '../find.ts';
+import { followAndPrintOperation, withWaitIndicator } from '../follow.ts';
 import type { OutputLines } from '../lines.ts';
-import { observedCluster } from '../observed.ts';
-import { commaListOption, durationParser, whyOption } from '../options.ts';
+import { awaitObservedCluster } from '../observed.ts';
+import { commaListOption, durationParser, auditReasonOption } from '../options.ts';
 import { print } from '../output.ts';
-import { formatGrid, table } from '../table.ts';
-import { readAuthorities, readSecretFile, secretFromStdin } from '../text-input.ts';
+import { formatGrid, formatTable } from '../table.ts';
+import { readCaCertificateFile, readSecretFile, secretFromStdin } from '../text-input.ts';
 
 const receiverOptions = {
   '--alertmanager <url>': 'send alerts to this Alertmanager (API v2), and resend them while they are firing',
@@ -43,7 +43,7 @@ const receiverOptions = {
   '--token-file <file>': { about: 'file with the bearer token that the receiver requires', conflicts: ['mail'] },
   '--header <name>': { about: 'send the token in this HTTP header instead of Authorization', conflicts: ['mail'] },
   '--mail <addresses>': commaListOption('send alerts to these email addresses'),
-  '--smtp <server>': `SMTP server for --mail: ${SMTP_FORMS}`,
+  '--smtp <server>': `SMTP server for --mail: ${SMTP_URL_FORMATS}`,
   '--from <address>': 'sender address for --mail (default: the first recipient)',
   '--user <name>': 'SMTP user name for --mail',
   '--password-stdin': 'read the SMTP password from stdin',
@@ -53,10 +53,10 @@ const receiverOptions = {
 type ReceiverOptions = OptionValues<typeof receiverOptions>;
 
 export const alertCommands = [
-  commandGroup('alert', 'manage alerts, which the nodes send even when no console is running'),
-  command('alert add <cluster>', {
+  defineCommandGroup('alert', 'manage alerts, which the nodes send even when no console is running'),
+  defineCommand('alert add <cluster>', {
     about: 'add an alert receiver: Alertmanager, a webhook, email or a heartbeat URL',
-    options: { ...receiverOptions, ...whyOption },
+    options: { ...receiverOptions, ...auditReasonOption },
     notes: `
 To keep a secret URL out of your shell history, specify "-" and pass the URL on stdin. Teams,
 Discord and Google Chat are recognised by their URLs. Other webhooks receive Alertmanager's
@@ -64,26 +64,26 @@ payload, with an additional "text" field that Slack and Mattermost display.`,
     prepare: (given) => receiverIn(given),
     async run(given, client, receiver) {
       await changeAlerts(given, client, { kind: 'add', receiver });
-      if (!given.json) print(`To test it: ${commandLine(['alert', 'test', given.cluster])}`);
+      if (!given.json) print(`To test it: ${formatSynodCommand(['alert', 'test', given.cluster])}`);
     },
   }),
-  command('alert list [cluster]', {
+  defineCommand('alert list [cluster]', {
     about: 'list alert receivers (destinations), silences, firing alerts and alert rules',
     async run(given, client) {
-      const cluster = await observedCluster(client, given.cluster);
+      const cluster = await awaitObservedCluster(client, given.cluster);
       const { alerts = { receivers: [], silences: [], firing: null } } = cluster;
       const rules = await client.alerts.rules();
       printResult(given, { ...alerts, proxy: cluster.proxy, rules }, () => [
         describeAlerts(cluster),
         '',
-        table(rules, { severity: (one) => one.severity, 'sent when': (one) => one.text }) ?? [],
+        formatTable(rules, { severity: (one) => one.severity, 'sent when': (one) => one.text }) ?? [],
       ]);
     },
   }),
-  command('alert test <cluster> [receiver]', {
+  defineCommand('alert test <cluster> [receiver]', {
     about: 'send a test alert from each node; exit with code 1 if any delivery fails',
     async run({ receiver = null, ...given }, client) {
-      const { clusterId } = await observedCluster(client, given.cluster);
+      const { clusterId } = await awaitObservedCluster(client, given.cluster);
       const tested = await withWaitIndicator('waiting for the receivers', client.alerts.test({ clusterId, receiver }));
       const results = tested.results.map((one) => ({ ...one, nextStep: one.cause && nextStepFor(one.cause) }));
       const nextSteps = new Set(results.flatMap((one) => (one.nextStep ? `${one.receiver}: ${one.nextStep}` : [])));
@@ -94,21 +94,21 @@ payload, with an additional "text" field that Slack and Mattermost display.`,
       printResult(given, { ok, results }, () => [formatGrid(['receiver', 'from', 'result'], rows), ...nextSteps]);
     },
   }),
-  command('alert remove <cluster> <receiver>', {
+  defineCommand('alert remove <cluster> <receiver>', {
     about: 'remove an alert receiver and delete its credentials from the hosts',
-    options: whyOption,
+    options: auditReasonOption,
     run: (given, client) => changeAlerts(given, client, { kind: 'remove', name: given.receiver }),
   }),
-  command('alert silence <cluster>', {
+  defineCommand('alert silence <cluster>', {
     about: 'temporarily silence new alerts',
     options: {
       '--for <duration>': {
         about: 'duration of the silence, such as 2h (maximum: 30d)',
-        parse: durationParser(silenceBounds),
+        parse: durationParser(silenceDurationBounds),
       },
       '--end': { about: 'end the silence now', conflicts: ['for'] },
       '--host <host>': 'silence only the alerts caused by this host or its node; cluster outages are still reported',
-      ...whyOption,
+      ...auditReasonOption,
     },
     notes: `
 When the silence expires, any remaining problems are reported. If an alert was sent before the
@@ -122,7 +122,7 @@ continue during a silence.`,
       await changeAlerts(given, client, { kind: 'silence', forMs: given.for ?? null, hostId });
     },
   }),
-  command('alert configure <cluster>', {
+  defineCommand('alert configure <cluster>', {
     about: 'set how soon alerts are sent, and where the link in each alert leads',
     options: {
       '--after <duration>': {
@@ -134,7 +134,7 @@ continue during a silence.`,
           'make the links in alerts open the web console at this URL; with "off", they open the desktop application',
         parse: consoleUrl,
       },
-      ...whyOption,
+      ...auditReasonOption,
     },
     prepare(given) {
       if ((given.after ?? given.consoleUrl) === undefined) throw new UsageError('specify --after or --console-url');
@@ -145,35 +145,39 @@ continue during a silence.`,
 ];
 
 async function changeAlerts(
-  given: CommandArgs<typeof whyOption> & { cluster: string },
+  given: CommandArgs<typeof auditReasonOption> & { cluster: string },
   client: EngineClient,
   change: AlertChange,
 ) {
-  const { clusterId } = await storedCluster(client, given.cluster);
+  const { clusterId } = await fetchStoredCluster(client, given.cluster);
   await printPlannedSteps(given, client, { kind: 'alertSettings', clusterId, changes: [change] });
-  await followAndPrint(given, client, client.alerts.change({ clusterId, changes: [change], why: given.why ?? null }));
+  await followAndPrintOperation(
+    given,
+    client,
+    client.alerts.change({ clusterId, changes: [change], why: given.why ?? null }),
+  );
 }
 
 /** Throws UsageError, which never quotes a value. */
-async function receiverIn(given: ReceiverOptions): Promise<NewReceiver> {
+async function receiverIn(given: ReceiverOptions): Promise<NewAlertReceiver> {
   const { name, caFile, smtp, from, user, passwordStdin, format, header } = given;
-  const [kind, other] = receiverKinds.filter((one) => given[one] !== undefined);
+  const [kind, other] = alertReceiverKinds.filter((one) => given[one] !== undefined);
   if (kind === undefined || other !== undefined)
     throw new UsageError('specify one of --alertmanager, --webhook, --mail and --heartbeat');
   if (kind !== 'mail' && [smtp, from, user, passwordStdin].some((one) => one !== undefined))
     throw new UsageError('--smtp, --from, --user and --password-stdin can only be used with --mail');
-  if (kind === 'mail' && smtp === undefined) throw new UsageError(`--mail needs --smtp: ${SMTP_FORMS}`);
+  if (kind === 'mail' && smtp === undefined) throw new UsageError(`--mail needs --smtp: ${SMTP_URL_FORMATS}`);
   if ((user === undefined) !== (passwordStdin === undefined))
     throw new UsageError('specify --user and --password-stdin together');
   const value = given[kind] ?? '';
-  const ca = caFile === undefined ? undefined : await readAuthorities(caFile);
+  const ca = caFile === undefined ? undefined : await readCaCertificateFile(caFile);
   const password = passwordStdin ? await secretFromStdin('--password-stdin', `Password of ${user}: `) : undefined;
   const token = await tokenIn(given, value);
   const own =
     kind === 'mail'
       ? { to: [value], from, smtp, user, password }
       : { url: value === '-' ? (await secretFromStdin(`--${kind} -`, 'URL: ')).trim() : value, format, header, token };
-  const parsed = newReceiverSchema.safeParse({ kind, name, ca, ...own });
+  const parsed = newAlertReceiverSchema.safeParse({ kind, name, ca, ...own });
   if (parsed.success) return parsed.data;
   const { path: [field] = [], message = '' } = parsed.error.issues[0] ?? {};
   const options: Record<string, string> = {
@@ -212,7 +216,7 @@ const mendedBy: Readonly<Partial<Record<DeliveryFailureCause, string>>> = {
 };
 
 function nextStepFor(cause: DeliveryFailureCause): string {
-  return `${deliveryAdvice(cause)}${mendedBy[cause] ? ` See \`${mendedBy[cause]}\`.` : ''}`;
+  return `${alertDeliveryAdvice(cause)}${mendedBy[cause] ? ` See \`${mendedBy[cause]}\`.` : ''}`;
 }
 
 function consoleUrl(text: string): string {
@@ -223,10 +227,10 @@ function consoleUrl(text: string): string {
 
 function describeAlerts({ name, alerts, proxy }: ClusterView): OutputLines {
   if (!alerts?.receivers.length)
-    return `${name} sends no alerts. To add a receiver: ${commandLine(['alert', 'add', name, '--webhook', 'URL'])}`;
+    return `${name} sends no alerts. To add a receiver: ${formatSynodCommand(['alert', 'add', name, '--webhook', 'URL'])}`;
   const { receivers, silences, firing, afterMs, consoleUrl: url } = alerts;
   return [
-    table(receivers, { receiver: (one) => one.name, kind: (one) => one.kind, where: (one) => one.target }) ?? [],
+    formatTable(receivers, { receiver: (one) => one.name, kind: (one) => one.kind, where: (one) => one.target }) ?? [],
     `Problems are reported after ${formatDuration(afterMs)}. Messages link to ${url ?? 'the desktop application'}.`,
     proxy ? `proxy: ${describeProxy(proxy)}` : [],
     receivers.flatMap(({ name: receiver, failures }) =>

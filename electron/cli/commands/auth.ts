@@ -8,27 +8,27 @@ import {
   accessRights,
   type KeyScope,
 } from '../../contract/access.ts';
-import { loginName, permissionName, verdictNames } from '../../contract/access-words.ts';
+import { loginMethodLabel, describePermission, callerVerdictLabels } from '../../contract/access-words.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { command, type CommandArgs, commandGroup, type OptionValues } from '../command.ts';
+import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../command.ts';
 import { confirmPreview } from '../consent.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
-import { type OutputLines, paragraphs } from '../lines.ts';
-import { observedCluster } from '../observed.ts';
+import { type OutputLines, joinParagraphs } from '../lines.ts';
+import { awaitObservedCluster } from '../observed.ts';
 import { repeatedOption } from '../options.ts';
-import { formatGrid, table } from '../table.ts';
+import { formatGrid, formatTable } from '../table.ts';
 import { isAtTerminal } from '../terminal.ts';
 import { secretFromStdin } from '../text-input.ts';
 import {
-  callWithAdvice,
-  parseKey,
-  previewedOptions,
-  readWithAdvice,
-  readNowOptions,
-  resolveReadTarget,
+  callClusterWithAdvice,
+  parseKvKey,
+  previewedChangeOptions,
+  readClusterWithAdvice,
+  currentKvReadOptions,
+  resolveKvReadTarget,
 } from './data.ts';
 
-const options = previewedOptions;
+const options = previewedChangeOptions;
 const end = 'end of the key range (exclusive)';
 const scopeOptions = {
   '--prefix': "treat the key as a prefix; an empty key ('') matches all keys",
@@ -43,29 +43,29 @@ const enableOptions = {
 };
 
 export const authCommands = [
-  commandGroup('auth', 'manage authentication, users, roles and certificates'),
-  command('auth status', {
+  defineCommandGroup('auth', 'manage authentication, users, roles and certificates'),
+  defineCommand('auth status', {
     about: 'show whether authentication is enabled, and list all users and roles',
-    options: readNowOptions,
+    options: currentKvReadOptions,
     async run(given, client) {
-      const where = await resolveReadTarget(client, given);
-      const state = await readWithAdvice(client, where.clusterId, () => client.access.get(where));
+      const where = await resolveKvReadTarget(client, given);
+      const state = await readClusterWithAdvice(client, where.clusterId, () => client.access.get(where));
       printResult(given, state, () => describe(state));
     },
   }),
-  command('auth enable', {
+  defineCommand('auth enable', {
     about: 'enable authentication, after showing which clients would be rejected',
     options: enableOptions,
     run: (given, client) =>
       changeAccess(given, client, { kind: 'authEnable', hasPassword: given.passwordStdin === true }),
   }),
-  command('auth disable', {
+  defineCommand('auth disable', {
     about: 'disable authentication',
     options,
     run: (given, client) => changeAccess(given, client, { kind: 'authDisable' }),
   }),
-  commandGroup('auth user', 'add, change and delete users'),
-  command('auth user add <user>', {
+  defineCommandGroup('auth user', 'add, change and delete users'),
+  defineCommand('auth user add <user>', {
     about:
       'add a user; a user created without a password must authenticate with a certificate, and cannot get a password later',
     options: {
@@ -83,35 +83,35 @@ export const authCommands = [
     run: ({ user, role: roles = [], passwordStdin: hasPassword = false, ...given }, client) =>
       changeAccess(given, client, { kind: 'userAdd', user, hasPassword, roles }),
   }),
-  command('auth user passwd <user>', {
+  defineCommand('auth user passwd <user>', {
     about: "change a user's password; the new password is read from stdin or the terminal",
     options,
     run: (given, client) => changeAccess(given, client, { kind: 'userPassword', user: given.user }),
   }),
-  command('auth user grant-role <user> <roles...>', {
+  defineCommand('auth user grant-role <user> <roles...>', {
     about: 'grant roles to a user',
     options,
     run: (given, client) =>
       changeAccess(given, client, { kind: 'userRoles', user: given.user, grant: given.roles, revoke: [] }),
   }),
-  command('auth user revoke-role <user> <roles...>', {
+  defineCommand('auth user revoke-role <user> <roles...>', {
     about: 'revoke roles from a user',
     options,
     run: (given, client) =>
       changeAccess(given, client, { kind: 'userRoles', user: given.user, grant: [], revoke: given.roles }),
   }),
-  command('auth user delete <user>', {
+  defineCommand('auth user delete <user>', {
     about: 'delete a user',
     options,
     run: (given, client) => changeAccess(given, client, { kind: 'userDelete', user: given.user }),
   }),
-  commandGroup('auth role', 'add, change and delete roles'),
-  command('auth role add <role>', {
+  defineCommandGroup('auth role', 'add, change and delete roles'),
+  defineCommand('auth role add <role>', {
     about: 'add a role',
     options,
     run: (given, client) => changeAccess(given, client, { kind: 'roleAdd', role: given.role, permissions: [] }),
   }),
-  command('auth role grant-permission <role> <right> <key> [end]', {
+  defineCommand('auth role grant-permission <role> <right> <key> [end]', {
     about: 'grant a role read or write access to a key, a prefix or a key range',
     args: { right: { about: 'type of access to grant', choices: accessRights }, end },
     options: scopeOptions,
@@ -119,14 +119,14 @@ export const authCommands = [
     run: (given, client, permission) =>
       changeAccess(given, client, { kind: 'roleGrant', role: given.role, permission }),
   }),
-  command('auth role revoke-permission <role> <key> [end]', {
+  defineCommand('auth role revoke-permission <role> <key> [end]', {
     about: 'revoke a permission from a role',
     args: { end },
     options: scopeOptions,
     prepare: (given) => scopeOf(given.key, given.end, given),
     run: (given, client, scope) => changeAccess(given, client, { kind: 'roleRevoke', role: given.role, scope }),
   }),
-  command('auth role delete <role>', {
+  defineCommand('auth role delete <role>', {
     about: 'delete a role',
     options,
     run: (given, client) => changeAccess(given, client, { kind: 'roleDelete', role: given.role }),
@@ -140,11 +140,11 @@ function scopeOf(
 ): KeyScope {
   if ([end, prefix, fromKey].filter((one) => one !== undefined).length > 1)
     throw new UsageError('specify only one of a range end, --prefix and --from-key');
-  const key = parseKey(typed);
+  const key = parseKvKey(typed);
   if (prefix) return { kind: 'prefix', key };
   if (key === '') throw new UsageError('the key is empty. For all keys, add --prefix');
   return fromKey || end !== undefined
-    ? { kind: 'range', key, end: end === undefined ? null : parseKey(end) }
+    ? { kind: 'range', key, end: end === undefined ? null : parseKvKey(end) }
     : { kind: 'key', key };
 }
 
@@ -152,11 +152,11 @@ async function changeAccess(given: CommandArgs<typeof enableOptions>, client: En
   if (needsPassword(change) && given.sudoPasswordStdin && !isAtTerminal())
     throw new UsageError('cannot read another password from stdin, because --sudo-password-stdin already uses it');
   // Wait for the hosts to answer, because the preview asks the nodes for their recent clients.
-  const { clusterId } = await observedCluster(client, given.cluster);
-  const preview = await callWithAdvice(client, clusterId, () => client.access.preview({ clusterId, change }));
+  const { clusterId } = await awaitObservedCluster(client, given.cluster);
+  const preview = await callClusterWithAdvice(client, clusterId, () => client.access.preview({ clusterId, change }));
   const { callers, runs } = preview;
   const isTurnedOn = change.kind === 'authEnable' && runs.length > 0;
-  const more = callers.map((one) => `  ${verdictNames[one.verdict]}: ${clientName(one.client)}. ${one.reason}`);
+  const more = callers.map((one) => `  ${callerVerdictLabels[one.verdict]}: ${clientName(one.client)}. ${one.reason}`);
   if (callers.length > 0) more.unshift('Clients seen in the last hour:');
   else if (isTurnedOn) more.push('No client is known to have sent requests in the last hour.');
   const refuses = isTurnedOn && callers.some(({ verdict }) => verdict === 'refused' || verdict === 'partlyRefused');
@@ -165,7 +165,7 @@ async function changeAccess(given: CommandArgs<typeof enableOptions>, client: En
   if (yes && callers.length > 0) printNote(...more);
   const password = needsPassword(change) ? await newPassword() : null;
   const order = { clusterId, change, password, why: given.why ?? null };
-  const { outcome } = await callWithAdvice(client, clusterId, () => client.access.change(order));
+  const { outcome } = await callClusterWithAdvice(client, clusterId, () => client.access.change(order));
   printResult(given, { outcome, callers }, () => outcome);
 }
 
@@ -180,15 +180,15 @@ async function newPassword(): Promise<string> {
 
 function describe({ isEnabled, users, roles }: AccessState): OutputLines {
   const permissions = roles.flatMap(({ name, permissions: all }) =>
-    all.length === 0 ? [[name, 'nothing']] : all.map((one, at) => [at === 0 ? name : '', permissionName(one)]),
+    all.length === 0 ? [[name, 'nothing']] : all.map((one, at) => [at === 0 ? name : '', describePermission(one)]),
   );
-  return paragraphs([
+  return joinParagraphs([
     isEnabled
       ? 'Authentication is on.'
       : 'Authentication is off: every client with a certificate for this cluster has full access.',
-    table(users, {
+    formatTable(users, {
       user: (one) => one.name,
-      'logs in with': (one) => loginName(one.hasPassword),
+      'logs in with': (one) => loginMethodLabel(one.hasPassword),
       roles: (one) => one.roles.join(', '),
     }) ?? 'No users.',
     roles.length === 0 ? 'No roles.' : formatGrid(['role', 'permissions'], permissions),

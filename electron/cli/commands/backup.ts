@@ -4,17 +4,17 @@ import { formatBytes } from '../../../cluster-node/shared/contract/common/wordin
 import {
   type BackupDestination,
   backupDestinationSchema,
-  recipientsSchema,
-  SSE_ALGORITHMS,
+  ageRecipientsSchema,
+  S3_ENCRYPTION_ALGORITHMS,
 } from '../../../cluster-node/shared/contract/services/backups.ts';
-import { firstSecondOf, type RestorePoint } from '../../../cluster-node/shared/contract/services/periods.ts';
+import { firstRestorableUnixMs, type RestorePoint } from '../../../cluster-node/shared/contract/services/periods.ts';
 import type { BackupContent, ListedBackup } from '../../contract/backup.ts';
 import {
-  type BackupChange,
+  type BackupSettingsChange,
   describeBackupSettings,
-  describeCopies,
-  describeGap,
-  describeOrigin,
+  describeBackupCopies,
+  describeRestoreGap,
+  restorablePeriodSuffix,
   RETENTION_FORMATS,
   parseRetention,
   type ScheduledBackup,
@@ -22,19 +22,26 @@ import {
   formatRetention,
 } from '../../contract/scheduled-backups.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { commandLine } from '../rerun-command.ts';
-import { resolveBackupLocation, openBackup, s3LoginOf, s3Options, s3PartsOf, sourceOptions } from '../backup-source.ts';
-import { command, commandGroup, type OptionValues } from '../command.ts';
+import { formatSynodCommand } from '../rerun-command.ts';
+import {
+  resolveBackupLocation,
+  openBackup,
+  s3LoginOf,
+  s3Options,
+  partialS3LoginOf,
+  backupSourceOptions,
+} from '../backup-source.ts';
+import { defineCommand, defineCommandGroup, type OptionValues } from '../command.ts';
 import { printPlannedSteps } from '../consent.ts';
 import { printNote, printResult, UsageError, withEngine } from '../context.ts';
-import { findCluster, findNodeOrFormer, storedCluster } from '../find.ts';
-import { followAndPrint, withWaitIndicator } from '../follow.ts';
-import { localPath } from '../local-path.ts';
-import { observedCluster } from '../observed.ts';
-import { parseOrThrow, repeatedOption, requiredOption, integerParser, whyOption } from '../options.ts';
+import { findCluster, findNodeOrFormerMember, fetchStoredCluster } from '../find.ts';
+import { followAndPrintOperation, withWaitIndicator } from '../follow.ts';
+import { resolveLocalPath } from '../local-path.ts';
+import { awaitObservedCluster } from '../observed.ts';
+import { parseOrThrow, repeatedOption, requiredOption, integerParser, auditReasonOption } from '../options.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
-import { describeLastRehearsals, isBackupDestination, runRestoreRehearsal } from '../rehearsal.ts';
-import { asKnownByOption } from './data.ts';
+import { describeRestoreRehearsals, isBackupDestination, runRestoreRehearsal } from '../rehearsal.ts';
+import { singleNodeReadOption } from './data.ts';
 
 export const generationOption = {
   '--generation <number>': {
@@ -58,36 +65,37 @@ const configureOptions = {
   '--to <destination>':
     'backup destination: an S3 URL (https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX]), a shared directory mounted on every host, or "off" to keep backups only on the hosts',
   ...s3Options,
-  '--s3-sse <algorithm>': { about: 'request server-side encryption', choices: [...SSE_ALGORITHMS, 'off'] },
+  '--s3-sse <algorithm>': { about: 'request server-side encryption', choices: [...S3_ENCRYPTION_ALGORITHMS, 'off'] },
   '--s3-sse-kms-key-id <key>': 'the KMS key for --s3-sse aws:kms',
-  ...whyOption,
+  ...auditReasonOption,
 };
 
 export const backupCommands = [
-  command('cluster backup [cluster]', {
+  defineCommand('cluster backup [cluster]', {
     about: 'save a backup with all acknowledged writes to a file on this computer',
     options: {
       ...toOption,
       '--force': 'replace an existing file',
       '--encrypt-to <key>': repeatedOption('encrypt the backup with this public key from age-keygen'),
-      ...asKnownByOption,
+      ...singleNodeReadOption,
       ...generationOption,
-      ...whyOption,
+      ...auditReasonOption,
     },
     engine: 'none',
     run({ force = false, generation, why = null, ...given }) {
       const backUp = async (client: EngineClient): Promise<void> => {
-        const cluster = await storedCluster(client, given.cluster);
-        const asKnownBy = given.asKnownBy === undefined ? null : findNodeOrFormer(cluster, given.asKnownBy).nodeId;
-        const [path, recipients] = [localPath(given.to), recipientsOf(given.encryptTo ?? [])];
+        const cluster = await fetchStoredCluster(client, given.cluster);
+        const asKnownBy =
+          given.asKnownBy === undefined ? null : findNodeOrFormerMember(cluster, given.asKnownBy).nodeId;
+        const [path, recipients] = [resolveLocalPath(given.to), recipientsOf(given.encryptTo ?? [])];
         const order = { clusterId: cluster.clusterId, path, force, asKnownBy, recipients, generation, why };
-        await followAndPrint(given, client, client.backups.take(order), { path });
+        await followAndPrintOperation(given, client, client.backups.take(order), { path });
       };
       return withEngine(given, backUp, { isRepeatable: true });
     },
   }),
-  commandGroup('backup', 'list and verify backups, and configure scheduled backups'),
-  command('backup list [cluster]', {
+  defineCommandGroup('backup', 'list and verify backups, and configure scheduled backups'),
+  defineCommand('backup list [cluster]', {
     about: 'list backups, newest first, and the time ranges available for point-in-time restore',
     options: listOptions,
     engine: 'reading',
@@ -98,33 +106,37 @@ export const backupCommands = [
           ? 'No backups are known to this console.'
           : [...found.backups.map((one) => describe(one, given)), ...describePeriods(found)],
       );
-      for (const line of found.rehearsals ? describeLastRehearsals(found.rehearsals) : []) printNote(line);
+      for (const line of found.rehearsals ? describeRestoreRehearsals(found.rehearsals) : []) printNote(line);
       for (const { place, reason } of found.unknown) printNote(`unknown: ${place} could not be read: ${reason}.`);
     },
   }),
-  command('backup configure <cluster>', {
+  defineCommand('backup configure <cluster>', {
     about: 'set the retention, encryption and destination of scheduled backups; the nodes do not need a restart',
     options: configureOptions,
     notes: 'To set the backup interval: synod cluster configure CLUSTER --backup-every 6h',
     async run(given, client) {
-      const { clusterId, name, backups } = await storedCluster(client, given.cluster);
+      const { clusterId, name, backups } = await fetchStoredCluster(client, given.cluster);
       const { settings = {} } = backups ?? {};
       const change = await changeOf(given, settings.store);
       if (Object.keys(change).length === 0)
         throw new UsageError(`specify at least one option. Backups of ${name} are ${describeBackupSettings(settings)}`);
       await printPlannedSteps(given, client, { ...change, kind: 'backupSettings', clusterId });
-      await followAndPrint(given, client, client.backups.configure({ ...change, clusterId, why: given.why ?? null }));
-      printNote(`To test the settings: ${commandLine(['backup', 'test', name])}`);
+      await followAndPrintOperation(
+        given,
+        client,
+        client.backups.configure({ ...change, clusterId, why: given.why ?? null }),
+      );
+      printNote(`To test the settings: ${formatSynodCommand(['backup', 'test', name])}`);
     },
   }),
-  command('backup test <cluster>', {
+  defineCommand('backup test <cluster>', {
     about: 'test the backup settings by taking a backup now and sending it to the backup destination',
     async run(given, client) {
-      const { clusterId } = await observedCluster(client, given.cluster);
-      await followAndPrint(given, client, client.backups.test({ clusterId }));
+      const { clusterId } = await awaitObservedCluster(client, given.cluster);
+      await followAndPrintOperation(given, client, client.backups.test({ clusterId }));
     },
   }),
-  command('backup save <backup>', {
+  defineCommand('backup save <backup>', {
     about: 'download a scheduled backup to this computer; an encrypted backup stays encrypted',
     options: { ...toOption, ...s3Options },
     engine: 'reading',
@@ -132,13 +144,13 @@ export const backupCommands = [
       const request = {
         from: resolveBackupLocation(given.backup),
         login: await s3LoginOf(given),
-        to: localPath(given.to),
+        to: resolveLocalPath(given.to),
       };
       const { path } = await withWaitIndicator('fetching the backup', client.backups.save(request));
       printResult(given, { path }, () => `Saved to ${path}.`);
     },
   }),
-  command('backup verify [file]', {
+  defineCommand('backup verify [file]', {
     about:
       'check a backup file for damage, or test a restore from the bucket or directory that receives scheduled backups',
     args: {
@@ -146,7 +158,7 @@ export const backupCommands = [
     },
     options: {
       '--cluster <cluster>': 'cluster whose backups are used for the test restore',
-      ...sourceOptions,
+      ...backupSourceOptions,
     },
     notes: `
 A test restore (rehearsal) runs on this computer and does not change any host. It downloads and
@@ -172,7 +184,7 @@ or if backup files are damaged or missing.`,
 /** Collects public keys of age. The message does not repeat the value, which may be a secret key by mistake. */
 function recipientsOf(texts: readonly string[]): string[] {
   return parseOrThrow(
-    recipientsSchema,
+    ageRecipientsSchema,
     texts.flatMap((text) => text.split(',')),
     '--encrypt-to',
   );
@@ -230,7 +242,7 @@ async function findBackups(client: ReadOnlyClient, given: OptionValues<typeof li
 function describePeriods({ backups, periods, gaps }: Awaited<ReturnType<typeof findBackups>>): string[] {
   if (periods.length === 0) return [];
   const nameOf = (id: string) => backups.find(({ clusterId }) => clusterId === id)?.clusterName ?? id;
-  const begin = (restorePoint: RestorePoint) => showTime(firstSecondOf(restorePoint));
+  const begin = (restorePoint: RestorePoint) => showTime(firstRestorableUnixMs(restorePoint));
   const span = (from: RestorePoint, to: RestorePoint) =>
     to.atUnixMs - from.atUnixMs < 1000
       ? `${new Date(from.atUnixMs).toISOString()} to ${new Date(to.atUnixMs).toISOString()}`
@@ -238,12 +250,12 @@ function describePeriods({ backups, periods, gaps }: Awaited<ReturnType<typeof f
   const rows = [
     ...periods.map((period) => {
       const { clusterId, from, to } = period;
-      const revisions = `revisions ${from.revision} to ${to.revision}${describeOrigin(period)}`;
+      const revisions = `revisions ${from.revision} to ${to.revision}${restorablePeriodSuffix(period)}`;
       return { atUnixMs: from.atUnixMs, text: `${span(from, to)}  ${nameOf(clusterId)}  ${revisions}` };
     }),
     ...gaps.map((gap) => ({
       atUnixMs: gap.from.atUnixMs,
-      text: `${showTime(gap.from.atUnixMs)} ${gap.to ? `to ${begin(gap.to)}` : 'and later'}  ${nameOf(gap.clusterId)}  gap: ${describeGap(gap)}`,
+      text: `${showTime(gap.from.atUnixMs)} ${gap.to ? `to ${begin(gap.to)}` : 'and later'}  ${nameOf(gap.clusterId)}  gap: ${describeRestoreGap(gap)}`,
     })),
   ];
   return [
@@ -264,7 +276,7 @@ function describe(backup: ListedBackup | ScheduledBackup, { from }: OptionValues
   const { clusterName, createdAtUnixMs, revision, snapshotBytes, path } = backup;
   const head = `${showTime(createdAtUnixMs)}  ${clusterName}  revision ${revision}  ${formatBytes(snapshotBytes)}`;
   if ('copies' in backup)
-    return `${head}  ${from === undefined ? `${backup.name}  (${describeCopies(backup)})` : path}${backup.isDiscarded ? '  (discarded history)' : ''}`;
+    return `${head}  ${from === undefined ? `${backup.name}  (${describeBackupCopies(backup)})` : path}${backup.isDiscarded ? '  (discarded history)' : ''}`;
   return `${head}  ${path}${backup.isCutOff ? '  (truncated)' : backup.isThere ? '' : '  (no longer there)'}`;
 }
 
@@ -272,13 +284,13 @@ function describe(backup: ListedBackup | ScheduledBackup, { from }: OptionValues
 async function changeOf(
   given: OptionValues<typeof configureOptions>,
   before: BackupDestination | undefined,
-): Promise<BackupChange> {
+): Promise<BackupSettingsChange> {
   const { encryptTo, s3Sse, s3SseKmsKeyId } = given;
   const keep = given.keep === undefined ? undefined : parseRetention(given.keep);
   if (keep === null) throw new UsageError(`--keep takes ${RETENTION_FORMATS}, each up to 1000`);
   const recipients = encryptTo && (encryptTo.join() === 'off' ? null : recipientsOf(encryptTo));
   const change = { ...(keep && { keep }), ...(recipients !== undefined && { recipients }) };
-  const { secretKey, sessionToken, ...login } = await s3PartsOf(given);
+  const { secretKey, sessionToken, ...login } = await partialS3LoginOf(given);
   const isOfLogin =
     (secretKey ?? sessionToken ?? s3Sse ?? s3SseKmsKeyId) !== undefined || Object.keys(login).length > 0;
   const to = given.to?.replace(/\/+$/, '') ?? (isOfLogin && before?.kind === 's3' ? before.url : undefined);

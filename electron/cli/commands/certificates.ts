@@ -1,24 +1,30 @@
 /** Who signs a cluster's certificates, how they are replaced, and which clients' certificates it admits. */
 import { open, rm } from 'node:fs/promises';
-import { type ClusterTrust, type StoredCa, keyTypes, type TrustChange } from '../../contract/cas.ts';
+import { type ClusterTrust, type StoredCa, caKeyTypes, type TrustChange } from '../../contract/cas.ts';
 import { consentToRestarts } from '../../contract/consent.ts';
 import type { ClusterView } from '../../contract/model.ts';
-import { type Columns, certificateColumns, utcDay } from '../../contract/tables.ts';
+import { type TableColumns, certificateColumns, utcDay } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { commandLine } from '../rerun-command.ts';
-import { command, type CommandArgs, commandGroup, type OptionValues } from '../command.ts';
-import { requireConsent, confirmPreview, confirmRestarts, printPlannedSteps, checkConfirmedName } from '../consent.ts';
-import { toCliFailure, printResult, refuseEarlierEngine, UsageError } from '../context.ts';
-import { parseName, storedCluster } from '../find.ts';
-import { followAndPrint } from '../follow.ts';
-import { type OutputLines, paragraphs } from '../lines.ts';
-import { localPath } from '../local-path.ts';
-import { observedCluster } from '../observed.ts';
-import { clusterOption, consentOptions, outOption, passphraseOption, whyOption } from '../options.ts';
-import { table } from '../table.ts';
+import { formatSynodCommand } from '../rerun-command.ts';
+import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../command.ts';
+import {
+  requireConsent,
+  confirmPreview,
+  confirmRollingRestart,
+  printPlannedSteps,
+  checkConfirmedName,
+} from '../consent.ts';
+import { toCliFailure, printResult, checkEngineSupportsOptions, UsageError } from '../context.ts';
+import { parseNewName, fetchStoredCluster } from '../find.ts';
+import { followAndPrintOperation } from '../follow.ts';
+import { type OutputLines, joinParagraphs } from '../lines.ts';
+import { resolveLocalPath } from '../local-path.ts';
+import { awaitObservedCluster } from '../observed.ts';
+import { clusterOption, consentOptions, outputFileOption, passphraseOption, auditReasonOption } from '../options.ts';
+import { formatTable } from '../table.ts';
 import { isAtTerminal } from '../terminal.ts';
 import { readCertificateFile, readCertificateFiles, secretFromStdin } from '../text-input.ts';
-import { previewedOptions } from './data.ts';
+import { previewedChangeOptions } from './data.ts';
 
 const rotateOptions = {
   '--clients': 'renew all client certificates stored on this computer, not only those that expire within 30 days',
@@ -36,11 +42,11 @@ const rotateOptions = {
     conflicts: ['ca'],
   },
   ...consentOptions('cluster'),
-  ...whyOption,
+  ...auditReasonOption,
 };
 
 export const certificateCommands = [
-  command('cluster rotate-certificates <cluster>', {
+  defineCommand('cluster rotate-certificates <cluster>', {
     about: "renew the nodes' certificates and keys, or replace their CA",
     options: rotateOptions,
     notes: `
@@ -57,8 +63,8 @@ company CAs with different roots. Clients then need new certificate files.`,
       if (hold && !authority) throw new UsageError('--hold can only be used with --authority');
     },
     async run(given, client) {
-      refuseEarlierEngine(client, { '--ca': given.ca, '--own-ca': given.ownCa });
-      const cluster = await storedCluster(client, given.cluster);
+      checkEngineSupportsOptions(client, { '--ca': given.ca, '--own-ca': given.ownCa });
+      const cluster = await fetchStoredCluster(client, given.cluster);
       const isLost = given.authority === true && cluster.keys?.authorityKey === 'missing';
       const order = {
         clusterId: cluster.clusterId,
@@ -73,28 +79,28 @@ company CAs with different roots. Clients then need new certificate files.`,
       };
       await printPlannedSteps(given, client, { ...order, kind: 'rotation' });
       await agreeToRotation(client, given, { cluster, isLost });
-      await followAndPrint(given, client, client.clusters.rotateCertificates(order));
+      await followAndPrintOperation(given, client, client.clusters.rotateCertificates(order));
     },
   }),
-  command('auth certificates', {
+  defineCommand('auth certificates', {
     about: "list the cluster's certificates that are stored on this computer",
     options: clusterOption,
     async run(given, client) {
-      const { clusterId } = await storedCluster(client, given.cluster);
+      const { clusterId } = await fetchStoredCluster(client, given.cluster);
       const certificates = await client.access.certificates({ clusterId });
-      printResult(given, { certificates }, () => table(certificates, certificateColumns) ?? 'No certificates.');
+      printResult(given, { certificates }, () => formatTable(certificates, certificateColumns) ?? 'No certificates.');
     },
   }),
-  command('auth trust', {
+  defineCommand('auth trust', {
     about: 'show which CAs the cluster uses, and which certificates have been issued or revoked',
     options: clusterOption,
     async run(given, client) {
-      const { clusterId } = await storedCluster(client, given.cluster);
+      const { clusterId } = await fetchStoredCluster(client, given.cluster);
       const trust = await client.cas.ofCluster({ clusterId });
       printResult(given, trust, () => describeTrust(trust));
     },
   }),
-  command('auth revoke', {
+  defineCommand('auth revoke', {
     about: 'revoke a client certificate and close its connections',
     options: {
       '--user <name>': {
@@ -107,7 +113,7 @@ company CAs with different roots. Clients then need new certificate files.`,
         conflicts: ['user'],
       },
       '--file <file>': { about: 'revoke the certificate in this file', conflicts: ['serial'] },
-      ...previewedOptions,
+      ...previewedChangeOptions,
     },
     run: ({ file, serial, user, ...given }, client) =>
       changeTrust(given, client, async (clusterId) => {
@@ -117,23 +123,23 @@ company CAs with different roots. Clients then need new certificate files.`,
         return { kind: 'revokeSerial', serial: onlySerialOf(user, await client.cas.ofCluster({ clusterId })) };
       }),
   }),
-  commandGroup('auth client-ca', 'manage additional CAs that are trusted only for client certificates'),
-  command('auth client-ca add <files...>', {
+  defineCommandGroup('auth client-ca', 'manage additional CAs that are trusted only for client certificates'),
+  defineCommand('auth client-ca add <files...>', {
     about:
       'accept client certificates issued by a CA; if you pass a certificate chain, only its lowest intermediate CA is trusted, not its root',
-    options: previewedOptions,
+    options: previewedChangeOptions,
     run: (given, client) =>
       changeTrust(given, client, async () => ({ kind: 'clientCaAdd', files: await readCertificateFiles(given.files) })),
   }),
-  command('auth client-ca remove <fingerprint>', {
+  defineCommand('auth client-ca remove <fingerprint>', {
     about: 'stop accepting client certificates issued by a CA, and disconnect the clients that use them',
     args: { fingerprint: 'fingerprint of the CA as listed by "auth trust", or its first characters' },
-    options: previewedOptions,
+    options: previewedChangeOptions,
     run: ({ fingerprint, ...given }, client) =>
       changeTrust(given, client, () => ({ kind: 'clientCaRemove', fingerprint })),
   }),
-  commandGroup('ca', "manage your company's intermediate CAs, which can sign cluster certificates"),
-  command('ca import <name> <files...>', {
+  defineCommandGroup('ca', "manage your company's intermediate CAs, which can sign cluster certificates"),
+  defineCommand('ca import <name> <files...>', {
     about: 'import an intermediate CA, or the certificate that your company issued in response to "ca request"',
     options: passphraseOption,
     notes: `
@@ -143,7 +149,7 @@ and Vault's JSON. The private key is stored unencrypted on this computer, in Syn
 directory.`,
     engine: 'anew',
     prepare: async (given) => ({
-      name: parseName(given.name),
+      name: parseNewName(given.name),
       files: await readCertificateFiles(given.files),
       passphrase: given.passphraseStdin ? await readPassphrase() : null,
     }),
@@ -154,45 +160,45 @@ directory.`,
         return client.cas.add({ ...order, passphrase: await readPassphrase() });
       });
       printResult(given, { ca }, () => [
-        table([ca], caColumns) ?? [],
-        `To create a cluster with this CA: ${commandLine(['cluster', 'create', 'NAME', '--hosts', 'HOSTS', '--ca', ca.name])}`,
-        `To use it for an existing cluster: ${commandLine(['cluster', 'rotate-certificates', 'NAME', '--ca', ca.name])}`,
+        formatTable([ca], caColumns) ?? [],
+        `To create a cluster with this CA: ${formatSynodCommand(['cluster', 'create', 'NAME', '--hosts', 'HOSTS', '--ca', ca.name])}`,
+        `To use it for an existing cluster: ${formatSynodCommand(['cluster', 'rotate-certificates', 'NAME', '--ca', ca.name])}`,
       ]);
     },
   }),
-  command('ca request <name>', {
+  defineCommand('ca request <name>', {
     about: "create a certificate signing request for your company's CA; the private key stays on this computer",
     options: {
-      ...outOption,
+      ...outputFileOption,
       '--subject <name>': 'certificate subject, such as "O=Example, CN=Orders CA" (default: "CN=Synod NAME")',
       '--key-type <type>': {
         about: 'type of the private key: EC P-256 or 3072-bit RSA',
-        choices: keyTypes,
+        choices: caKeyTypes,
         default: 'ec',
       },
     },
     engine: 'anew',
-    prepare: (given) => parseName(given.name),
+    prepare: (given) => parseNewName(given.name),
     async run({ out, subject = null, keyType, ...given }, client, name) {
       await writeNew(out, async () => (await client.cas.request({ name, subject, keyType })).request);
-      printResult(given, { name, path: localPath(out) }, () => [
+      printResult(given, { name, path: resolveLocalPath(out) }, () => [
         `Have ${out} signed as a subordinate CA.`,
-        `Then import the signed certificate with its chain up to the root: ${commandLine(['ca', 'import', name, 'FILES'])}`,
+        `Then import the signed certificate with its chain up to the root: ${formatSynodCommand(['ca', 'import', name, 'FILES'])}`,
       ]);
     },
   }),
-  command('ca list', {
+  defineCommand('ca list', {
     about: 'list intermediate CAs and pending signing requests',
     engine: 'reading',
     async run(given, client) {
       const cas = await client.cas.list();
-      printResult(given, { cas }, () => table(cas, caColumns) ?? 'No intermediate CAs.');
+      printResult(given, { cas }, () => formatTable(cas, caColumns) ?? 'No intermediate CAs.');
     },
   }),
-  command('ca remove <name>', {
+  defineCommand('ca remove <name>', {
     about: 'delete an intermediate CA and its key; clusters that use the CA keep their own copy',
     options: consentOptions('name'),
-    prepare: (given) => parseName(given.name),
+    prepare: (given) => parseNewName(given.name),
     async run(given, client, name) {
       if ((await client.cas.list()).some((one) => one.name === name)) {
         checkConfirmedName(given, name);
@@ -226,20 +232,20 @@ async function agreeToRotation(
       mode: 'warning',
     });
   if (given.yes || nodes.length > 2) return;
-  const observed = await observedCluster(client, clusterId);
+  const observed = await awaitObservedCluster(client, clusterId);
   if (observed.nodes.some(({ sample }) => sample !== null && sample.certificates === undefined))
-    await confirmRestarts(given, observed);
+    await confirmRollingRestart(given, observed);
 }
 
 async function changeTrust(
-  given: CommandArgs<typeof previewedOptions>,
+  given: CommandArgs<typeof previewedChangeOptions>,
   client: EngineClient,
   changeOf: (clusterId: string) => TrustChange | Promise<TrustChange>,
 ): Promise<void> {
-  const { clusterId } = await storedCluster(client, given.cluster);
+  const { clusterId } = await fetchStoredCluster(client, given.cluster);
   const change = await changeOf(clusterId);
   await confirmPreview(given, await client.cas.preview({ clusterId, change }));
-  await followAndPrint(given, client, client.cas.change({ clusterId, change, why: given.why ?? null }));
+  await followAndPrintOperation(given, client, client.cas.change({ clusterId, change, why: given.why ?? null }));
 }
 
 function onlySerialOf(user: string, { issued }: ClusterTrust): string {
@@ -263,25 +269,25 @@ function onlySerialOf(user: string, { issued }: ClusterTrust): string {
 const SHOWN_FINGERPRINT = 23;
 
 function describeTrust({ ca, clientCas, issued, revoked }: ClusterTrust): OutputLines {
-  return paragraphs([
+  return joinParagraphs([
     ca === null
       ? "The cluster's own CA signs the certificates that nodes present to clients."
       : [
           `The intermediate CA ${ca.subject}${ca.name === null ? '' : ` (${ca.name})`} signs the certificates that nodes present to clients, until ${utcDay(ca.untilUnixMs)}.`,
           `Its root is ${ca.root}.${ca.hasKey ? '' : ' Its key is not on this console.'}`,
         ],
-    table(clientCas, {
+    formatTable(clientCas, {
       'client CA': (one) => one.subject,
       until: (one) => utcDay(one.untilUnixMs),
       fingerprint: (one) => one.fingerprint.slice(0, SHOWN_FINGERPRINT),
     }) ?? 'No additional client CAs.',
-    table(issued, {
+    formatTable(issued, {
       'issued for': (one) => one.name,
       until: (one) => utcDay(one.untilUnixMs),
       serial: (one) => one.serial,
       files: (one) => (one.isLatest ? 'here' : 'replaced'),
     }) ?? 'This console has issued no valid certificates.',
-    table(revoked, {
+    formatTable(revoked, {
       revoked: (one) => one.name ?? null,
       on: (one) => utcDay(one.atUnixMs),
       serial: (one) => one.serial,
@@ -291,20 +297,20 @@ function describeTrust({ ca, clientCas, issued, revoked }: ClusterTrust): Output
 
 /** Creates the file before calling `make`, so that no key is generated if the path is wrong. */
 async function writeNew(name: string, make: () => Promise<string>): Promise<void> {
-  const file = await open(localPath(name), 'wx').catch((error: unknown) => {
+  const file = await open(resolveLocalPath(name), 'wx').catch((error: unknown) => {
     throw new UsageError(`cannot write ${name}: ${(error as Error).message}`);
   });
   try {
     await file.writeFile(await make());
   } catch (error) {
-    await rm(localPath(name), { force: true });
+    await rm(resolveLocalPath(name), { force: true });
     throw error;
   } finally {
     await file.close();
   }
 }
 
-const caColumns: Columns<StoredCa> = {
+const caColumns: TableColumns<StoredCa> = {
   name: (one) => one.name,
   subject: ({ signed }) => signed?.subject ?? 'waiting for its certificate',
   root: ({ signed }) => signed?.root ?? '',

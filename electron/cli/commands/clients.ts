@@ -2,53 +2,53 @@
 
 import {
   clientSelectorSchema,
-  describeLimitEffect,
-  MAX_LIMIT_RATE,
-  MAX_LIMIT_TTL_MS,
-  MIN_LIMIT_TTL_MS,
+  describeClientLimitEffect,
+  MAX_CLIENT_LIMIT_RATE,
+  MAX_CLIENT_LIMIT_TTL_MS,
+  MIN_CLIENT_LIMIT_TTL_MS,
 } from '../../../cluster-node/shared/contract/clients/client-limits.ts';
-import { activeLimitsIn } from '../../../cluster-node/shared/contract/clients/serving.ts';
-import { LISTED_TRAFFIC_ROWS } from '../../../cluster-node/shared/contract/clients/traffic.ts';
+import { activeClientLimitsIn } from '../../../cluster-node/shared/contract/clients/serving.ts';
+import { MAX_LISTED_TRAFFIC_ROWS } from '../../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatDuration, formatList, roundDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { TrafficReport } from '../../contract/clients.ts';
+import type { ClientTrafficReport } from '../../contract/clients.ts';
 import {
-  type ClientTable,
+  type ClientReportTable,
   topTrafficRows,
   topPrefixSizes,
-  rankingNames,
-  sizesTable,
+  trafficRankingNames,
+  prefixSizesTable,
   trafficTables,
 } from '../../shared/client-tables.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { command } from '../command.ts';
-import { requireConsent, checkRefusals } from '../consent.ts';
+import { defineCommand } from '../command.ts';
+import { requireConsent, throwIfRefused } from '../consent.ts';
 import { CommandFailure, printNote, printResult, UsageError } from '../context.ts';
 import { findNode } from '../find.ts';
-import { followOperation, printOutcome } from '../follow.ts';
-import { type OutputLines, paragraphs } from '../lines.ts';
-import { observedCluster } from '../observed.ts';
+import { followOperation, printOperationOutcome } from '../follow.ts';
+import { type OutputLines, joinParagraphs } from '../lines.ts';
+import { awaitObservedCluster } from '../observed.ts';
 import {
   clusterOption,
   durationParser,
   parseOrThrow,
   periodFromOptions,
   integerParser,
-  whyOption,
+  auditReasonOption,
   yesOption,
 } from '../options.ts';
 import { formatGrid } from '../table.ts';
 
-export const clientsCommand = command('clients', {
+export const clientsCommand = defineCommand('clients', {
   about: "show each client's requests, resource usage and errors, and the key prefixes in use",
   options: {
     ...clusterOption,
     '--node <node>': 'count only requests to this node',
     '--from <time>': 'start of the period, as a relative time (15m) or an absolute time (default: one minute ago)',
     '--to <time>': 'end of the period (default: now)',
-    '--by <metric>': { about: 'metric to sort by', choices: rankingNames, default: 'calls' },
+    '--by <metric>': { about: 'metric to sort by', choices: trafficRankingNames, default: 'calls' },
     '--count <n>': {
       about: 'maximum number of rows in each table',
-      parse: integerParser(1, LISTED_TRAFFIC_ROWS),
+      parse: integerParser(1, MAX_LISTED_TRAFFIC_ROWS),
       default: 10,
     },
   },
@@ -57,7 +57,7 @@ export const clientsCommand = command('clients', {
     return from === undefined ? undefined : periodFromOptions({ from, to: to ?? 'now' });
   },
   async run(given, client, period) {
-    const cluster = await observedCluster(client, given.cluster);
+    const cluster = await awaitObservedCluster(client, given.cluster);
     const { clusterId } = cluster;
     const nodeId = given.node === undefined ? undefined : findNode(cluster, given.node).nodeId;
     const traffic = topTrafficRows(await client.clients.traffic({ clusterId, nodeId, period }), given);
@@ -66,35 +66,35 @@ export const clientsCommand = command('clients', {
     const scanned = period === undefined ? await client.clients.sizes({ clusterId, nodeId }) : null;
     const sizes = scanned?.sizes ? topPrefixSizes(scanned.sizes, given.count) : null;
     const notKnown = [...new Set([...traffic.notKnown, ...(scanned?.notKnown ?? [])])];
-    const limits = activeLimitsIn(cluster.nodes.map(({ sample }) => sample?.serving));
+    const limits = activeClientLimitsIn(cluster.nodes.map(({ sample }) => sample?.serving));
     printResult(given, { ...traffic, sizes, limits, notKnown }, () =>
-      paragraphs([
+      joinParagraphs([
         [
           heading(traffic, period === undefined),
-          ...limits.map(describeLimitEffect),
+          ...limits.map(describeClientLimitEffect),
           ...notKnown.map((text) => `note: ${text}`),
         ],
-        ...[...Object.values(trafficTables(traffic, timeOfDay)), sizesTable(sizes ?? [])].flatMap(section),
+        ...[...Object.values(trafficTables(traffic, timeOfDay)), prefixSizesTable(sizes ?? [])].flatMap(section),
       ]),
     );
   },
 });
 
-export const clientLimitCommand = command('clients limit <client>', {
+export const clientLimitCommand = defineCommand('clients limit <client>', {
   about: "temporarily limit a client's request rate, or block the client",
   args: { client: 'client to limit: a user, a certificate name, an address, or "NAME at ADDRESS"' },
   options: {
     ...clusterOption,
     '--rate <n>': {
       about: 'maximum requests per second across all nodes; 0 blocks the client and cancels its watches',
-      parse: integerParser(0, MAX_LIMIT_RATE),
+      parse: integerParser(0, MAX_CLIENT_LIMIT_RATE),
     },
     '--ttl <duration>': {
       about: 'time until the limit expires, such as 15m',
-      parse: durationParser({ min: MIN_LIMIT_TTL_MS, max: MAX_LIMIT_TTL_MS }),
+      parse: durationParser({ min: MIN_CLIENT_LIMIT_TTL_MS, max: MAX_CLIENT_LIMIT_TTL_MS }),
     },
     '--off': { about: 'remove the limit', conflicts: ['rate', 'ttl'] },
-    ...whyOption,
+    ...auditReasonOption,
     ...yesOption,
   },
   prepare(given) {
@@ -113,9 +113,9 @@ export const clientLimitCommand = command('clients limit <client>', {
     return { kind: 'clientLimit', client, rate, durationMs } as const;
   },
   async run(given, client, order) {
-    const { clusterId } = await observedCluster(client, given.cluster);
+    const { clusterId } = await awaitObservedCluster(client, given.cluster);
     const preview = await client.actions.preview({ ...order, clusterId });
-    checkRefusals(preview);
+    throwIfRefused(preview);
     for (const warning of preview.warnings) printNote(`  note: ${warning}`);
     if (!given.off) await requireConsent(given, { what: `${preview.words.title}.` });
     const { operationId } = await client.actions.run({
@@ -124,13 +124,13 @@ export const clientLimitCommand = command('clients limit <client>', {
       why: given.why ?? null,
       consent: preview.consent,
     });
-    printOutcome(given, await followOperation(client, operationId));
+    printOperationOutcome(given, await followOperation(client, operationId));
   },
 });
 
 const timeOfDay = (unixMs: number) => new Date(unixMs).toTimeString().slice(0, 8);
 
-function heading({ fromUnixMs, toUnixMs, countedBy, clients }: TrafficReport, isLive: boolean): OutputLines {
+function heading({ fromUnixMs, toUnixMs, countedBy, clients }: ClientTrafficReport, isLive: boolean): OutputLines {
   const when = isLive
     ? `in the last ${formatDuration(roundDuration(toUnixMs - fromUnixMs))}`
     : `from ${formatZonedTime(fromUnixMs)} to ${formatZonedTime(toUnixMs)}`;
@@ -140,11 +140,11 @@ function heading({ fromUnixMs, toUnixMs, countedBy, clients }: TrafficReport, is
   return [`Requests to ${formatList(countedBy)} ${when}.`, isLive ? [] : rule];
 }
 
-function section({ title, headers, rows }: ClientTable): OutputLines[] {
+function section({ title, headers, rows }: ClientReportTable): OutputLines[] {
   return rows.length === 0 ? [] : [[title, formatGrid(headers, rows)]];
 }
 
-function nothingKnown({ notKnown, fromUnixMs, toUnixMs }: TrafficReport, isLive: boolean): CommandFailure {
+function nothingKnown({ notKnown, fromUnixMs, toUnixMs }: ClientTrafficReport, isLive: boolean): CommandFailure {
   const when = isLive ? '' : ` from ${formatZonedTime(fromUnixMs)} to ${formatZonedTime(toUnixMs)}`;
   const message = [`No node could report which clients sent it requests${when}.`, ...notKnown].join(' ');
   const nextStep = isLive

@@ -1,11 +1,11 @@
 /** A file adds its host while another command adds one of its own. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { keepSudoPassword } from '../context.ts';
-import { addHostsFromFile } from './cluster-file.ts';
+import { rememberSudoPassword } from '../context.ts';
+import { addHostsFromClusterFile } from './cluster-file.ts';
 
-beforeAll(() => keepSudoPassword('secret'));
-afterAll(() => keepSudoPassword(null));
+beforeAll(() => rememberSudoPassword('secret'));
+afterAll(() => rememberSudoPassword(null));
 
 async function addBesideAnother(answer: () => Promise<unknown>) {
   const hosts: object[] = [];
@@ -25,7 +25,7 @@ async function addBesideAnother(answer: () => Promise<unknown>) {
     },
   } as unknown as EngineClient;
   const newHosts = [{ name: 'ours', login: '', fingerprint: null }];
-  await addHostsFromFile(client, { text: '', source: 'orders.yaml' }, { newHosts }).catch(() => null);
+  await addHostsFromClusterFile(client, { text: '', source: 'orders.yaml' }, { newHosts }).catch(() => null);
   return { removed, givenPassword };
 }
 

@@ -6,12 +6,12 @@ import {
   describeSecretFiles,
   type ClusterFilePlan,
   type ClusterFileInput,
-  hasNothingToDo,
+  isClusterFilePlanEmpty,
 } from '../../contract/cluster-files.ts';
 import type { HostView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { commandLine } from '../rerun-command.ts';
-import { command, type CommandArgs } from '../command.ts';
+import { formatSynodCommand } from '../rerun-command.ts';
+import { defineCommand, type CommandArgs } from '../command.ts';
 import { requireConsent, confirmDowngrade, hasConsent, type ConsentRequest } from '../consent.ts';
 import {
   CommandFailure,
@@ -22,35 +22,35 @@ import {
   provideSudoPassword,
   UsageError,
   withEngine,
-  withEngineCreatingState,
-  withEngineToRead,
+  withEngineCreatingStateDir,
+  withReadOnlyEngine,
 } from '../context.ts';
-import { storedCluster } from '../find.ts';
-import { followOperation, printOutcome, withWaitIndicator } from '../follow.ts';
+import { fetchStoredCluster } from '../find.ts';
+import { followOperation, printOperationOutcome, withWaitIndicator } from '../follow.ts';
 import { splitLines } from '../lines.ts';
-import { localPath } from '../local-path.ts';
-import { commaListOption, downgradeOption, whyOption, yesOption } from '../options.ts';
+import { resolveLocalPath } from '../local-path.ts';
+import { commaListOption, downgradeOption, auditReasonOption, yesOption } from '../options.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
 import { confirm } from '../terminal.ts';
 import { readTextInput } from '../text-input.ts';
-import { checkPlan, describeFilePlan, warnOfOnlyKeyCopy } from './plan-text.ts';
+import { throwIfPlanRefused, describeClusterFilePlan, warnOfOnlyCaKeyCopy } from './plan-text.ts';
 
-export const fileOption = {
+export const clusterFileOption = {
   '--file <file>': 'YAML file that describes the desired state of the cluster, or "-" for stdin',
 };
-export const applyOptions = {
-  ...fileOption,
+export const clusterApplyOptions = {
+  ...clusterFileOption,
   '--confirm <nodes>': commaListOption(
     'if applying --file would delete nodes, name them here to allow it; --yes alone is not enough',
   ),
   '--plan <hash>': 'hash printed by "cluster plan"; nothing is applied if the planned changes are no longer the same',
   ...downgradeOption,
   ...yesOption,
-  ...whyOption,
+  ...auditReasonOption,
 };
-type FileOptions = CommandArgs<typeof applyOptions> & { readonly file: string; readonly cluster?: string };
+type FileOptions = CommandArgs<typeof clusterApplyOptions> & { readonly file: string; readonly cluster?: string };
 
-export const clusterFileCommand = command('cluster file [cluster]', {
+export const clusterFileCommand = defineCommand('cluster file [cluster]', {
   about:
     'print the cluster configuration as YAML, without secrets; you can pass this YAML to "cluster plan" and "cluster apply"',
   options: { '--schema': 'print the JSON schema of the YAML format instead' },
@@ -60,38 +60,39 @@ export const clusterFileCommand = command('cluster file [cluster]', {
     const schema = given.schema && clusterFileJsonSchema();
     if (schema) return printResult(given, { schema }, () => splitLines(JSON.stringify(schema, null, 2)));
     return withEngine(given, async (client) => {
-      const { clusterId } = await storedCluster(client, given.cluster);
+      const { clusterId } = await fetchStoredCluster(client, given.cluster);
       const { text } = await client.clusterFiles.write({ clusterId });
       printResult(given, { text }, () => splitLines(text));
     });
   },
 });
 
-export async function planFromFile(given: FileOptions): Promise<void> {
+export async function planFromClusterFile(given: FileOptions): Promise<void> {
   const file = await readFile(given.file);
-  await withEngineToRead({ ...given, isOnDemand: true }, async (client) => {
+  await withReadOnlyEngine({ ...given, isOnDemand: true }, async (client) => {
     const plan = await planOf(client, file, given);
     const isRefused = plan.refusals.length > 0;
     const apply = applyCommand(plan, given, ['--plan', plan.hash ?? '']);
-    const next = isRefused || hasNothingToDo(plan) ? [] : `To apply exactly this plan: ${apply}`;
-    printResult(given, { ok: !isRefused, plan }, () => [describeFilePlan(plan), next]);
-    process.exitCode = planExitCodes[isRefused ? 'refused' : hasNothingToDo(plan) ? 'nothingToDo' : 'pending'];
+    const next = isRefused || isClusterFilePlanEmpty(plan) ? [] : `To apply exactly this plan: ${apply}`;
+    printResult(given, { ok: !isRefused, plan }, () => [describeClusterFilePlan(plan), next]);
+    process.exitCode = planExitCodes[isRefused ? 'refused' : isClusterFilePlanEmpty(plan) ? 'nothingToDo' : 'pending'];
   });
 }
 
-export async function applyFromFile(given: FileOptions): Promise<void> {
+export async function applyClusterFile(given: FileOptions): Promise<void> {
   const file = await readFile(given.file);
-  await withEngineCreatingState({ ...given, isOnDemand: true }, async (client) => {
+  await withEngineCreatingStateDir({ ...given, isOnDemand: true }, async (client) => {
     let plan = await planOf(client, file, given);
-    checkPlan(plan);
-    if (hasNothingToDo(plan)) return printResult(given, { changes: 0, plan }, () => describeFilePlan(plan));
+    throwIfPlanRefused(plan);
+    if (isClusterFilePlanEmpty(plan))
+      return printResult(given, { changes: 0, plan }, () => describeClusterFilePlan(plan));
     refuseOtherPlan(plan, given);
     if (plan.newHosts.length > 0) {
       const question = `Add ${formatList(plan.newHosts.map(({ name }) => name))} to the fleet, and then see the whole plan?`;
       await requireConsent(given, { ...matterOf(plan, given), question });
-      await addHostsFromFile(client, file, plan);
+      await addHostsFromClusterFile(client, file, plan);
       plan = await planOf(client, file, given);
-      checkPlan(plan, 'The hosts were added to the fleet, and nothing was changed on them.');
+      throwIfPlanRefused(plan, 'The hosts were added to the fleet, and nothing was changed on them.');
       refuseOtherPlan(plan, given);
     }
     const matter = matterOf(plan, given);
@@ -108,15 +109,15 @@ export async function applyFromFile(given: FileOptions): Promise<void> {
     const { operationId } = await client.clusterFiles.apply({ ...file, ...order, why: given.why ?? null });
     // The command that resumes omits --plan, because the remaining steps form a plan with a different hash.
     const operation = await followOperation(client, operationId, applyCommand(plan, given, ['--yes']));
-    const { clusterId } = await storedCluster(client, plan.name);
-    printOutcome(given, operation, { clusterId, changes: plan.steps.length });
-    if (plan.clusterId === null && !given.json) warnOfOnlyKeyCopy(plan.name);
+    const { clusterId } = await fetchStoredCluster(client, plan.name);
+    printOperationOutcome(given, operation, { clusterId, changes: plan.steps.length });
+    if (plan.clusterId === null && !given.json) warnOfOnlyCaKeyCopy(plan.name);
   });
 }
 
 function matterOf(plan: ClusterFilePlan, given: GlobalOptions): ConsentRequest {
   const names = plan.deletes;
-  const show = () => printResult(given, { changes: plan.steps.length, plan }, () => describeFilePlan(plan));
+  const show = () => printResult(given, { changes: plan.steps.length, plan }, () => describeClusterFilePlan(plan));
   const what = `This deletes ${formatList(names)} and ${names.length === 1 ? 'its' : 'their'} data.`;
   return names.length === 0 ? { mode: 'file', show } : { mode: 'deletingFile', show, what, names };
 }
@@ -127,7 +128,7 @@ function applyCommand(
   consent: readonly string[],
 ): string {
   const names = deletes.length > 0 ? ['--confirm', deletes.join()] : [];
-  return commandLine([
+  return formatSynodCommand([
     'cluster',
     'apply',
     '--file',
@@ -140,7 +141,7 @@ function applyCommand(
 
 async function readFile(path: string): Promise<ClusterFileInput> {
   const read = await readTextInput(path, { what: 'a cluster file', maxCharacters: MAX_CLUSTER_FILE_CHARACTERS });
-  return { ...read, folder: dirname(localPath(path)) };
+  return { ...read, folder: dirname(resolveLocalPath(path)) };
 }
 
 async function planOf(
@@ -165,12 +166,12 @@ function refuseOtherPlan({ hash, name }: ClusterFilePlan, given: FileOptions): v
     step: 'plan',
     kind: 'stalePlan',
     message: `${name} or its cluster file has changed since plan ${given.plan} was created. Nothing was changed on any host.`,
-    nextStep: `Plan it again: ${commandLine(['cluster', 'plan', '--file', given.file])}`,
+    nextStep: `Plan it again: ${formatSynodCommand(['cluster', 'plan', '--file', given.file])}`,
   });
 }
 
 /** Asks about one host key at a time, because one answer about a jump host's key serves all hosts behind it. */
-export async function addHostsFromFile(
+export async function addHostsFromClusterFile(
   client: EngineClient,
   file: ClusterFileInput,
   { newHosts }: Pick<ClusterFilePlan, 'newHosts'>,

@@ -2,26 +2,32 @@
 
 import { consentToRestarts } from '../../contract/consent.ts';
 import { describeOffHostBackups } from '../../contract/scheduled-backups.ts';
-import { etcdctlCall } from '../../shared/client-call.ts';
-import { runAction, stepLinesOf } from '../act.ts';
-import { command } from '../command.ts';
-import { requireConsent, confirmRestarts, printPlannedSteps, printSteps, checkConfirmedName } from '../consent.ts';
+import { etcdctlStatusCommand } from '../../shared/client-call.ts';
+import { runAction, actionStepLines } from '../act.ts';
+import { defineCommand } from '../command.ts';
+import {
+  requireConsent,
+  confirmRollingRestart,
+  printPlannedSteps,
+  printStepsBeforeConsent,
+  checkConfirmedName,
+} from '../consent.ts';
 import { printNote, printResult } from '../context.ts';
-import { findCluster, storedCluster } from '../find.ts';
-import { followAndPrint, printOutcome } from '../follow.ts';
-import { observedCluster } from '../observed.ts';
-import { consentOptions, whyOption, yesOption } from '../options.ts';
+import { findCluster, fetchStoredCluster } from '../find.ts';
+import { followAndPrintOperation, printOperationOutcome } from '../follow.ts';
+import { awaitObservedCluster } from '../observed.ts';
+import { consentOptions, auditReasonOption, yesOption } from '../options.ts';
 
 export const clusterCommands = [
-  command('cluster access [cluster]', {
+  defineCommand('cluster access [cluster]', {
     about: 'show endpoints and certificate files for etcd clients',
     options: {
       '--user <name>': 'issue a client certificate that authenticates as this user when authentication is enabled',
     },
     async run({ user, ...given }, client) {
-      const { clusterId } = await storedCluster(client, given.cluster);
+      const { clusterId } = await fetchStoredCluster(client, given.cluster);
       const access = await client.clusters.access({ clusterId, user });
-      printResult(given, access, () => etcdctlCall(access));
+      printResult(given, access, () => etcdctlStatusCommand(access));
       if (given.json) return;
       const who =
         user === undefined
@@ -32,37 +38,37 @@ export const clusterCommands = [
       );
     },
   }),
-  command('cluster restart <cluster>', {
+  defineCommand('cluster restart <cluster>', {
     about: 'restart all nodes one at a time, ending with the leader',
-    options: { ...yesOption, ...whyOption },
+    options: { ...yesOption, ...auditReasonOption },
     async run(given, client) {
-      const cluster = await storedCluster(client, given.cluster);
+      const cluster = await fetchStoredCluster(client, given.cluster);
       await printPlannedSteps(given, client, { kind: 'restart', clusterId: cluster.clusterId });
-      await confirmRestarts(given, cluster);
+      await confirmRollingRestart(given, cluster);
       const order = { clusterId: cluster.clusterId, why: given.why ?? null, consent: consentToRestarts(cluster) };
-      await followAndPrint(given, client, client.clusters.restart(order));
+      await followAndPrintOperation(given, client, client.clusters.restart(order));
     },
   }),
-  command('cluster unwatch <cluster>', {
+  defineCommand('cluster unwatch <cluster>', {
     about:
       'dismiss the current warnings about unreachable client ports, for example after you close a port on purpose; each port is monitored again once it is reachable',
     async run(given, client) {
-      const { clusterId } = await observedCluster(client, given.cluster);
+      const { clusterId } = await awaitObservedCluster(client, given.cluster);
       const { paths } = await client.probes.unwatch({ clusterId });
       printResult(given, { paths }, () =>
         paths.length === 0 ? 'No path to a client port is broken.' : paths.map((path) => `Not monitored: ${path}.`),
       );
     },
   }),
-  command('cluster disarm <cluster>', {
+  defineCommand('cluster disarm <cluster>', {
     about:
       'clear the NOSPACE and CORRUPT alarms that a client raised through the etcd API; alarms that Synod raised clear automatically when their cause is resolved',
     async run(given, client) {
-      const { clusterId } = await observedCluster(client, given.cluster);
-      printOutcome(given, await runAction(client, { kind: 'alarmsDisarm', clusterId }, given));
+      const { clusterId } = await awaitObservedCluster(client, given.cluster);
+      printOperationOutcome(given, await runAction(client, { kind: 'alarmsDisarm', clusterId }, given));
     },
   }),
-  command('cluster stop-operation <cluster>', {
+  defineCommand('cluster stop-operation <cluster>', {
     about: 'stop the operation in progress, such as an upgrade, at a point from which you can resume it',
     async run(given, client) {
       const fleet = await client.fleet.get();
@@ -74,7 +80,7 @@ export const clusterCommands = [
       printResult(given, { operation }, () => `"${operation.title}" ${end}.`);
     },
   }),
-  command('cluster abandon <cluster>', {
+  defineCommand('cluster abandon <cluster>', {
     about:
       'cancel an unfinished change, such as adding a node; if the change is still running, stop it first with "cluster stop-operation"',
     options: consentOptions('cluster'),
@@ -90,29 +96,29 @@ stopped, run "cluster apply" afterwards to start them. You can abandon a restore
 recovery as long as the restored data has received no writes. When you abandon a restore or
 recovery, the nodes start immediately with their previous data.`,
     async run(given, client) {
-      const { clusterId, name, nodes, keys } = await observedCluster(client, given.cluster);
+      const { clusterId, name, nodes, keys } = await awaitObservedCluster(client, given.cluster);
       checkConfirmedName(given, name);
       const action = { kind: 'abandon', clusterId } as const;
       const { refusals, warnings, consent } = await client.actions.preview(action);
       const asks = refusals.length === 0 && (keys?.replacement || nodes.some(({ standing }) => standing !== 'voter'));
       if (asks) await requireConsent(given, { what: warnings.join(' '), names: [name] });
-      printOutcome(given, await runAction(client, action, { ...given, shown: asks ? consent : undefined }));
+      printOperationOutcome(given, await runAction(client, action, { ...given, shown: asks ? consent : undefined }));
     },
   }),
-  command('cluster destroy <cluster>', {
+  defineCommand('cluster destroy <cluster>', {
     about: 'delete all nodes of a cluster and their data',
     options: consentOptions('cluster'),
     async run({ cluster: name, ...given }, client) {
-      const { clusterId, backups } = await storedCluster(client, name);
+      const { clusterId, backups } = await fetchStoredCluster(client, name);
       const action = { kind: 'clusterDestroy', clusterId, confirmName: name } as const;
       const { consent, runs } = await client.actions.preview(action);
       const staying = backups === undefined ? '' : ` ${describeOffHostBackups(backups)}`;
       const what = `This deletes the nodes of ${name} with all their data, and the scheduled backups on their hosts.${staying}`;
       checkConfirmedName(given, name);
-      printSteps(given, stepLinesOf({ runs }));
+      printStepsBeforeConsent(given, actionStepLines({ runs }));
       await requireConsent(given, { what, names: [name] });
-      await observedCluster(client, clusterId);
-      printOutcome(
+      await awaitObservedCluster(client, clusterId);
+      printOperationOutcome(
         given,
         await runAction(client, action, { yes: true, shown: consent && { ...consent, outage: true } }),
       );

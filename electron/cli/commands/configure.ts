@@ -1,15 +1,15 @@
 /** A cluster's timeouts, settings and proxy. */
-import { timeoutBounds } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
+import { paxosTimingBounds } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
 import type { ProxySettings } from '../../../cluster-node/shared/contract/services/outbound.ts';
 import { PROXY_EXCEPTION_FORMS, parseProxyExceptions, type NewProxy, newProxySchema } from '../../contract/proxy.ts';
 import { describeSettings, pendingSettingsOf } from '../../contract/settings.ts';
-import { settingOptions, settingsChangeOf } from '../cluster-options.ts';
-import { command, type OptionValues } from '../command.ts';
+import { clusterSettingOptions, settingsChangeOf } from '../cluster-options.ts';
+import { defineCommand, type OptionValues } from '../command.ts';
 import { printPlannedSteps } from '../consent.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
-import { storedCluster } from '../find.ts';
-import { followAndPrint } from '../follow.ts';
-import { joinByComma, millisecondsParser } from '../options.ts';
+import { fetchStoredCluster } from '../find.ts';
+import { followAndPrintOperation } from '../follow.ts';
+import { appendCommaListOption, millisecondsParser } from '../options.ts';
 import { secretFromStdin } from '../text-input.ts';
 
 const proxyOptions = {
@@ -17,28 +17,28 @@ const proxyOptions = {
     'HTTP proxy through which nodes send alerts and S3 backups, or "off"; takes effect without "cluster apply"',
   '--proxy-except <hosts>': {
     about: `bypass the proxy for these ${PROXY_EXCEPTION_FORMS}; "off" clears the list`,
-    parse: joinByComma,
+    parse: appendCommaListOption,
   },
   '--proxy-user <name>': 'user name for proxy authentication, or "off" for no authentication',
   '--proxy-password-stdin': 'read the proxy password from stdin',
 };
 
-export const configureCommand = command('cluster configure <cluster>', {
+export const clusterConfigureCommand = defineCommand('cluster configure <cluster>', {
   about: 'change timeouts and settings; run "cluster apply" afterwards to update the nodes',
   options: {
     '--heartbeat <ms>': {
       about: 'interval at which the leader sends heartbeats to the other nodes',
-      parse: millisecondsParser(timeoutBounds.heartbeatMs),
+      parse: millisecondsParser(paxosTimingBounds.heartbeatMs),
     },
     '--election-timeout <ms>': {
       about: 'how long nodes wait without hearing from the leader before they start an election',
-      parse: millisecondsParser(timeoutBounds.electionTimeoutMs),
+      parse: millisecondsParser(paxosTimingBounds.electionTimeoutMs),
     },
-    ...settingOptions,
+    ...clusterSettingOptions,
     ...proxyOptions,
   },
   async run({ cluster: name, flags, ...given }, client) {
-    const found = await storedCluster(client, name);
+    const found = await fetchStoredCluster(client, name);
     const { clusterId, lastApplied } = found;
     if (flags.length === 0)
       throw new UsageError(
@@ -48,7 +48,11 @@ export const configureCommand = command('cluster configure <cluster>', {
     if (flags.every(isOfProxy)) {
       const proxy = await proxyIn(given, found.proxy);
       await printPlannedSteps(given, client, { kind: 'alertSettings', clusterId, changes: [{ kind: 'proxy', proxy }] });
-      return followAndPrint(given, client, client.alerts.change({ clusterId, changes: [{ kind: 'proxy', proxy }] }));
+      return followAndPrintOperation(
+        given,
+        client,
+        client.alerts.change({ clusterId, changes: [{ kind: 'proxy', proxy }] }),
+      );
     }
     if (flags.some(isOfProxy))
       throw new UsageError(

@@ -1,15 +1,15 @@
 /** What runs on this computer: the console, the demo and the lab. */
 import { dirname } from 'node:path';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { command, commandGroup } from '../command.ts';
+import { defineCommand, defineCommandGroup } from '../command.ts';
 import { requireConsent, checkConfirmedName } from '../consent.ts';
 import { type GlobalOptions, printResult, UsageError } from '../context.ts';
 import { followOperation } from '../follow.ts';
 import { integerParser, yesOption } from '../options.ts';
-import { table } from '../table.ts';
+import { formatTable } from '../table.ts';
 
 export const consoleCommands = [
-  command('demo', {
+  defineCommand('demo', {
     about: 'start a temporary cluster on this computer, and open the console',
     options: {
       '--nodes <n>': { about: 'number of hosts and nodes', parse: integerParser(1, 9), default: 3 },
@@ -24,7 +24,7 @@ export const consoleCommands = [
       await (await import('../demo/run.ts')).runDemoCommand(given);
     },
   }),
-  command('serve', {
+  defineCommand('serve', {
     about: 'run the console as a local web server, and print the URL to open in your browser',
     options: {
       '--port <port>': {
@@ -34,16 +34,16 @@ export const consoleCommands = [
       },
     },
     engine: 'none',
-    run: async (given) => (await import('../console.ts')).serveUntilInterrupted(given, given.port),
+    run: async (given) => (await import('../console.ts')).serveConsoleUntilInterrupted(given, given.port),
   }),
-  command('start', {
+  defineCommand('start', {
     about: 'open the console',
     options: { '--browser': 'open the console in a browser window instead of the desktop application' },
     engine: 'none',
     run: async (given) => (await import('../console.ts')).openConsole(given, { inBrowser: given.browser }),
   }),
-  commandGroup('lab', 'manage the lab, a set of SSH hosts that run on this computer for testing'),
-  command('lab up', {
+  defineCommandGroup('lab', 'manage the lab, a set of SSH hosts that run on this computer for testing'),
+  defineCommand('lab up', {
     about: 'start test hosts on this computer and add them to the hosts that Synod manages',
     options: { '--hosts <n>': { about: 'number of hosts', parse: integerParser(1, 9), default: 3 } },
     engine: 'anew',
@@ -55,13 +55,13 @@ export const consoleCommands = [
       await printLab(given, client);
     },
   }),
-  command('lab status', {
+  defineCommand('lab status', {
     about:
       'list the test hosts that "lab up" started; if they are gone, list any files and processes that they left behind',
     engine: 'anew',
     run: printLab,
   }),
-  command('lab down', {
+  defineCommand('lab down', {
     about: 'delete the test hosts on this computer, with all their nodes and data',
     options: { ...yesOption, '--confirm <word>': 'skip the confirmation prompt; the value must be "lab"' },
     engine: 'anew',
@@ -82,7 +82,7 @@ async function printLab(given: GlobalOptions, client: EngineClient): Promise<voi
   const status = await client.lab.status();
   const { hosts, residue } = status;
   printResult(given, status, () => [
-    table(hosts, {
+    formatTable(hosts, {
       host: (one) => one.name,
       address: (one) => `${one.address}:${one.port}`,
       state: (one) => (one.running ? 'running' : 'stopped'),

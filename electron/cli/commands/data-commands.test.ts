@@ -12,20 +12,20 @@ import { createWorld } from '../../../test/fixtures/fake-engine/world.ts';
 import type { AuditEntry } from '../../contract/audit.ts';
 import type { Failure } from '../../contract/model.ts';
 import { kvHandlers, leaseHandlers } from '../../engine/changes/kv/kv-calls.ts';
-import type { DataParts } from '../../engine/changes/kv/nodes-to-ask.ts';
+import type { KvDeps } from '../../engine/changes/kv/nodes-to-ask.ts';
 import { toCliFailure } from '../context.ts';
 import { print, printJson } from '../output.ts';
-import { createProgram } from '../program.ts';
+import { createCliProgram } from '../program.ts';
 
 const joined = vi.hoisted(() => ({ client: {}, isOver: false, pressCtrlC: () => {} }));
 vi.mock('../engine.ts', () => ({
   joinOrOpenEngine: () => ({ client: joined.client, close: () => {}, isOver: () => joined.isOver }),
 }));
-vi.mock('../observed.ts', () => ({ observedCluster: () => fleet.clusters[0] }));
+vi.mock('../observed.ts', () => ({ awaitObservedCluster: () => fleet.clusters[0] }));
 vi.mock('../output.ts');
 vi.mock('../terminal.ts', () => ({ isAtTerminal: () => false }));
 vi.mock('../signals.ts', () => ({
-  interrupt: () => {},
+  markCommandInterrupted: () => {},
   wasInterrupted: () => false,
   onFirstInterrupt: (handle: () => void) => {
     joined.pressCtrlC = handle;
@@ -37,7 +37,7 @@ const fleet = fleetOf(createWorld('healthy', Date.now()));
 const { argv } = process;
 let node: SingleMachinePort;
 let folder: string;
-let parts: DataParts;
+let deps: KvDeps;
 let close: () => Promise<void>;
 /** Runs after the engine has done a call, before its answer arrives. */
 let beforeAnswer: (call: string | undefined) => void;
@@ -45,11 +45,11 @@ let beforeAnswer: (call: string | undefined) => void;
 beforeEach(async () => {
   [node, folder, beforeAnswer] = [new SingleMachinePort(), mkdtempSync(join(tmpdir(), 'synod-kv-')), () => {}];
   const served = await partsFor(node);
-  ({ close, parts } = served);
-  const kv = createRouterClient(kvHandlers(served.parts), {
+  ({ close, deps: deps } = served);
+  const kv = createRouterClient(kvHandlers(served.deps), {
     interceptors: [(call) => call.next().finally(() => beforeAnswer(call.path[0]))],
   });
-  joined.client = { kv, leases: createRouterClient(leaseHandlers(served.parts)), fleet: { get: () => fleet } };
+  joined.client = { kv, leases: createRouterClient(leaseHandlers(served.deps)), fleet: { get: () => fleet } };
   joined.isOver = false;
   for (const value of ['good', 'bad']) await put(node, 'limits', value);
 });
@@ -62,7 +62,7 @@ afterEach(async () => {
 /** null: it succeeded. */
 function failureOf(command: string): Promise<Failure | null> {
   process.argv = ['node', 'synod', '--state', folder, ...command.split(' ')];
-  return createProgram('0', {})
+  return createCliProgram('0', {})
     .parseAsync()
     .then(() => null, toCliFailure);
 }
@@ -155,7 +155,7 @@ it('only shows an undo without --yes, and advises a command that keeps what is w
 it('takes no --yes for a relative time before an earlier undo', async () => {
   await recordMistake();
   expect([await failureOf('kv undo lim --to 2m --yes'), valueNow()]).toEqual([null, 'fine']);
-  vi.spyOn(parts.audit, 'during').mockReturnValue([{ kind: 'keysUndo', title: 'Undo' } as AuditEntry]);
+  vi.spyOn(deps.audit, 'during').mockReturnValue([{ kind: 'keysUndo', title: 'Undo' } as AuditEntry]);
   expect([await advisedBy('kv undo lim --to 30s --yes'), valueNow()]).toEqual([
     expect.stringMatching(/--to 20/),
     'fine',

@@ -1,54 +1,54 @@
 /** What the commands for keys, leases, users and roles have in common. */
 import type { RevisionStamp } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { upperFirst } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { stampAuthorText, NOT_RECORDED, stampReasonText } from '../../contract/change-list.ts';
+import { stampAuthorText, NOT_RECORDED_LABEL, stampReasonText } from '../../contract/change-list.ts';
 import { keyBytes } from '../../contract/key-text.ts';
 import type { ArchiveAccess, MissingHistory } from '../../contract/kv.ts';
-import type { Columns } from '../../contract/tables.ts';
+import type { TableColumns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { rerunCommand } from '../rerun-command.ts';
+import { formatRerunCommand } from '../rerun-command.ts';
 import { readAgeIdentity } from '../backup-source.ts';
 import type { OptionValues } from '../command.ts';
 import { CommandFailure, toCliFailure, printNote, UsageError } from '../context.ts';
-import { findNode, storedCluster } from '../find.ts';
+import { findNode, fetchStoredCluster } from '../find.ts';
 import { showProgress } from '../follow.ts';
-import { observedCluster } from '../observed.ts';
-import { clusterOption, parseTimeOption, whyOption, yesOption } from '../options.ts';
+import { awaitObservedCluster } from '../observed.ts';
+import { clusterOption, parseTimeOption, auditReasonOption, yesOption } from '../options.ts';
 import { recoveryHints } from '../stopped.ts';
 
-export const asKnownByOption = {
+export const singleNodeReadOption = {
   '--as-known-by <node>': 'read from this node only; works without a quorum, but the latest changes may be missing',
 };
-export const readNowOptions = { ...clusterOption, ...asKnownByOption };
-export const identityOption = {
+export const currentKvReadOptions = { ...clusterOption, ...singleNodeReadOption };
+export const ageIdentityOption = {
   '--identity <file>':
     'age secret key file that decrypts your backups; specify it to read compacted revisions from encrypted backups',
 };
-export const readOptions = {
-  ...readNowOptions,
+export const kvReadOptions = {
+  ...currentKvReadOptions,
   '--revision <number>': 'read at an earlier revision',
   '--at <time>': 'read at an earlier point in time: a relative time (15m), a time of day (14:02), or a date and time',
-  ...identityOption,
+  ...ageIdentityOption,
 };
 /** The options of a change that is previewed first. */
-export const previewedOptions = { ...clusterOption, ...yesOption, ...whyOption };
+export const previewedChangeOptions = { ...clusterOption, ...yesOption, ...auditReasonOption };
 
-export type ReadTarget = Awaited<ReturnType<typeof resolveReadTarget>>;
+export type KvReadTarget = Awaited<ReturnType<typeof resolveKvReadTarget>>;
 
 /** The cluster, node and revision that the options name. */
-export async function resolveReadTarget(client: EngineClient, given: OptionValues<typeof readOptions>) {
-  const cluster = await storedCluster(client, given.cluster);
+export async function resolveKvReadTarget(client: EngineClient, given: OptionValues<typeof kvReadOptions>) {
+  const cluster = await fetchStoredCluster(client, given.cluster);
   const asKnownBy = given.asKnownBy === undefined ? null : findNode(cluster, given.asKnownBy).nodeId;
-  const source = { clusterId: cluster.clusterId, asKnownBy, archive: await archiveAccess(given) };
+  const source = { clusterId: cluster.clusterId, asKnownBy, archive: await readArchiveAccess(given) };
   if (given.at === undefined) return { ...source, revision: parseRevision(given.revision) };
   if (given.revision !== undefined) throw new UsageError('specify either --at or --revision');
   const timeQuery = { ...source, atUnixMs: parseTimeOption('--at', given.at) };
-  const { revision } = await readWithAdvice(client, source.clusterId, () => client.kv.revisionAt(timeQuery));
+  const { revision } = await readClusterWithAdvice(client, source.clusterId, () => client.kv.revisionAt(timeQuery));
   return { ...source, revision };
 }
 
-export async function archiveAccess(given: OptionValues<typeof identityOption>): Promise<ArchiveAccess> {
+export async function readArchiveAccess(given: OptionValues<typeof ageIdentityOption>): Promise<ArchiveAccess> {
   return { identity: await readAgeIdentity(given) };
 }
 
@@ -57,8 +57,10 @@ export function missingHistoryLines(unread: MissingHistory | undefined): string[
   const { reasons = [], archivedUpTo, needsIdentity } = unread ?? {};
   return [
     ...reasons,
-    ...(archivedUpTo ? [`To search it: ${rerunCommand({ '--at': null, '--revision': String(archivedUpTo) })}`] : []),
-    ...(needsIdentity ? [`Run: ${rerunCommand({ '--identity': 'FILE' })}`] : []),
+    ...(archivedUpTo
+      ? [`To search it: ${formatRerunCommand({ '--at': null, '--revision': String(archivedUpTo) })}`]
+      : []),
+    ...(needsIdentity ? [`Run: ${formatRerunCommand({ '--identity': 'FILE' })}`] : []),
   ];
 }
 
@@ -83,15 +85,15 @@ async function withArchiveProgress<T>(client: EngineClient, clusterId: string, w
 }
 
 /** Time and author, and the reason if a row has one. */
-export function stampColumns<Row extends { stamp: RevisionStamp | null }>(rows: readonly Row[]): Columns<Row> {
+export function stampColumns<Row extends { stamp: RevisionStamp | null }>(rows: readonly Row[]): TableColumns<Row> {
   return {
-    time: ({ stamp }) => (stamp === null ? NOT_RECORDED : formatZonedTime(stamp.atUnixMs)),
+    time: ({ stamp }) => (stamp === null ? NOT_RECORDED_LABEL : formatZonedTime(stamp.atUnixMs)),
     by: ({ stamp }) => (stamp === null ? '' : stampAuthorText(stamp)),
     ...(rows.some(({ stamp }) => stampReasonText(stamp) !== '') && { why: ({ stamp }: Row) => stampReasonText(stamp) }),
   };
 }
 
-export function parseKey(text: string): string {
+export function parseKvKey(text: string): string {
   if (keyBytes(text) !== null) return text;
   throw new UsageError(
     String.raw`the key "${text}" is not valid: write a backslash as \\ and a byte as \x with two hex digits`,
@@ -104,37 +106,45 @@ export function parseRevision(text: string | undefined): number | null {
   throw new UsageError(`"${text}" is not a revision. "synod kv get" prints the revision of a key`);
 }
 
-/** `readWithAdvice` for a command that has --as-known-by, otherwise `callWithAdvice`. */
+/** `readClusterWithAdvice` for a command that has --as-known-by, otherwise `callClusterWithAdvice`. */
 export type ClusterCallWrapper = <T>(client: EngineClient, clusterId: string, ask: () => Promise<T>) => Promise<T>;
 
 /** If the cluster does not answer because of stopped nodes or faults, adds the commands that fix this to the failure. */
-export async function callWithAdvice<T>(client: EngineClient, clusterId: string, ask: () => Promise<T>): Promise<T> {
+export async function callClusterWithAdvice<T>(
+  client: EngineClient,
+  clusterId: string,
+  ask: () => Promise<T>,
+): Promise<T> {
   try {
     return await withArchiveProgress(client, clusterId, ask());
   } catch (error) {
     const failure = toCliFailure(error);
     if (failure.kind !== 'noAnswer' && failure.kind !== 'changeUnknown') throw error;
-    const hints = recoveryHints(await observedCluster(client, clusterId));
+    const hints = recoveryHints(await awaitObservedCluster(client, clusterId));
     const nextStep = [...hints.map(upperFirst), failure.nextStep].join('\n');
     throw new CommandFailure({ ...failure, nextStep });
   }
 }
 
 /** If the cluster does not answer, the failure includes the command that reads from a single node. */
-export async function readWithAdvice<T>(client: EngineClient, clusterId: string, ask: () => Promise<T>): Promise<T> {
+export async function readClusterWithAdvice<T>(
+  client: EngineClient,
+  clusterId: string,
+  ask: () => Promise<T>,
+): Promise<T> {
   try {
-    return await callWithAdvice(client, clusterId, ask);
+    return await callClusterWithAdvice(client, clusterId, ask);
   } catch (error) {
     const failure = toCliFailure(error);
     const nodes = (await client.fleet.get()).clusters.find((one) => one.clusterId === clusterId)?.nodes ?? [];
     const alone = (nodes.find(({ sample }) => sample !== null) ?? nodes[0])?.name;
     if (failure.kind !== 'noAnswer' || alone === undefined) throw error;
-    const nextStep = `${failure.nextStep}\nTo read from a single node, whose data may be stale: ${rerunCommand({ '--as-known-by': alone })}`;
+    const nextStep = `${failure.nextStep}\nTo read from a single node, whose data may be stale: ${formatRerunCommand({ '--as-known-by': alone })}`;
     throw new CommandFailure({ ...failure, nextStep });
   }
 }
 
-export function noSuchKey(key: string, source: string): CommandFailure {
+export function noSuchKeyFailure(key: string, source: string): CommandFailure {
   const nextStep = 'For a list of keys: synod kv list';
   return new CommandFailure({ kind: 'notFound', message: `There is no key ${key}, ${source}.`, nextStep });
 }

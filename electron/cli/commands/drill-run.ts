@@ -7,28 +7,34 @@ import {
   type DrillReport,
   type DrillInput,
   MAX_DRILL_CHARACTERS,
-  MAX_REPEATS,
-  MAX_SEED,
+  MAX_DRILL_REPETITIONS,
+  MAX_DRILL_SEED,
   seedOfRepetition,
 } from '../../contract/drills.ts';
 import { type Failure, operationIdSchema } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { rerunCommand } from '../rerun-command.ts';
+import { formatRerunCommand } from '../rerun-command.ts';
 import type { CommandArgs } from '../command.ts';
 import { requireConsent, hasConsent, checkConfirmedName } from '../consent.ts';
 import { CommandFailure, toCliFailure, printNote, printResult, UsageError } from '../context.ts';
 import { followOperation } from '../follow.ts';
-import { hintsFor } from '../hints.ts';
-import { paragraphs } from '../lines.ts';
-import { localPath } from '../local-path.ts';
-import { observedCluster } from '../observed.ts';
-import { clusterOption, consentOptions, integerParser, whyOption } from '../options.ts';
+import { remedyHintsFor } from '../hints.ts';
+import { joinParagraphs } from '../lines.ts';
+import { resolveLocalPath } from '../local-path.ts';
+import { awaitObservedCluster } from '../observed.ts';
+import { clusterOption, consentOptions, integerParser, auditReasonOption } from '../options.ts';
 import { print } from '../output.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
-import { interrupt, onFirstInterrupt, wasInterrupted } from '../signals.ts';
+import { markCommandInterrupted, onFirstInterrupt, wasInterrupted } from '../signals.ts';
 import { formatGrid } from '../table.ts';
 import { readTextInput } from '../text-input.ts';
-import { describeCommands, describeOutlook, describeReport, writeJunit, writeReportPage } from './drill-text.ts';
+import {
+  describeDrillShellCommands,
+  describeDrillExpectations,
+  describeDrillReport,
+  writeJunit,
+  writeDrillReportPage,
+} from './drill-text.ts';
 
 export const drillArgument = {
   drill: 'a drill file, "-" for stdin, a name from "drill list", or the ID of an earlier run',
@@ -37,34 +43,34 @@ export const drillOptions = {
   ...clusterOption,
   '--seed <number>': {
     about: 'seed for the random choices in the drill; the same seed selects the same nodes and durations',
-    parse: integerParser(0, MAX_SEED),
+    parse: integerParser(0, MAX_DRILL_SEED),
   },
 };
-export const repeatOption = {
+export const drillRepeatOption = {
   '--repeat <times>': {
     about:
       'run the drill this many times, adding 1 to the random seed each time; stop at the first run that does not pass',
-    parse: integerParser(1, MAX_REPEATS),
+    parse: integerParser(1, MAX_DRILL_REPETITIONS),
   },
 };
-export const runOptions = {
+export const drillRunOptions = {
   ...drillOptions,
-  ...repeatOption,
+  ...drillRepeatOption,
   '--report <file>': 'write an HTML report of the first run that does not pass, or of the last run if all pass',
   '--junit <file>': 'write the results of all runs to this file as JUnit XML',
   '--allow-commands': 'run the shell commands in the drill file without confirmation (not implied by --yes)',
   ...consentOptions('cluster'),
   '--yes': 'skip the confirmation prompt, even if the drill stops writes or deletes a node',
-  ...whyOption,
+  ...auditReasonOption,
 };
-type RunOptions = CommandArgs<typeof runOptions>;
+type RunOptions = CommandArgs<typeof drillRunOptions>;
 
 /** `seed` is the earlier run's seed, if `given` names a run. Throws UsageError. */
 export async function findDrill(
   client: ReadOnlyClient,
   given: string,
 ): Promise<{ text: string; source: string; seed?: number }> {
-  if (given === '-' || existsSync(localPath(given)))
+  if (given === '-' || existsSync(resolveLocalPath(given)))
     return readTextInput(given, { what: 'a drill file', maxCharacters: MAX_DRILL_CHARACTERS });
   const drills = await client.drills.list();
   const found = drills.find(({ name }) => name === given);
@@ -78,9 +84,9 @@ export async function findDrill(
   );
 }
 
-export async function seededDrill(client: ReadOnlyClient, given: string, options: { readonly seed?: number }) {
+export async function findDrillWithSeed(client: ReadOnlyClient, given: string, options: { readonly seed?: number }) {
   const found = await findDrill(client, given);
-  return { ...found, seed: options.seed ?? found.seed ?? randomInt(MAX_SEED) };
+  return { ...found, seed: options.seed ?? found.seed ?? randomInt(MAX_DRILL_SEED) };
 }
 
 /** One drill of the command line, and what has become of it. */
@@ -105,7 +111,7 @@ export async function runDrills(client: EngineClient, given: string[], options: 
     throw error;
   });
   // Handle signals between runs too, so that the reports are still written.
-  const stopListening = onFirstInterrupt(interrupt);
+  const stopListening = onFirstInterrupt(markCommandInterrupted);
   try {
     for (const [at, order] of orders.entries()) {
       const queued = queuedDrills[at] as QueuedDrill;
@@ -134,8 +140,8 @@ function save(queuedDrills: readonly QueuedDrill[], { junit }: RunOptions): void
 async function ordersFor(client: EngineClient, given: string[], options: RunOptions): Promise<DrillRequest[]> {
   if (given.filter((one) => one === '-').length > 1)
     throw new UsageError('only one drill can be read from standard input');
-  const files = await Promise.all(given.map((one) => seededDrill(client, one, options)));
-  const { clusterId, name } = await observedCluster(client, options.cluster);
+  const files = await Promise.all(given.map((one) => findDrillWithSeed(client, one, options)));
+  const { clusterId, name } = await awaitObservedCluster(client, options.cluster);
   checkConfirmedName(options, name);
   const checked = [];
   for (const file of files) {
@@ -143,7 +149,7 @@ async function ordersFor(client: EngineClient, given: string[], options: RunOpti
     const preview = await client.drills.check(drill);
     // Print every drill's commands before any refusal, because one option allows them all. Use `print`, because `printNote`
     // would rewrite calls of synod.
-    if (hasCommands(preview)) print(describeCommands(preview), 'stderr');
+    if (hasCommands(preview)) print(describeDrillShellCommands(preview), 'stderr');
     checked.push({ drill, preview });
   }
   const orders: DrillRequest[] = [];
@@ -164,7 +170,7 @@ async function agreedOrder(
   for (const warning of warnings) printNote(`warning: ${warning}`);
   // Do not print refusals here. The engine repeats them with hints at run time, unless an earlier drill has removed their
   // cause.
-  if (refusals.length === 0) printNote(...describeOutlook(preview), ...hintsFor(preview));
+  if (refusals.length === 0) printNote(...describeDrillExpectations(preview), ...remedyHintsFor(preview));
   const allowCommands = hasCommands(preview);
   const question = `Allow the commands of ${preview.name}?`;
   if (allowCommands)
@@ -177,7 +183,7 @@ async function agreedOrder(
     // The verdict must use the limits that were shown.
     latencies: preview.latencies,
     allowCommands,
-    folder: localPath('.'),
+    folder: resolveLocalPath('.'),
     mayStopWrites: hasConsent(options) || (asks && stopsWrites !== null),
     confirmName: hasConsent(options) || asks ? name : null,
     why: options.why ?? null,
@@ -215,7 +221,7 @@ async function runOnce(client: EngineClient, order: DrillRequest): Promise<{ rep
   const stop = async () => void (await client.operations.stop(started));
   try {
     if (wasInterrupted()) await stop();
-    await followOperation(client, started.operationId, rerunCommand({}), stop);
+    await followOperation(client, started.operationId, formatRerunCommand({}), stop);
   } catch (error) {
     const report = await client.drills.report(started).catch(() => null);
     if (report === null || !(error instanceof CommandFailure)) throw error;
@@ -249,13 +255,13 @@ async function printQueuedDrills(
   });
   const ok = drills.every(({ verdict }) => verdict === 'pass');
   const page = await client.drills.page({ operationId: report.operationId });
-  writeReportPage(options.report, { report, page });
+  writeDrillReportPage(options.report, { report, page });
   const remedies = error?.remedies?.filter(({ kind }) => kind !== 'showDrillReport');
-  const details = [describeReport(report, page), ...hintsFor({ remedies })];
+  const details = [describeDrillReport(report, page), ...remedyHintsFor({ remedies })];
   const rows = drills.map(({ source, operationId, summary }) => [source, operationId ?? '', summary ?? '']);
   printResult(options, { ok, error, report, drills }, () =>
     queuedDrills.length === 1
       ? details
-      : paragraphs([...(error ? [`${report.drill}:`, details] : []), formatGrid(['drill', 'run', 'result'], rows)]),
+      : joinParagraphs([...(error ? [`${report.drill}:`, details] : []), formatGrid(['drill', 'run', 'result'], rows)]),
   );
 }

@@ -2,23 +2,23 @@
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import {
-  type DrillPage,
+  type RenderedDrillReport,
   type DrillPreview,
   type DrillReport,
   type DrillRun,
   LATE_WRITES_EXPLANATION,
   type DrillPrediction,
 } from '../../contract/drills.ts';
-import { type Columns, expectationColumns, formatInSeconds, stepColumns } from '../../contract/tables.ts';
+import { type TableColumns, expectationColumns, formatInSeconds, drillStepColumns } from '../../contract/tables.ts';
 import { JUNIT_HEAD, toJunitXml, type SkippedDrill } from '../../engine/drills/report/junit.ts';
 import { withActualCommandName } from '../rerun-command.ts';
 import { CommandFailure, printNote } from '../context.ts';
-import { hintsFor } from '../hints.ts';
-import { indented, type OutputLines, labelledLines, paragraphs } from '../lines.ts';
-import { localPath } from '../local-path.ts';
-import { formatGrid, table } from '../table.ts';
+import { remedyHintsFor } from '../hints.ts';
+import { indented, type OutputLines, labelledLines, joinParagraphs } from '../lines.ts';
+import { resolveLocalPath } from '../local-path.ts';
+import { formatGrid, formatTable } from '../table.ts';
 
-export function describePreview(preview: DrillPreview): OutputLines {
+export function describeDrillPreview(preview: DrillPreview): OutputLines {
   const effectsOf = (name: string) => (preview.effects ?? []).flatMap(({ step, text }) => (step === name ? text : []));
   return [
     preview.about ? labelledLines(`${preview.name}: `, preview.about) : preview.name,
@@ -26,24 +26,24 @@ export function describePreview(preview: DrillPreview): OutputLines {
     preview.layers ?? [],
     preview.load ? `Load: ${preview.load}` : [],
     preview.probes?.length ? ['Probes:', ...indented(preview.probes)] : [],
-    describeOutlook(preview),
+    describeDrillExpectations(preview),
     'Aborted if:',
     ...indented(preview.aborts),
-    describeCommands(preview),
+    describeDrillShellCommands(preview),
     ...preview.warnings.map((one) => `Note: ${one}`),
     ...[preview.stopsWrites, preview.deletesData].flatMap((one) => (one ? `The drill needs confirmation. ${one}` : [])),
     ...preview.refusals.map((one) => `The drill cannot run now. ${one}`),
-    ...hintsFor(preview),
+    ...remedyHintsFor(preview),
   ];
 }
 
 /** What the faults will do, and the limits by which the run is judged. */
-export function describeOutlook({ effects = [], expects }: DrillPreview): string[] {
+export function describeDrillExpectations({ effects = [], expects }: DrillPreview): string[] {
   const consequences = effects.map(({ step, text }) => `  ${step}: ${text}`);
   return [...(effects.length > 0 ? ['Consequences:'] : []), ...consequences, 'Expected:', ...indented(expects)];
 }
 
-export function describeCommands({ name, commands = [], stepCommands = [] }: DrillPreview): string[] {
+export function describeDrillShellCommands({ name, commands = [], stepCommands = [] }: DrillPreview): string[] {
   return [
     ...(stepCommands.length > 0 ? [`The steps of ${name} run these commands. Synod cannot tell what they do:`] : []),
     ...stepCommands.flatMap(({ on, run, undo }) =>
@@ -54,26 +54,29 @@ export function describeCommands({ name, commands = [], stepCommands = [] }: Dri
   ];
 }
 
-export function describePrediction(prediction: DrillPrediction, seed: number): OutputLines {
+export function describeDrillPrediction(prediction: DrillPrediction, seed: number): OutputLines {
   const { lateWrites } = prediction.figures;
-  return paragraphs([
-    table(prediction.steps, stepColumns) ?? [],
-    table(prediction.expectations, expectationColumns) ?? [],
+  return joinParagraphs([
+    formatTable(prediction.steps, drillStepColumns) ?? [],
+    formatTable(prediction.expectations, expectationColumns) ?? [],
     ...(lateWrites ? [`Late writes: ${lateWrites}. ${LATE_WRITES_EXPLANATION}`] : []),
     prediction.limits,
     `Simulated with seed ${seed}. ${prediction.summary}`,
   ]);
 }
 
-export function describeReport(report: DrillReport, { comparison, outages, disks, again }: DrillPage): OutputLines {
-  const requests = table(report.figures.counterexample, {
+export function describeDrillReport(
+  report: DrillReport,
+  { comparison, outages, disks, again }: RenderedDrillReport,
+): OutputLines {
+  const requests = formatTable(report.figures.counterexample, {
     client: (one) => one.client,
     asked: (one) => formatInSeconds(one.calledAtMs),
     answered: (one) => formatInSeconds(one.returnedAtMs),
     request: (one) => one.text,
   });
-  return paragraphs([
-    table(report.expectations, expectationColumns) ?? [],
+  return joinParagraphs([
+    formatTable(report.expectations, expectationColumns) ?? [],
     ...(disks ? [[formatGrid(disks.head, disks.rows), ...disks.notes]] : []),
     ...(outages ? [formatGrid(outages.head, outages.rows)] : []),
     ...(requests ? [['Counterexample:', requests]] : []),
@@ -83,7 +86,7 @@ export function describeReport(report: DrillReport, { comparison, outages, disks
   ]);
 }
 
-export const runColumns: Columns<DrillRun> = {
+export const drillRunColumns: TableColumns<DrillRun> = {
   run: (one) => one.operationId,
   when: (one) => new Date(one.startedAtUnixMs).toISOString(),
   drill: (one) => one.drill,
@@ -92,12 +95,12 @@ export const runColumns: Columns<DrillRun> = {
   result: (one) => one.summary,
 };
 
-export function writeReportPage(
+export function writeDrillReportPage(
   given: string | undefined,
-  { report, page }: { report: DrillReport; page: DrillPage },
+  { report, page }: { report: DrillReport; page: RenderedDrillReport },
 ): void {
   if (!given) return;
-  const path = localPath(given);
+  const path = resolveLocalPath(given);
   try {
     // An earlier page is replaced; any other file is not.
     writeFileSync(path, page.html, { flag: /\.html?$/i.test(path) ? 'w' : 'wx' });
@@ -112,7 +115,7 @@ export function writeReportPage(
 
 export function writeJunit(given: string | undefined, runs: readonly (DrillReport | SkippedDrill)[]): void {
   if (given === undefined) return;
-  const path = localPath(given);
+  const path = resolveLocalPath(given);
   try {
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, toJunitXml(runs), { flag: mayReplace(path) ? 'w' : 'wx' });

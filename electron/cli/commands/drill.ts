@@ -1,36 +1,36 @@
 /** Keeps, checks, runs and simulates drills, and shows their reports. */
 import { MAX_SIMULATED_NODES, seedOfRepetition } from '../../contract/drills.ts';
-import { command, commandGroup } from '../command.ts';
+import { defineCommand, defineCommandGroup } from '../command.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
-import { storedCluster } from '../find.ts';
+import { fetchStoredCluster } from '../find.ts';
 import { withWaitIndicator } from '../follow.ts';
-import { observedCluster } from '../observed.ts';
+import { awaitObservedCluster } from '../observed.ts';
 import { integerParser } from '../options.ts';
-import { printData, printJson } from '../output.ts';
-import { formatGrid, table } from '../table.ts';
+import { printRawData, printJson } from '../output.ts';
+import { formatGrid, formatTable } from '../table.ts';
 import {
   drillArgument,
   drillOptions,
   findDrill,
-  repeatOption,
+  drillRepeatOption,
   runDrills,
-  runOptions,
-  seededDrill,
+  drillRunOptions,
+  findDrillWithSeed,
 } from './drill-run.ts';
 import {
-  describePrediction,
-  describePreview,
-  describeReport,
-  runColumns,
+  describeDrillPrediction,
+  describeDrillPreview,
+  describeDrillReport,
+  drillRunColumns,
   writeJunit,
-  writeReportPage,
+  writeDrillReportPage,
 } from './drill-text.ts';
 
 const SIMULATED_NODES = 5;
 
 export const drillCommands = [
-  commandGroup('drill', 'run chaos tests that inject faults under client load and check the results'),
-  command('drill list', {
+  defineCommandGroup('drill', 'run chaos tests that inject faults under client load and check the results'),
+  defineCommand('drill list', {
     about: 'list saved and built-in drills',
     engine: 'reading',
     async run(given, client) {
@@ -39,17 +39,17 @@ export const drillCommands = [
       printResult(given, { drills }, () => formatGrid(['drill', 'what happens'], rows));
     },
   }),
-  command('drill show <drill>', {
+  defineCommand('drill show <drill>', {
     about: "print a drill's YAML file, which you can use as a template",
     args: drillArgument,
     engine: 'reading',
     async run({ drill: name, json }, client) {
       const { text } = await findDrill(client, name);
       if (json) printJson({ ok: true, name, text });
-      else await printData(`${text.trimEnd()}\n`);
+      else await printRawData(`${text.trimEnd()}\n`);
     },
   }),
-  command('drill save <drill>', {
+  defineCommand('drill save <drill>', {
     about: 'save a drill so that you can run it by name; the name comes from the drill file',
     args: drillArgument,
     options: { '--replace': 'overwrite a saved drill' },
@@ -60,7 +60,7 @@ export const drillCommands = [
       printResult(given, { drill }, () => `Saved as ${drill.name}.`);
     },
   }),
-  command('drill delete <name>', {
+  defineCommand('drill delete <name>', {
     about: 'delete a saved drill but keep its reports',
     async run(given, client) {
       const drill = await client.drills.delete({ name: given.name });
@@ -68,31 +68,31 @@ export const drillCommands = [
       printResult(given, { drill }, () => [`# Deleted the saved drill ${drill.name}. This was its file:`, file]);
     },
   }),
-  command('drill check <drill>', {
+  defineCommand('drill check <drill>', {
     about: 'show what a drill would do',
     args: drillArgument,
     options: drillOptions,
     async run(given, client) {
-      const file = await seededDrill(client, given.drill, given);
-      const { clusterId } = await observedCluster(client, given.cluster);
+      const file = await findDrillWithSeed(client, given.drill, given);
+      const { clusterId } = await awaitObservedCluster(client, given.cluster);
       const preview = await client.drills.check({ ...file, clusterId });
-      printResult(given, { ok: preview.refusals.length === 0, ...preview }, () => describePreview(preview));
+      printResult(given, { ok: preview.refusals.length === 0, ...preview }, () => describeDrillPreview(preview));
     },
   }),
-  command('drill run <drill> [more...]', {
+  defineCommand('drill run <drill> [more...]', {
     about: 'run one or more drills in sequence; exit with code 0 only if all pass',
     args: drillArgument,
-    options: runOptions,
+    options: drillRunOptions,
     // A step may run a command on any host, and its safety check needs the state of all clusters on that host.
     isOnDemand: false,
     run: (given, client) => runDrills(client, [given.drill, ...given.more], given),
   }),
-  command('drill simulate <drill>', {
+  defineCommand('drill simulate <drill>', {
     about: 'predict the result of a drill by simulating it; the real cluster is not affected',
     args: drillArgument,
     options: {
       ...drillOptions,
-      ...repeatOption,
+      ...drillRepeatOption,
       '--nodes <count>': {
         about: `number of nodes to simulate (default: taken from your cluster, or ${SIMULATED_NODES} if you have no cluster)`,
         parse: integerParser(1, MAX_SIMULATED_NODES),
@@ -101,11 +101,11 @@ export const drillCommands = [
     },
     engine: 'reading',
     async run({ cluster, nodes, repeat = 1, ...given }, client) {
-      const file = await seededDrill(client, given.drill, given);
+      const file = await findDrillWithSeed(client, given.drill, given);
       const hasCluster = cluster !== undefined || (await client.fleet.get()).clusters.length > 0;
       const on =
         nodes === undefined && hasCluster
-          ? { clusterId: (await observedCluster(client, cluster)).clusterId }
+          ? { clusterId: (await awaitObservedCluster(client, cluster)).clusterId }
           : { nodes: nodes ?? SIMULATED_NODES };
       for (let done = 0; ; done++) {
         const seed = seedOfRepetition(file.seed, done);
@@ -116,11 +116,11 @@ export const drillCommands = [
         );
         const ok = prediction.verdict === 'pass';
         if (!ok || done + 1 === repeat)
-          return printResult(given, { ok, seed, prediction }, () => describePrediction(prediction, seed));
+          return printResult(given, { ok, seed, prediction }, () => describeDrillPrediction(prediction, seed));
       }
     },
   }),
-  command('drill report [operation]', {
+  defineCommand('drill report [operation]', {
     about: 'show the report of a drill run, or list all runs if no ID is specified',
     options: {
       '--cluster <cluster>': 'show only runs on this cluster',
@@ -132,10 +132,10 @@ export const drillCommands = [
     async run({ operation: operationId, cluster, drill, html, junit, ...given }, client) {
       if (operationId === undefined) {
         if (html || junit) throw new UsageError(`${html ? '--html' : '--junit'} needs the id of a run`);
-        const clusterId = cluster === undefined ? null : (await storedCluster(client, cluster)).clusterId;
+        const clusterId = cluster === undefined ? null : (await fetchStoredCluster(client, cluster)).clusterId;
         const reports = (await client.drills.reports({ clusterId })).filter((one) => !drill || one.drill === drill);
         const none = drill === undefined ? 'No drill has run.' : `There is no report of ${drill}.`;
-        return printResult(given, { reports }, () => table(reports, runColumns) ?? none);
+        return printResult(given, { reports }, () => formatTable(reports, drillRunColumns) ?? none);
       }
       const report = await client.drills.report({ operationId });
       if (![undefined, report.cluster, report.clusterId].includes(cluster))
@@ -143,9 +143,9 @@ export const drillCommands = [
       if (drill && drill !== report.drill)
         throw new UsageError(`${operationId} is a run of ${report.drill}, not of ${drill}`);
       const page = await client.drills.page({ operationId });
-      writeReportPage(html, { report, page });
+      writeDrillReportPage(html, { report, page });
       writeJunit(junit, [report]);
-      printResult(given, { report }, () => describeReport(report, page));
+      printResult(given, { report }, () => describeDrillReport(report, page));
     },
   }),
 ];

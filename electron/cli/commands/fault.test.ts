@@ -1,5 +1,9 @@
 import { expect, it } from 'vitest';
-import { describeFault, faultKinds, faultSettings } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import {
+  faultDescriptionOf,
+  faultKinds,
+  faultSettings,
+} from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { FaultView } from '../../contract/model.ts';
 import { formatZonedTime } from '../../shared/times.ts';
 import { renderLines } from '../lines.ts';
@@ -9,7 +13,7 @@ const linkOptions = { partition: 'mute', isolate: 'node-1', cut: 'node-1|node-2'
 const options = { ...linkOptions, ...Object.fromEntries(Object.keys(faultSettings).map((name) => [name, 0])) };
 
 it.each(faultKinds)('refuses each option that %s would not use', (kind) => {
-  const { on, settings } = describeFault(kind);
+  const { on, settings } = faultDescriptionOf(kind);
   const used = new Set([...settings, ...(on === 'links' ? Object.keys(linkOptions) : [])]);
   const order = { kind, ttl: 1000, targets: on === 'cluster' ? undefined : 'any' };
   const given = Object.entries(options);

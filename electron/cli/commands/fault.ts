@@ -4,51 +4,51 @@ import { formatDuration, formatList } from '../../../cluster-node/shared/contrac
 import {
   faultName,
   type Link,
-  MAX_PAUSE_MS,
-  DEFAULT_PAUSE_MS,
+  MAX_NODE_PAUSE_MS,
+  DEFAULT_NODE_PAUSE_MS,
 } from '../../../cluster-node/shared/contract/faults/fault.ts';
 import { faultLayers } from '../../../cluster-node/shared/contract/faults/fault-description.ts';
 import {
   faultHelpText,
-  describeFault,
+  faultDescriptionOf,
   type FaultKindName,
   faultKinds,
   faultSettings,
-  faultTtl,
+  faultTtlSetting,
   type FaultSettingName,
 } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { type Action, actionSchema } from '../../contract/actions.ts';
 import type { ClusterView, FaultView, NodeView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import {
-  CLIENTS_HELP,
-  LAYER_HELP,
+  FAULT_CLIENTS_HELP,
+  FAULT_LAYER_HELP,
   inDefaultUnit,
   formatSettingRange,
   defaultUnitOf,
   faultFields,
-  settingValueName,
+  faultSettingPlaceholder,
   parseClientAddresses,
   parseFaultSetting,
 } from '../../shared/fault-forms.ts';
-import { linksBetween, namedPartition, type PartitionName, partitionNames } from '../../shared/partitions.ts';
-import { findTargetsIn, targetRoles } from '../../shared/targets.ts';
+import { linksBetweenGroups, namedPartition, type PartitionName, partitionNames } from '../../shared/partitions.ts';
+import { findTargetNodesIn, nodeTargetRoles } from '../../shared/targets.ts';
 import { formatZonedTime } from '../../shared/times.ts';
 import { runAction, runActions } from '../act.ts';
-import { command, commandGroup, type OptionValues } from '../command.ts';
+import { defineCommand, defineCommandGroup, type OptionValues } from '../command.ts';
 import { type GlobalOptions, printResult, UsageError } from '../context.ts';
-import { printOutcome } from '../follow.ts';
+import { printOperationOutcome } from '../follow.ts';
 import type { OutputLines } from '../lines.ts';
-import { observedCluster, observedClusters } from '../observed.ts';
-import { valueOrThrow, clusterOption, repeatedOption, yesOption } from '../options.ts';
+import { awaitObservedCluster, awaitObservedClusters } from '../observed.ts';
+import { parsedNumberOrThrow, clusterOption, repeatedOption, yesOption } from '../options.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
-import { table } from '../table.ts';
+import { formatTable } from '../table.ts';
 
-const TARGETS = `target nodes, by name, ID, label (rack=r1) or role (${targetRoles.join(', ')}); comma-separated`;
+const TARGETS = `target nodes, by name, ID, label (rack=r1) or role (${nodeTargetRoles.join(', ')}); comma-separated`;
 
 const ttlOption = (usualMs: number, limit: string) => ({
   about: `duration of the fault, in seconds or with a unit; at most ${limit}`,
-  parse: (text: string) => valueOrThrow(parseFaultSetting(faultTtl, text, 's')),
+  parse: (text: string) => parsedNumberOrThrow(parseFaultSetting(faultTtlSetting, text, 's')),
   default: usualMs,
   defaultText: formatDuration(usualMs),
 });
@@ -65,12 +65,12 @@ const settingMeanings: Record<FaultSettingName, string> = {
 
 const settingOptions = Object.fromEntries(
   Object.entries(faultSettings).map(([name, setting]) => {
-    const kinds = faultKinds.filter((kind) => describeFault(kind).settings.some((one) => one === name));
+    const kinds = faultKinds.filter((kind) => faultDescriptionOf(kind).settings.some((one) => one === name));
     const what = settingMeanings[name as FaultSettingName];
     const values = `${formatSettingRange(setting)} ${defaultUnitOf(setting)} (default: ${inDefaultUnit(setting, setting.usual)})`;
-    const parse = (text: string) => valueOrThrow(parseFaultSetting(setting, text));
+    const parse = (text: string) => parsedNumberOrThrow(parseFaultSetting(setting, text));
     return [
-      `--${name} <${settingValueName(setting)}>`,
+      `--${name} <${faultSettingPlaceholder(setting)}>`,
       { about: `${what}, for ${formatList(kinds.map(faultCommandName))}: ${values}`, parse },
     ];
   }),
@@ -85,9 +85,9 @@ const injectOptions = {
   '--isolate <node>': 'apply the fault to all links to and from this node',
   '--cut <groups>': 'apply the fault to all links between two groups of nodes, such as "node-1,node-2|node-3"',
   '--link <pair>': repeatedOption('apply the fault to a link in one direction, such as "node-1->node-2"'),
-  '--from <clients>': { about: CLIENTS_HELP, parse: addClients },
-  '--in <layer>': { about: LAYER_HELP, choices: faultLayers },
-  '--ttl <duration>': ttlOption(faultTtl.usual, formatDuration(faultTtl.max)),
+  '--from <clients>': { about: FAULT_CLIENTS_HELP, parse: addClients },
+  '--in <layer>': { about: FAULT_LAYER_HELP, choices: faultLayers },
+  '--ttl <duration>': ttlOption(faultTtlSetting.usual, formatDuration(faultTtlSetting.max)),
   ...settingOptions,
   ...clusterOption,
   ...yesOption,
@@ -98,8 +98,8 @@ type FaultOrder = OptionValues<typeof injectOptions> & {
 };
 
 export const faultCommands = [
-  commandGroup('fault', 'inject test faults that expire automatically'),
-  command('fault inject [kind] [nodes]', {
+  defineCommandGroup('fault', 'inject test faults that expire automatically'),
+  defineCommand('fault inject [kind] [nodes]', {
     about: 'inject a network partition, or a link, client, disk or process fault',
     args: {
       kind: {
@@ -121,45 +121,49 @@ export const faultCommands = [
     },
     run: (_given, client, order) => inject(order, client),
   }),
-  command('fault pause <node>', {
+  defineCommand('fault pause <node>', {
     about: "pause a node's process (SIGSTOP); its connections stay open",
     args: { node: TARGETS },
     options: {
       '--ttl <duration>': ttlOption(
-        DEFAULT_PAUSE_MS,
-        `${formatDuration(MAX_PAUSE_MS.system)} if the node runs as a system service, otherwise ${formatDuration(MAX_PAUSE_MS.home)}`,
+        DEFAULT_NODE_PAUSE_MS,
+        `${formatDuration(MAX_NODE_PAUSE_MS.system)} if the node runs as a system service, otherwise ${formatDuration(MAX_NODE_PAUSE_MS.home)}`,
       ),
       ...clusterOption,
       ...yesOption,
     },
     run: (given, client) => inject({ ...given, targets: given.node, kind: 'pause' }, client),
   }),
-  command('fault heal [fault]', {
+  defineCommand('fault heal [fault]', {
     about: 'remove an injected fault, or all faults if no ID is specified',
     options: clusterOption,
     async run({ fault: faultId, ...given }, client) {
       if (faultId !== undefined) await findCommands(client, faultId);
-      const { clusterId, faults } = await observedCluster(client, given.cluster);
+      const { clusterId, faults } = await awaitObservedCluster(client, given.cluster);
       if (faultId !== undefined && !faults.some((fault) => fault.faultId === faultId))
         throw new UsageError(`no fault "${faultId}". For a list: synod fault list`);
       const action: Action = faultId ? { kind: 'heal', clusterId, faultId } : { kind: 'healAll', clusterId };
-      printOutcome(given, await runAction(client, action, given));
+      printOperationOutcome(given, await runAction(client, action, given));
     },
   }),
-  command('fault list', {
+  defineCommand('fault list', {
     about: 'list injected faults and when they expire',
     options: { '--cluster <cluster>': 'list only the faults in this cluster' },
     engine: 'reading',
     async run(given, client) {
       await findCommands(client);
-      const faults = (await observedClusters(client, given.cluster)).flatMap((cluster) => cluster.faults);
+      const faults = (await awaitObservedClusters(client, given.cluster)).flatMap((cluster) => cluster.faults);
       printResult(given, { faults }, () => faultTable(faults));
     },
   }),
 ];
 
 async function inject(order: FaultOrder & GlobalOptions, client: EngineClient): Promise<void> {
-  const operations = await runActions(client, actionsOf(await observedCluster(client, order.cluster), order), order);
+  const operations = await runActions(
+    client,
+    actionsOf(await awaitObservedCluster(client, order.cluster), order),
+    order,
+  );
   const result = { operation: operations.at(-1), ...(operations.length > 1 && { operations }) };
   printResult(order, result, () => operations.map(({ outcome, title }) => outcome ?? title));
 }
@@ -188,7 +192,7 @@ export function faultCommandName(kind: FaultKindName): string {
 
 /** Throws UsageError for targets and options that do not fit the kind. */
 export function checkFaultRequest(order: FaultOrder): void {
-  const { on, settings } = describeFault(order.kind);
+  const { on, settings } = faultDescriptionOf(order.kind);
   const word = faultCommandName(order.kind);
   const foreign = [
     ...(Object.keys(faultSettings) as FaultSettingName[]).filter((name) => !settings.includes(name)),
@@ -215,13 +219,13 @@ function actionsOf(cluster: ClusterView, order: FaultOrder): Action[] {
     nodes: () => [{ nodeIds: nodeIds() }],
     clients: () => [{ nodeIds: nodeIds(), clients: order.from, actsIn: order.in }],
     cluster: () => [{}],
-  }[describeFault(order.kind).on]();
+  }[faultDescriptionOf(order.kind).on]();
   const fields = { ...faultFields(order.kind, order), clusterId: cluster.clusterId, ttlMs: order.ttl };
   return aims.map((aim) => actionSchema.parse({ ...fields, ...aim }));
 }
 
 function nodesOf(cluster: ClusterView, text: string): NodeView[] {
-  const found = findTargetsIn(cluster, text);
+  const found = findTargetNodesIn(cluster, text);
   if (typeof found === 'string') throw new UsageError(`in ${cluster.name}, ${found}`);
   return found;
 }
@@ -248,7 +252,7 @@ function linksOf(cluster: ClusterView, order: FaultOrder): Link[] {
     if (left === undefined || right === undefined || more.length > 0)
       throw new UsageError('--cut needs two groups: "node-1,node-2|node-3"');
     if (left.some((member) => right.includes(member))) throw new UsageError('a node cannot be in both groups of --cut');
-    links.push(...linksBetween([left, right]));
+    links.push(...linksBetweenGroups([left, right]));
   }
   for (const text of order.link ?? []) {
     const [senders, receivers, ...more] = text.split('->');
@@ -264,7 +268,7 @@ function linksOf(cluster: ClusterView, order: FaultOrder): Link[] {
 /** `until` is the deadline of an active fault, or when any other fault ended. Times are local, as `--from` expects. */
 export function faultTable(faults: readonly FaultView[]): OutputLines {
   return [
-    table(faults, {
+    formatTable(faults, {
       fault: (one) => one.faultId,
       state: (one) => one.state,
       what: (one) => one.title,

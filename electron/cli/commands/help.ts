@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
-import { command, subcommand } from '../command.ts';
+import { defineCommand, findSubcommand } from '../command.ts';
 import { bashCompletion } from '../completion/bash.ts';
 import { fishCompletion } from '../completion/fish.ts';
 import { commandCompletionsOf } from '../completion/words.ts';
@@ -15,7 +15,7 @@ const scripts = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion
 const TOPICS = Object.keys(helpTopics).join(', ');
 
 export const helpCommands = (program: Command) => [
-  command('runbook [name]', {
+  defineCommand('runbook [name]', {
     about: 'show step-by-step instructions for an emergency',
     args: { name: { about: 'runbook to show; omit it to list all runbooks', choices: runbookSchema.options } },
     engine: 'none',
@@ -30,7 +30,7 @@ export const helpCommands = (program: Command) => [
       printResult(given, { name, text }, () => splitLines(forTerminal(text)));
     },
   }),
-  command('completion <shell>', {
+  defineCommand('completion <shell>', {
     about: 'print a shell completion script, with installation instructions at the top',
     args: {
       shell: { about: 'shell to print the script for', choices: Object.keys(scripts) as (keyof typeof scripts)[] },
@@ -41,14 +41,14 @@ export const helpCommands = (program: Command) => [
       printResult(given, { script }, () => splitLines(script));
     },
   }),
-  command('help [words...]', {
+  defineCommand('help [words...]', {
     about: `show help for a command or a topic (${TOPICS})`,
     engine: 'none',
     run({ words, ...given }) {
       const topic = words.join('-');
       const text = Object.hasOwn(helpTopics, topic) ? helpTopics[topic] : undefined;
       if (text !== undefined) return printResult(given, { text }, () => splitLines(text));
-      const found = words.reduce<Command | undefined>((above, word) => above && subcommand(above, word), program);
+      const found = words.reduce<Command | undefined>((above, word) => above && findSubcommand(above, word), program);
       if (!found) throw new UsageError(`no help for "${words.join(' ')}". Use a command, or one of ${TOPICS}.`);
       found.outputHelp();
     },

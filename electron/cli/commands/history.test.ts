@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { catalogueInPeriod, gapNotices, seriesKeysOf } from './history.ts';
+import { catalogueInPeriod, historyGapNotices, seriesKeysOf } from './history.ts';
 
 const catalogue = {
   subjects: [
@@ -37,7 +37,7 @@ it('says that it leaves out a metric of another kind of subject', () => {
 });
 
 it('warns about each cluster whose records an export cannot read', async () => {
-  const notices = await gapNotices(
+  const notices = await historyGapNotices(
     {
       catalogue: async () => ({
         subjects: ['orders', 'users'].map((name, at) => ({ subject: `c-${at}`, name, kind: 'cluster' })),

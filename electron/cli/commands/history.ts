@@ -6,24 +6,24 @@ import {
   type HistoryCatalogue,
   type HistoryQuery,
   type HistoryStatus,
-  isPresentIn,
+  wasMemberDuring,
 } from '../../contract/history.ts';
 import type { Period } from '../../contract/period.ts';
 import { auditColumns } from '../../contract/tables.ts';
-import { command, commandGroup } from '../command.ts';
+import { defineCommand, defineCommandGroup } from '../command.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
 import { clusterIdsContaining } from '../find.ts';
-import { type OutputLines, paragraphs } from '../lines.ts';
-import { localPath } from '../local-path.ts';
+import { type OutputLines, joinParagraphs } from '../lines.ts';
+import { resolveLocalPath } from '../local-path.ts';
 import { historyPeriodFromOptions, periodFromOptions, periodOptions, integerParser } from '../options.ts';
-import { printData } from '../output.ts';
+import { printRawData } from '../output.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
-import { formatGrid, table } from '../table.ts';
+import { formatGrid, formatTable } from '../table.ts';
 
 const QUIET_MS = 3000;
 
 export const historyCommands = [
-  command('audit', {
+  defineCommand('audit', {
     about:
       'show the audit log of who changed what, when and why; with --json, each entry also lists the steps and commands that were run',
     options: {
@@ -34,11 +34,11 @@ export const historyCommands = [
     engine: 'reading',
     async run({ limit, search, ...given }, client) {
       const entries = await client.audit.list({ limit, search });
-      printResult(given, { entries }, () => table(entries, auditColumns) ?? 'No entries found.');
+      printResult(given, { entries }, () => formatTable(entries, auditColumns) ?? 'No entries found.');
     },
   }),
-  commandGroup('history', 'show recorded metrics for hosts, disks, nodes and clusters'),
-  command('history list', {
+  defineCommandGroup('history', 'show recorded metrics for hosts, disks, nodes and clusters'),
+  defineCommand('history list', {
     about: 'list the metrics that are recorded for each host, disk, node and cluster',
     engine: 'reading',
     async run(given, client) {
@@ -46,7 +46,7 @@ export const historyCommands = [
       printResult(given, catalogue, () => describeCatalogue(catalogue));
     },
   }),
-  command('history query <of...>', {
+  defineCommand('history query <of...>', {
     about: 'print recorded metrics as CSV',
     args: { of: 'hosts, nodes, clusters or disks to query; specify a disk as "db1:/srv/data"' },
     options: {
@@ -77,24 +77,24 @@ export const historyCommands = [
       printResult(given, batch, () => csv(batch));
     },
   }),
-  command('history export', {
+  defineCommand('history export', {
     about: 'export all metric samples of a period, as input for "promtool tsdb create-blocks-from openmetrics"',
     options: { ...periodOptions('1d'), '--out <file>': 'output file (default: stdout, even with --json)' },
     engine: 'reading',
     async run({ out: file, ...given }, client) {
       const period = historyPeriodFromOptions(given);
-      for (const notice of await gapNotices(client.history, period)) printNote(notice);
+      for (const notice of await historyGapNotices(client.history, period)) printNote(notice);
       const chunks = await client.history.export(period);
       if (file !== undefined) {
-        await writeFile(localPath(file), chunks, { mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
+        await writeFile(resolveLocalPath(file), chunks, { mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
           throw error.path === undefined ? error : new UsageError(`cannot write ${file}: ${error.message}`);
         });
         return printResult(given, { file }, () => `Saved to ${file}.`);
       }
-      for await (const chunk of chunks) await printData(chunk);
+      for await (const chunk of chunks) await printRawData(chunk);
     },
   }),
-  command('history prometheus [url]', {
+  defineCommand('history prometheus [url]', {
     about: 'set the Prometheus server for "history query --source prometheus"; omit the URL to unset it',
     engine: 'anew',
     async run(given, client) {
@@ -106,7 +106,7 @@ export const historyCommands = [
       );
     },
   }),
-  command('history status', {
+  defineCommand('history status', {
     about: 'show how much space the recorded metrics use, and any problems with storing them',
     engine: 'reading',
     async run(given, client) {
@@ -130,7 +130,7 @@ interface HistorySource {
 }
 
 /** Warnings about gaps in an export. OpenMetrics text cannot carry them, so a small query of each cluster finds them. */
-export async function gapNotices(history: HistorySource, period: Period): Promise<string[]> {
+export async function historyGapNotices(history: HistorySource, period: Period): Promise<string[]> {
   const catalogue = await history.catalogue();
   const notices: string[] = [];
   for (const { subject, name } of catalogue.subjects.filter(({ kind }) => kind === 'cluster')) {
@@ -143,11 +143,11 @@ export async function gapNotices(history: HistorySource, period: Period): Promis
 
 /** Resolves reused names in favour of the node or host that existed in `period`. The others can still be found by id. */
 export function catalogueInPeriod({ subjects, metrics }: HistoryCatalogue, period: Period): HistoryCatalogue {
-  const taken = new Set(subjects.filter((one) => isPresentIn(one, period)).map(({ name }) => name));
+  const taken = new Set(subjects.filter((one) => wasMemberDuring(one, period)).map(({ name }) => name));
   return {
     metrics,
     subjects: subjects.map((one) =>
-      isPresentIn(one, period) || !taken.has(one.name) ? one : { ...one, name: one.subject },
+      wasMemberDuring(one, period) || !taken.has(one.name) ? one : { ...one, name: one.subject },
     ),
   };
 }
@@ -201,7 +201,7 @@ function quoted(text: string): string {
 }
 
 function describeCatalogue({ metrics, subjects }: HistoryCatalogue): OutputLines {
-  return paragraphs([
+  return joinParagraphs([
     formatGrid(
       ['name', 'id', 'kind'],
       subjects.map(({ name, subject, kind }) => [name, subject, kind]),

@@ -1,16 +1,16 @@
 /** Checks whether hosts are suitable for nodes, tests the connections between them, and fixes problems. */
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { type CheckItem, checkTitle, type LinkCheckResult } from '../../contract/checks.ts';
+import { type HostCheckResult, hostCheckTitle, type LinkCheckResult } from '../../contract/checks.ts';
 import type { HostView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { commandLine } from '../rerun-command.ts';
-import { command, type OptionValues } from '../command.ts';
+import { formatSynodCommand } from '../rerun-command.ts';
+import { defineCommand, type OptionValues } from '../command.ts';
 import { requireConsent } from '../consent.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
 import { findHost } from '../find.ts';
 import { followOperation, withWaitIndicator } from '../follow.ts';
-import { hintsFor } from '../hints.ts';
-import { type OutputLines, labelledLines, paragraphs } from '../lines.ts';
+import { remedyHintsFor } from '../hints.ts';
+import { type OutputLines, labelledLines, joinParagraphs } from '../lines.ts';
 import { millisecondsParser, portOption, yesOption } from '../options.ts';
 import { formatGrid } from '../table.ts';
 
@@ -34,10 +34,10 @@ type CheckOptions = OptionValues<typeof options>;
 
 interface CheckedHost {
   readonly host: HostView;
-  readonly items: readonly CheckItem[];
+  readonly items: readonly HostCheckResult[];
 }
 
-export const checkCommand = command('host check <hosts...>', {
+export const hostCheckCommand = defineCommand('host check <hosts...>', {
   about: 'check whether hosts and their network are suitable for running nodes; exit with code 1 if not',
   options,
   prepare({ dataDir = '/' }) {
@@ -103,20 +103,20 @@ function describe(
   ];
   const parts = report.hosts.map((checked) => describeHost(checked, report.hosts.length > 1, ports));
   if (report.links.length > 0) parts.push(describeLinks(report));
-  return paragraphs(parts);
+  return joinParagraphs(parts);
 }
 
 /** `isBrief`: only counts the checks that passed. */
 function describeHost({ host, items }: CheckedHost, isBrief: boolean, ports: readonly string[]): OutputLines {
   const shown = isBrief ? items.filter((item) => item.verdict !== 'pass') : items;
-  const rows = shown.map((item) => [checkTitle(item.check), item.verdict, item.found, item.nextStep ?? '']);
+  const rows = shown.map((item) => [hostCheckTitle(item.check), item.verdict, item.found, item.nextStep ?? '']);
   const fixes = shown
     .filter(({ fix }) => fix !== null)
-    .map(({ check }) => `To fix it: ${commandLine(['host', 'check', host.name, ...ports, '--fix', check])}`);
+    .map(({ check }) => `To fix it: ${formatSynodCommand(['host', 'check', host.name, ...ports, '--fix', check])}`);
   const passed = items.filter((item) => item.verdict === 'pass').length;
   const head = isBrief ? `${host.name}: ${passed} of ${items.length} checks passed` : [];
   const found = rows.length === 0 ? [] : [formatGrid(['check', 'verdict', 'found', 'next step'], rows)];
-  return [head, ...found, ...shown.flatMap((item) => hintsFor(item)), ...fixes];
+  return [head, ...found, ...shown.flatMap((item) => remedyHintsFor(item)), ...fixes];
 }
 
 /**

@@ -2,29 +2,29 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type StorageLayer,
-  layerDetails,
-  layerName,
-  describeLayerState,
+  storageLayerDetails,
+  storageLayerName,
+  describeStorageLayerState,
 } from '../../../cluster-node/shared/contract/host/devices.ts';
 import {
   describeProcessUsage,
   networkCardColumns,
-  describeMonitoring,
+  describeHardwareMonitoring,
   type DiskForecast,
   type HostHealth,
   type HostHealthSummary,
 } from '../../contract/host-health.ts';
-import type { Columns } from '../../contract/tables.ts';
+import type { TableColumns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { command } from '../command.ts';
-import { type GlobalOptions, printNote, printResult, UsageError, withEngine, withEngineToRead } from '../context.ts';
+import { defineCommand } from '../command.ts';
+import { type GlobalOptions, printNote, printResult, UsageError, withEngine, withReadOnlyEngine } from '../context.ts';
 import { findHost } from '../find.ts';
-import { type OutputLines, labelledLines, paragraphs } from '../lines.ts';
-import { observedFleet, observedHosts } from '../observed.ts';
+import { type OutputLines, labelledLines, joinParagraphs } from '../lines.ts';
+import { awaitObservedFleet, awaitObservedHosts } from '../observed.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
-import { table } from '../table.ts';
+import { formatTable } from '../table.ts';
 
-export const healthCommand = command('host health [hosts...]', {
+export const hostHealthCommand = defineCommand('host health [hosts...]', {
   about:
     'show the storage, network and memory health of hosts, and their busiest programs; exit with code 1 if a critical problem is found',
   args: { hosts: 'hosts to show in detail (default: a summary of all hosts)' },
@@ -35,7 +35,7 @@ export const healthCommand = command('host health [hosts...]', {
   engine: 'none',
   run(given) {
     const use = { ...given, isOnDemand: given.hosts.length > 0 };
-    if (!given.acceptDrives) return withEngineToRead(use, (client) => printHealth(given, client));
+    if (!given.acceptDrives) return withReadOnlyEngine(use, (client) => printHealth(given, client));
     if (given.hosts.length === 0) throw new UsageError('--accept-drives needs at least one host name');
     return withEngine(use, (client) => printHealth(given, client, (hostId) => acceptDrives(client, hostId)));
   },
@@ -46,7 +46,7 @@ async function printHealth(
   client: ReadOnlyClient,
   before?: (hostId: string) => Promise<void>,
 ): Promise<void> {
-  const fleet = await (given.hosts.length === 0 ? observedFleet(client) : observedHosts(client, given.hosts));
+  const fleet = await (given.hosts.length === 0 ? awaitObservedFleet(client) : awaitObservedHosts(client, given.hosts));
   const nameOf = ({ hostId }: HostHealthSummary) => fleet.hosts.find((one) => one.hostId === hostId)?.name ?? hostId;
   const hostIds = given.hosts.map((name) => findHost(fleet, name).hostId);
   for (const hostId of hostIds) await before?.(hostId);
@@ -54,8 +54,8 @@ async function printHealth(
   const hosts = named.length > 0 ? named : await client.health.list();
   printResult(given, { hosts }, () =>
     named.length > 0
-      ? paragraphs(named.map((one) => describe(one, nameOf(one))))
-      : (table(hosts, { host: nameOf, ...summaryColumns }) ?? 'No hosts yet.'),
+      ? joinParagraphs(named.map((one) => describe(one, nameOf(one))))
+      : (formatTable(hosts, { host: nameOf, ...summaryColumns }) ?? 'No hosts yet.'),
   );
   if (hosts.some(({ level }) => level === 'bad')) process.exitCode = 1;
 }
@@ -99,25 +99,25 @@ function describe(host: Details, name: string): OutputLines {
       `  ${level}  ${subject}: ${text}`,
       labelledLines('        next: ', nextStep),
     ]),
-    table(disks, diskColumns) ?? [],
+    formatTable(disks, diskColumns) ?? [],
     devices.map(({ dataDir, layers }) => [`storage devices for ${dataDir}:`, layers.map(describeLayer)]),
-    table(drives, driveColumns) ?? [],
-    table(devices[0]?.cards ?? [], networkCardColumns) ?? [],
+    formatTable(drives, driveColumns) ?? [],
+    formatTable(devices[0]?.cards ?? [], networkCardColumns) ?? [],
     busiest.unknown === null
-      ? ['busiest programs:', table(busiest.programs, programColumns) ?? []]
+      ? ['busiest programs:', formatTable(busiest.programs, programColumns) ?? []]
       : `unknown: busiest programs: ${busiest.unknown}`,
     syncs.map(({ node, text }) => `syncs of ${node}: ${text}`),
-    watches.map((watch) => `while no console runs: ${describeMonitoring(watch)}`),
+    watches.map((watch) => `while no console runs: ${describeHardwareMonitoring(watch)}`),
     unknowns.map(({ subject, why }) => `unknown: ${subject}: ${why}`),
   ];
 }
 
 function describeLayer(layer: StorageLayer): string {
-  const details = layerDetails(layer);
-  return `${'  '.repeat(layer.depth + 1)}${layerName(layer)}${details && ` (${details})`}: ${describeLayerState(layer)}`;
+  const details = storageLayerDetails(layer);
+  return `${'  '.repeat(layer.depth + 1)}${storageLayerName(layer)}${details && ` (${details})`}: ${describeStorageLayerState(layer)}`;
 }
 
-const summaryColumns: Columns<HostHealthSummary> = {
+const summaryColumns: TableColumns<HostHealthSummary> = {
   verdict: (one) => one.level,
   reasons: (one) => one.reasons.length,
   drives: (one) => one.driveLevel,
@@ -125,7 +125,7 @@ const summaryColumns: Columns<HostHealthSummary> = {
   worst: (one) => one.headline,
 };
 
-const diskColumns: Columns<HostHealth['disks'][number]> = {
+const diskColumns: TableColumns<HostHealth['disks'][number]> = {
   disk: (one) => one.mountPoint,
   used: (one) => share(one.totalBytes, one.freeBytes),
   inodes: (one) => share(one.inodesTotal, one.inodesFree),
@@ -135,14 +135,14 @@ const diskColumns: Columns<HostHealth['disks'][number]> = {
   full: (one) => describeForecast(one.forecast),
 };
 
-const programColumns: Columns<Details['busiest']['programs'][number]> = {
+const programColumns: TableColumns<Details['busiest']['programs'][number]> = {
   by: ({ resource }) => ({ cpu: 'CPU', memory: 'memory', disk: 'writes' })[resource],
   program: ({ kind, name }) => (kind === 'process' ? name : '(whole unit)'),
   unit: ({ kind, name, unit }) => (kind === 'unit' ? name : (unit ?? '–')),
   uses: describeProcessUsage,
 };
 
-const driveColumns: Columns<HostHealth['drives'][number]> = {
+const driveColumns: TableColumns<HostHealth['drives'][number]> = {
   drive: (one) => one.device,
   type: (one) => one.type,
   model: (one) => one.model,

@@ -1,32 +1,32 @@
 /** Hosts from the SSH configuration, or from an Ansible inventory. */
 import { formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { networkFields, networkOf } from '../../contract/host-network.ts';
-import { type InventoryHost, readLabelSources } from '../../contract/inventory.ts';
+import { hostNetworkFields, hostNetworkOf } from '../../contract/host-network.ts';
+import { type InventoryHost, parseInventoryLabelMap } from '../../contract/inventory.ts';
 import { formatLabels } from '../../contract/labels.ts';
-import type { ConfiguredHost } from '../../contract/login.ts';
+import type { SshConfigHost } from '../../contract/login.ts';
 import type { Failure, HostView } from '../../contract/model.ts';
-import type { Columns } from '../../contract/tables.ts';
+import type { TableColumns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import {
   hasNewLabels,
   isInGroup,
   describeSkippedHosts,
-  loginKey,
+  hostLoginIdentity,
   hostLoginOf,
   type ImportableHost,
   type SkippedHost,
   formatPeerAddress,
 } from '../../shared/host-import.ts';
-import { rerunCommand, commandLine, type OptionOverrides } from '../rerun-command.ts';
-import { command, type CommandArgs } from '../command.ts';
+import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../rerun-command.ts';
+import { defineCommand, type CommandArgs } from '../command.ts';
 import { toCliFailure, printNote, printResult, UsageError } from '../context.ts';
-import { parseName } from '../find.ts';
+import { parseNewName } from '../find.ts';
 import { type OutputLines, labelledLines } from '../lines.ts';
-import { localPath } from '../local-path.ts';
+import { resolveLocalPath } from '../local-path.ts';
 import { commaListOption, repeatedOption } from '../options.ts';
 import { wasInterrupted } from '../signals.ts';
-import { formatGrid, table } from '../table.ts';
-import { addAndTrustHost, type LoginOptions, printHostWarnings } from './host-login.ts';
+import { formatGrid, formatTable } from '../table.ts';
+import { addAndTrustHost, type HostLoginOptions, printHostWarnings } from './host-login.ts';
 
 const options = {
   '--all': 'add all hosts that have not been added to Synod yet',
@@ -50,7 +50,7 @@ interface Imported {
   readonly isRelabelled?: boolean;
 }
 
-export const importCommand = command('host import [aliases...]', {
+export const hostImportCommand = defineCommand('host import [aliases...]', {
   about:
     'add hosts from ~/.ssh/config or an Ansible inventory; if you do not select any hosts, list the hosts that can be added',
   options,
@@ -61,7 +61,7 @@ export const importCommand = command('host import [aliases...]', {
       throw new UsageError(`specify either --group or ${all ? '--all' : 'names'}`);
     const other = flags.find((flag) => flag !== '--all');
     if (inventory === undefined && other !== undefined) throw new UsageError(`${other} needs --inventory`);
-    const sources = readLabelSources(labelFrom);
+    const sources = parseInventoryLabelMap(labelFrom);
     if (typeof sources === 'string') throw new UsageError(`--label-from: ${sources}`);
   },
   async run(given, client) {
@@ -69,7 +69,7 @@ export const importCommand = command('host import [aliases...]', {
     const results = await (inventory ? fromInventory(client, inventory, given) : fromConfiguration(client, given));
     if (results === null) return;
     printResult(given, { ok: results.every(({ failure }) => failure === null), results }, () => [
-      table(results, { alias: (one) => one.alias, result: resultOf }) ??
+      formatTable(results, { alias: (one) => one.alias, result: resultOf }) ??
         'Nothing to add. All hosts are already in the fleet.',
       results.map(({ alias, failure }) => (failure === null ? [] : labelledLines(`${alias}: `, failure.nextStep))),
     ]);
@@ -104,9 +104,9 @@ async function fromConfiguration(client: EngineClient, request: Request): Promis
 /** null: the hosts were only listed. */
 async function fromInventory(client: EngineClient, path: string, request: Request): Promise<Imported[] | null> {
   const { aliases: names, all, group: wantedGroups = all ? ['all'] : [], user, key, via } = request;
-  const keyFile = key === undefined ? undefined : localPath(key);
+  const keyFile = key === undefined ? undefined : resolveLocalPath(key);
   const inventory = await client.hosts.readInventory({
-    path: localPath(path),
+    path: resolveLocalPath(path),
     workingFolder: process.cwd(),
     user,
     keyFile,
@@ -121,7 +121,7 @@ async function fromInventory(client: EngineClient, path: string, request: Reques
     printResult(request, { configured: hosts, skipped, groups, warnings }, () => describeInventory(hosts));
     if (!request.json && hosts.some(({ inFleetAs }) => inFleetAs === null))
       printNote(
-        `Nothing was added. Use --group NAME to add one group. To add all hosts: ${rerunCommand({ '--all': true })}`,
+        `Nothing was added. Use --group NAME to add one group. To add all hosts: ${formatRerunCommand({ '--all': true })}`,
       );
     return null;
   }
@@ -154,7 +154,7 @@ function noteSkipped(skipped: readonly SkippedHost[]): void {
   for (const { sentence } of describeSkippedHosts(skipped)) printNote(`warning: ${sentence}`);
 }
 
-function describeConfigured(hosts: readonly ConfiguredHost[]): OutputLines {
+function describeConfigured(hosts: readonly SshConfigHost[]): OutputLines {
   if (hosts.length === 0) return '~/.ssh/config has no hosts.';
   return formatGrid(
     ['alias', 'address', 'user', 'via', 'in the fleet as'],
@@ -163,7 +163,7 @@ function describeConfigured(hosts: readonly ConfiguredHost[]): OutputLines {
 }
 
 function describeInventory(hosts: readonly InventoryHost[]): OutputLines {
-  const columns: Columns<InventoryHost> = {
+  const columns: TableColumns<InventoryHost> = {
     host: (one) => one.alias,
     address: (one) => `${one.address}:${one.port}`,
     ...(hosts.some(({ login }) => formatPeerAddress(login)) && {
@@ -176,7 +176,7 @@ function describeInventory(hosts: readonly InventoryHost[]): OutputLines {
     ...(hosts.some(({ login }) => login.labels) && { labels: (one) => formatLabels(one.login).join(' ') }),
     'in the fleet as': (one) => one.inFleetAs ?? '',
   };
-  return table(hosts, columns) ?? 'The inventory has no hosts to add.';
+  return formatTable(hosts, columns) ?? 'The inventory has no hosts to add.';
 }
 
 /** Adds hosts one by one, because each may ask about its key. */
@@ -203,7 +203,7 @@ async function importHosts(
       const { inFleetAs } = 'login' in offered ? offered : await client.hosts.resolve({ alias });
       // Another command has added the host meanwhile.
       if (inFleetAs !== null && !byName.has(inFleetAs)) await readFleet();
-      const known = byName.get(inFleetAs ?? '') ?? byLogin.get(loginKey(login));
+      const known = byName.get(inFleetAs ?? '') ?? byLogin.get(hostLoginIdentity(login));
       noteUnusedAddresses(offered, known);
       if (known !== undefined && inFleetAs !== null && !mayRepeat && hasNewLabels(offered, known)) {
         const host = await client.hosts.label({ hostId: known.hostId, labels: login.labels ?? {} });
@@ -214,7 +214,7 @@ async function importHosts(
         results.push({ alias, host: known, failure: null, isNew: false });
         continue;
       }
-      const name = parseName(login.name);
+      const name = parseNewName(login.name);
       const host = await addAndTrustHost(client, {
         name,
         given,
@@ -225,7 +225,7 @@ async function importHosts(
       if (twin) await client.hosts.remove({ hostId: host.hostId, confirmName: host.name });
       else byName.set(name, host);
       machines.add(machineOf(host));
-      byLogin.set(loginKey(login), twin ?? host);
+      byLogin.set(hostLoginIdentity(login), twin ?? host);
       results.push({ alias, host: twin ?? host, failure: null, isNew: twin === undefined });
     } catch (error) {
       if (wasInterrupted()) throw error;
@@ -239,28 +239,29 @@ async function importHosts(
   return results;
 }
 
-function asOptions(given: LoginOptions): Record<string, string> {
+function asOptions(given: HostLoginOptions): Record<string, string> {
   const optionOf = (field: string) => `--${field.replace(/[A-Z]/g, '-$&').toLowerCase()}`;
   return Object.fromEntries(Object.entries(given).map(([field, value]) => [optionOf(field), String(value)]));
 }
 
 /** An import changes no address of a known host, because its nodes would move. */
 function noteUnusedAddresses(offered: ImportableHost, known: HostView | undefined): void {
-  const wanted = networkOf(hostLoginOf(offered));
-  if (known === undefined || networkFields.every((field) => [undefined, known[field]].includes(wanted[field]))) return;
-  const change = commandLine(['host', 'change', known.name, ...Object.entries(asOptions(wanted)).flat()]);
+  const wanted = hostNetworkOf(hostLoginOf(offered));
+  if (known === undefined || hostNetworkFields.every((field) => [undefined, known[field]].includes(wanted[field])))
+    return;
+  const change = formatSynodCommand(['host', 'change', known.name, ...Object.entries(asOptions(wanted)).flat()]);
   printNote(
     `warning: ${known.name} is already in the fleet, so its ip and access_ip are not used. To use them: ${change}`,
   );
 }
 
-function addCommand(name: string, given: LoginOptions, others: OptionOverrides = {}): string {
+function addCommand(name: string, given: HostLoginOptions, others: OptionOverrides = {}): string {
   const words = Object.entries({ ...asOptions(given), ...others }).flat();
-  return commandLine(['host', 'add', name, ...words.map(String)]);
+  return formatSynodCommand(['host', 'add', name, ...words.map(String)]);
 }
 
 /** The options of `host add` for this host. */
-function optionsFor(offered: ImportableHost): LoginOptions {
+function optionsFor(offered: ImportableHost): HostLoginOptions {
   if (!('login' in offered)) return { alias: offered.alias };
   const { alias, address, port, user, auth, via } = offered.login;
   return {
@@ -269,7 +270,7 @@ function optionsFor(offered: ImportableHost): LoginOptions {
     user,
     ...(auth.kind === 'key' && { key: auth.path }),
     ...(via !== null && { via }),
-    ...networkOf(offered.login),
+    ...hostNetworkOf(offered.login),
     ...(offered.login.labels && { label: formatLabels(offered.login).join(',') }),
   };
 }

@@ -2,21 +2,21 @@
 import { InvalidArgumentError } from 'commander';
 import type { HostChange } from '../../contract/host-change.ts';
 import {
-  networkInputSchema,
+  hostNetworkInputSchema,
   type HostNetwork,
-  hasOwnNetwork,
-  type NetworkChange,
-  networkFields,
-  networkOf,
-  networkTexts,
+  hasNetworkOverrides,
+  type HostNetworkChange,
+  hostNetworkFields,
+  hostNetworkOf,
+  hostNetworkFieldTexts,
 } from '../../contract/host-network.ts';
-import { changedLabels } from '../../contract/labels.ts';
-import type { ConfiguredHost, HostAuth } from '../../contract/login.ts';
+import { applyLabelsChange } from '../../contract/labels.ts';
+import type { SshConfigHost, HostAuth } from '../../contract/login.ts';
 import type { HostView, NewHost, Operation } from '../../contract/model.ts';
 import type { Remedy } from '../../contract/remedies.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { rerunCommand, commandLine, type OptionOverrides } from '../rerun-command.ts';
-import { command, type OptionValues } from '../command.ts';
+import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../rerun-command.ts';
+import { defineCommand, type OptionValues } from '../command.ts';
 import { confirmPreview } from '../consent.ts';
 import {
   CommandFailure,
@@ -25,30 +25,36 @@ import {
   printNote,
   planExitCodes,
   printResult,
-  refuseEarlierEngine,
+  checkEngineSupportsOptions,
   UsageError,
 } from '../context.ts';
-import { findHost, parseName } from '../find.ts';
+import { findHost, parseNewName } from '../find.ts';
 import { followOperation } from '../follow.ts';
-import { hintsFor } from '../hints.ts';
-import { localPath } from '../local-path.ts';
-import { commaListOption, parseFingerprint, portOption, yesOption } from '../options.ts';
-import { endAsInterrupted, onFirstInterrupt } from '../signals.ts';
+import { remedyHintsFor } from '../hints.ts';
+import { resolveLocalPath } from '../local-path.ts';
+import { commaListOption, parseHostKeyFingerprint, portOption, yesOption } from '../options.ts';
+import { exitAsInterrupted, onFirstInterrupt } from '../signals.ts';
 import { confirm } from '../terminal.ts';
 import { secretFromStdin } from '../text-input.ts';
 import { parseLabels } from './host.ts';
 
-function addressOption(field: (typeof networkFields)[number]) {
+function addressOption(field: (typeof hostNetworkFields)[number]) {
   const parse = (text: string) => {
-    const { data, error } = networkInputSchema.shape[field].safeParse(text);
+    const { data, error } = hostNetworkInputSchema.shape[field].safeParse(text);
     if (data === undefined) throw new InvalidArgumentError(`${error?.issues[0]?.message}.`);
     return data;
   };
-  return { about: `${networkTexts[field].meaning} (default: ${networkTexts[field].standard})`, parse };
+  return {
+    about: `${hostNetworkFieldTexts[field].meaning} (default: ${hostNetworkFieldTexts[field].standard})`,
+    parse,
+  };
 }
 
 const fingerprintOption = {
-  '--fingerprint <SHA256:…>': { about: 'trust only the host key with this fingerprint', parse: parseFingerprint },
+  '--fingerprint <SHA256:…>': {
+    about: 'trust only the host key with this fingerprint',
+    parse: parseHostKeyFingerprint,
+  },
 };
 const routeOptions = {
   '--transport <transport>': {
@@ -78,10 +84,10 @@ const addOptions = {
   '--via <jumps>': 'jump hosts: [user@]host[:port],…; "none" connects directly',
   '--label <key=value>': commaListOption("labels that describe the host's location, such as rack=r1"),
 };
-export type LoginOptions = Omit<OptionValues<typeof addOptions>, keyof HostNetwork> & HostNetwork;
+export type HostLoginOptions = Omit<OptionValues<typeof addOptions>, keyof HostNetwork> & HostNetwork;
 
-export const loginCommands = [
-  command('host add <name>', {
+export const hostLoginCommands = [
+  defineCommand('host add <name>', {
     about: 'add a host and connect to it; defaults come from ~/.ssh/config',
     args: {
       name: 'name for the host (lower-case letters, digits and hyphens); if you omit --address and --alias, this name is looked up in ~/.ssh/config',
@@ -89,18 +95,21 @@ export const loginCommands = [
     options: addOptions,
     engine: 'anew',
     run: async (given, client) =>
-      printReach(given, await addAndTrustHost(client, { name: parseName(given.name), given })),
+      printReach(given, await addAndTrustHost(client, { name: parseNewName(given.name), given })),
   }),
-  command('host trust <host>', {
+  defineCommand('host trust <host>', {
     about: "trust a host's SSH key; asks for confirmation unless --fingerprint is specified",
     options: fingerprintOption,
     async run(given, client) {
       const { hostId } = findHost(await client.fleet.get(), given.host);
       const { host } = await client.hosts.check({ hostId });
-      printReach(given, await settleHostKey(client, host, { expected: given.fingerprint, withKey: rerunCommand }));
+      printReach(
+        given,
+        await settleHostKey(client, host, { expected: given.fingerprint, withKey: formatRerunCommand }),
+      );
     },
   }),
-  command('host way <host>', {
+  defineCommand('host way <host>', {
     about: 'change the SSH client or jump hosts used for a host, and reconnect',
     options: routeOptions,
     prepare({ flags }) {
@@ -115,7 +124,7 @@ export const loginCommands = [
       printResult(given, { host }, () => `${given.host}: ${state} with ${host.transport}${jumps}.`);
     },
   }),
-  command('host change <host>', {
+  defineCommand('host change <host>', {
     about: "change a host's name, address or login, and update the clusters that use the host",
     options: { '--name <name>': 'new name for the host', ...loginOptions, ...yesOption },
     notes: `
@@ -132,7 +141,7 @@ Exit code 2 means that you did not confirm the change, or that some nodes are no
     async run(given, client) {
       const change = await changeOf(findHost(await client.fleet.get(), given.host).hostId, given.host, given);
       const preview = await client.hosts.previewChange(change);
-      if (preview.restartsNodes === undefined && hasOwnNetwork(given)) throw engineTooOld();
+      if (preview.restartsNodes === undefined && hasNetworkOverrides(given)) throw engineTooOld();
       // An engine of an earlier release omits `restartsNodes`, so infer it. The first step is the login.
       const { consents, restartsNodes = given.address !== undefined && preview.runs.length > 1 } = preview;
       await confirmPreview({ ...given, yes: given.yes || !restartsNodes }, preview);
@@ -143,18 +152,21 @@ Exit code 2 means that you did not confirm the change, or that some nodes are no
         const { clusterId } = await client.operations.get({ operationId });
         const name = clusters.find((cluster) => cluster.clusterId === clusterId)?.name;
         operations.push(
-          await followOperation(client, operationId, name && commandLine(['cluster', 'apply', name, '--yes'])),
+          await followOperation(client, operationId, name && formatSynodCommand(['cluster', 'apply', name, '--yes'])),
         );
       }
       if (waiting.length > 0) process.exitCode = planExitCodes.pending;
       printResult(given, { host, operations, waiting, remedies }, () => [
         `${host.name}: ${host.user}@${host.address}, port ${host.port}, is ${host.reachability.state}.`,
-        networkFields
+        hostNetworkFields
           .filter((field) => change[field] !== undefined)
-          .map((field) => `${networkTexts[field].label}: ${host[field] ?? networkTexts[field].standard}.`),
+          .map(
+            (field) =>
+              `${hostNetworkFieldTexts[field].label}: ${host[field] ?? hostNetworkFieldTexts[field].standard}.`,
+          ),
         operations.map(({ title, outcome }) => outcome ?? title),
         waiting,
-        hintsFor({ remedies }),
+        remedyHintsFor({ remedies }),
       ]);
     },
   }),
@@ -165,12 +177,16 @@ function printReach(given: GlobalOptions, host: HostView): void {
   printResult(given, { host }, () => `${host.name}: ${state}${failure === null ? '' : `: ${failure.message}`}`);
 }
 
-async function changeOf(hostId: string, host: string, given: LoginOptions & { name?: string }): Promise<HostChange> {
+async function changeOf(
+  hostId: string,
+  host: string,
+  given: HostLoginOptions & { name?: string },
+): Promise<HostChange> {
   const { name, address, port, user, alias, via, transport, fingerprint } = given;
   const auth = hostAuthOf(given);
   return {
     hostId,
-    ...(name !== undefined && { name: parseName(name) }),
+    ...(name !== undefined && { name: parseNewName(name) }),
     ...(auth.kind !== 'default' && { auth }),
     ...(via !== undefined && { via: via === 'configured' ? null : via }),
     ...(given.passwordStdin && { secret: await secretFromStdin('--password-stdin', `Password for ${host}: `) }),
@@ -185,8 +201,8 @@ async function changeOf(hostId: string, host: string, given: LoginOptions & { na
 }
 
 /** `default` if no option was given. */
-export function hostAuthOf(given: LoginOptions): HostAuth {
-  if (given.key !== undefined) return { kind: 'key', path: localPath(given.key) };
+export function hostAuthOf(given: HostLoginOptions): HostAuth {
+  if (given.key !== undefined) return { kind: 'key', path: resolveLocalPath(given.key) };
   if (given.agent) return { kind: 'agent' };
   if (given.passwordStdin) return { kind: 'password' };
   return { kind: 'default' };
@@ -200,16 +216,16 @@ function engineTooOld(): UsageError {
 }
 
 /** The word "default" removes an address. */
-function networkChangeOf(given: HostNetwork): NetworkChange {
+function networkChangeOf(given: HostNetwork): HostNetworkChange {
   return Object.fromEntries(
-    Object.entries(networkOf(given)).map(([field, text]) => [field, text === 'default' ? null : text]),
+    Object.entries(hostNetworkOf(given)).map(([field, text]) => [field, text === 'default' ? null : text]),
   );
 }
 
 /** The warnings already printed, so that a configuration line that affects several hosts is reported only once. */
 const noted = new Set<string>();
 
-export function printHostWarnings(hosts: readonly ConfiguredHost[]): void {
+export function printHostWarnings(hosts: readonly SshConfigHost[]): void {
   for (const warning of hosts.flatMap(({ warnings = [] }) => warnings)) {
     if (!noted.has(warning)) printNote(`warning: ${warning}`);
     noted.add(warning);
@@ -218,7 +234,7 @@ export function printHostWarnings(hosts: readonly ConfiguredHost[]): void {
 
 interface Addition {
   readonly name: string;
-  readonly given: LoginOptions;
+  readonly given: HostLoginOptions;
   readonly withKey?: HostKeyChoice['withKey'];
   /** The caller has seen that no host has this name, so the fleet need not be fetched. */
   readonly isNameFree?: boolean;
@@ -229,7 +245,7 @@ interface Addition {
  * typing error.
  */
 export async function addAndTrustHost(client: EngineClient, addition: Addition): Promise<HostView> {
-  const { name, given, withKey = rerunCommand } = addition;
+  const { name, given, withKey = formatRerunCommand } = addition;
   const added = await withoutTrace(client, addition, () => addHost(client, name, given));
   return await settleHostKey(client, added, { expected: given.fingerprint, withKey }).catch(async (error: unknown) => {
     await client.hosts.remove({ hostId: added.hostId, confirmName: name });
@@ -260,13 +276,13 @@ function withHintsToAddAgain(error: unknown, addWith: (options: OptionOverrides)
   });
 }
 
-const isNameOnly = ({ address, alias }: LoginOptions): boolean => address === undefined && alias === undefined;
+const isNameOnly = ({ address, alias }: HostLoginOptions): boolean => address === undefined && alias === undefined;
 
 /** The failure for a name that is neither in ~/.ssh/config nor a reachable address. */
 function withoutAddress(error: unknown, name: string): unknown {
   const failure = toCliFailure(error);
   if (failure.kind !== 'unreachable') return error;
-  const nextStep = `~/.ssh/config has no address for ${name}. To set it: ${rerunCommand({ '--address': 'ADDRESS' })}`;
+  const nextStep = `~/.ssh/config has no address for ${name}. To set it: ${formatRerunCommand({ '--address': 'ADDRESS' })}`;
   return new CommandFailure({ ...failure, nextStep });
 }
 
@@ -285,7 +301,7 @@ async function withoutTrace(
     if (isNameFree && added?.facts) return;
     if (added !== undefined) await client.hosts.remove({ hostId: added.hostId, confirmName: name });
   };
-  const stopListening = onFirstInterrupt(() => void forget().finally(stopListening).finally(endAsInterrupted));
+  const stopListening = onFirstInterrupt(() => void forget().finally(stopListening).finally(exitAsInterrupted));
   try {
     return await add();
   } finally {
@@ -293,12 +309,12 @@ async function withoutTrace(
   }
 }
 
-async function addHost(client: EngineClient, name: string, given: LoginOptions): Promise<HostView> {
-  refuseEarlierEngine(client, { '--label': given.label });
+async function addHost(client: EngineClient, name: string, given: HostLoginOptions): Promise<HostView> {
+  checkEngineSupportsOptions(client, { '--label': given.label });
   const secret = given.passwordStdin ? await secretFromStdin('--password-stdin', `Password for ${name}: `) : null;
   const wanted = await newHost(client, name, given);
   const view = await client.hosts.add(wanted);
-  if (hasOwnNetwork(wanted) && !hasOwnNetwork(view)) {
+  if (hasNetworkOverrides(wanted) && !hasNetworkOverrides(view)) {
     await client.hosts.remove({ hostId: view.hostId, confirmName: name });
     throw engineTooOld();
   }
@@ -306,7 +322,7 @@ async function addHost(client: EngineClient, name: string, given: LoginOptions):
 }
 
 /** Options override the values from ~/.ssh/config for the alias or address. */
-async function newHost(client: EngineClient, name: string, given: LoginOptions): Promise<NewHost> {
+async function newHost(client: EngineClient, name: string, given: HostLoginOptions): Promise<NewHost> {
   if (given.address === '') throw new UsageError('--address is empty');
   const alias = given.alias ?? (given.address === undefined ? name : null);
   const configured = await client.hosts.resolve({ alias: alias ?? given.address ?? name });
@@ -320,8 +336,8 @@ async function newHost(client: EngineClient, name: string, given: LoginOptions):
     alias,
     via: given.via ?? null,
     transport: given.transport ?? 'builtin',
-    ...networkOf(networkChangeOf(given)),
-    labels: changedLabels(undefined, parseLabels(given.label ?? '')),
+    ...hostNetworkOf(networkChangeOf(given)),
+    labels: applyLabelsChange(undefined, parseLabels(given.label ?? '')),
   };
 }
 

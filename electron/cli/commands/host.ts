@@ -1,32 +1,32 @@
 /** The hosts of the fleet: list, labels, maintenance, reboots and removal. */
-import { maintenanceBounds, lockWaitBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
+import { maintenanceTtlBounds, lockWaitBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
 import { formatPercent, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { networkFields, networkTexts } from '../../contract/host-network.ts';
-import { type Labels, labelKeySchema, labelOf, readLabels, formatLabels } from '../../contract/labels.ts';
+import { hostNetworkFields, hostNetworkFieldTexts } from '../../contract/host-network.ts';
+import { type Labels, labelKeySchema, labelOf, parseLabelList, formatLabels } from '../../contract/labels.ts';
 import { rebootWaitBounds } from '../../contract/maintenance.ts';
 import type { HostView } from '../../contract/model.ts';
-import type { Columns } from '../../contract/tables.ts';
-import { isSameInstallation } from '../../engine/state/computer/identity.ts';
-import { command, commandGroup } from '../command.ts';
+import type { TableColumns } from '../../contract/tables.ts';
+import { isSameOsInstallation } from '../../engine/state/computer/identity.ts';
+import { defineCommand, defineCommandGroup } from '../command.ts';
 import { requireConsent, printPlannedSteps, checkConfirmedName } from '../consent.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
 import { findHost } from '../find.ts';
-import { followAndPrint } from '../follow.ts';
+import { followAndPrintOperation } from '../follow.ts';
 import type { OutputLines } from '../lines.ts';
-import { observedFleet, observedHosts } from '../observed.ts';
-import { commaListOption, consentOptions, durationParser, whyOption, yesOption } from '../options.ts';
-import { table } from '../table.ts';
+import { awaitObservedFleet, awaitObservedHosts } from '../observed.ts';
+import { commaListOption, consentOptions, durationParser, auditReasonOption, yesOption } from '../options.ts';
+import { formatTable } from '../table.ts';
 
 export const hostCommands = [
-  command('host list', {
+  defineCommand('host list', {
     about: 'list hosts with their state and load',
     engine: 'reading',
     async run(given, client) {
-      const { hosts } = await observedFleet(client);
+      const { hosts } = await awaitObservedFleet(client);
       printResult(given, { hosts }, () => describeHosts(hosts));
     },
   }),
-  command('host label <hosts> [labels...]', {
+  defineCommand('host label <hosts> [labels...]', {
     about: 'set host labels such as rack and site; if no labels are specified, show the current labels',
     args: {
       hosts: 'host names; comma-separated',
@@ -56,8 +56,11 @@ export const hostCommands = [
       }
     },
   }),
-  commandGroup('host maintenance', 'prepare a host for planned downtime, so that it triggers no incidents or alerts'),
-  command('host maintenance enter <host>', {
+  defineCommandGroup(
+    'host maintenance',
+    'prepare a host for planned downtime, so that it triggers no incidents or alerts',
+  ),
+  defineCommand('host maintenance enter <host>', {
     about: 'move cluster leadership away from a host and silence its alerts, so that you can shut it down',
     notes: `
 The command fails if a cluster would lose its quorum without this host.
@@ -65,23 +68,23 @@ Only one host of a cluster can be in maintenance at a time.`,
     options: {
       '--for <duration>': {
         about: 'time until the maintenance expires (default: 1h)',
-        parse: durationParser(maintenanceBounds),
+        parse: durationParser(maintenanceTtlBounds),
       },
       '--wait <duration>': {
         about:
           'how long to keep trying if maintenance cannot start yet, for example because another host is in maintenance (default: 0s)',
         parse: durationParser(lockWaitBounds),
       },
-      ...whyOption,
+      ...auditReasonOption,
     },
     isOnDemand: true,
     async run({ for: forMs, wait: waitMs, why, ...given }, client) {
-      const { hostId } = findHost(await observedHosts(client, [given.host]), given.host);
+      const { hostId } = findHost(await awaitObservedHosts(client, [given.host]), given.host);
       await printPlannedSteps(given, client, { kind: 'enterMaintenance', hostId, forMs });
-      await followAndPrint(given, client, client.maintenance.enter({ hostId, forMs, waitMs, why }));
+      await followAndPrintOperation(given, client, client.maintenance.enter({ hostId, forMs, waitMs, why }));
     },
   }),
-  command('host maintenance exit <host>', {
+  defineCommand('host maintenance exit <host>', {
     about: 'take a host out of maintenance once its nodes have caught up with their clusters',
     options: {
       '--wait <duration>': {
@@ -89,23 +92,23 @@ Only one host of a cluster can be in maintenance at a time.`,
         parse: durationParser(lockWaitBounds),
       },
       '--force': "end the maintenance even if the host's nodes have not caught up",
-      ...whyOption,
+      ...auditReasonOption,
     },
     isOnDemand: true,
     async run({ force: isForced, wait: waitMs, why, ...given }, client) {
-      const { hostId } = findHost(await observedHosts(client, [given.host]), given.host);
+      const { hostId } = findHost(await awaitObservedHosts(client, [given.host]), given.host);
       await printPlannedSteps(given, client, { kind: 'endMaintenance', hostId, isForced });
-      await followAndPrint(given, client, client.maintenance.exit({ hostId, isForced, waitMs, why }));
+      await followAndPrintOperation(given, client, client.maintenance.exit({ hostId, isForced, waitMs, why }));
     },
   }),
-  command('host reboot <hosts...>', {
+  defineCommand('host reboot <hosts...>', {
     about: 'reboot hosts one by one while their clusters keep serving',
     options: {
       '--run <command>': 'run this command as root on each host before rebooting it',
       '--for <duration>': {
         about:
           'silence the alerts of each host for at most this long; the --run command has the same time limit (default: 1h)',
-        parse: durationParser(maintenanceBounds),
+        parse: durationParser(maintenanceTtlBounds),
       },
       '--wait <duration>': {
         about:
@@ -114,7 +117,7 @@ Only one host of a cluster can be in maintenance at a time.`,
       },
       '--allow-degraded': 'reboot even if a node on another host is down, as long as each cluster keeps its quorum',
       ...yesOption,
-      ...whyOption,
+      ...auditReasonOption,
     },
     notes: `
 After each reboot, the command waits for the host's nodes to catch up. It stops at the first
@@ -122,17 +125,17 @@ failure. If you run the command again within a day, it continues where it stoppe
 on which you run the command is never rebooted.`,
     isOnDemand: true,
     async run({ for: forMs, wait: waitMs, why, ...given }, client) {
-      const fleet = await observedHosts(client, withOtherLogins((await client.fleet.get()).hosts, given.hosts));
+      const fleet = await awaitObservedHosts(client, withOtherLogins((await client.fleet.get()).hosts, given.hosts));
       const hostIds = given.hosts.map((name) => findHost(fleet, name).hostId);
       await printPlannedSteps(given, client, { kind: 'reboot', hostIds, command: given.run });
       await requireConsent(given, {
         what: `This reboots ${formatList(given.hosts)}, with everything that runs there.`,
       });
       const order = { hostIds, command: given.run, forMs, waitMs, allowsDegraded: given.allowDegraded, why };
-      await followAndPrint(given, client, client.maintenance.reboot(order));
+      await followAndPrintOperation(given, client, client.maintenance.reboot(order));
     },
   }),
-  command('host remove <host>', {
+  defineCommand('host remove <host>', {
     about: 'remove a host from Synod; the host must have no nodes',
     options: {
       '--gone': 'remove a permanently lost host, even though Synod could not delete the files of its former nodes',
@@ -172,14 +175,14 @@ on which you run the command is never rebooted.`,
 function withOtherLogins(hosts: readonly HostView[], namesOrIds: readonly string[]): string[] {
   const named = hosts.filter(({ hostId, name }) => namesOrIds.includes(hostId) || namesOrIds.includes(name));
   const others = hosts.filter(
-    ({ facts }) => facts && named.some((one) => one.facts && isSameInstallation(one.facts, facts)),
+    ({ facts }) => facts && named.some((one) => one.facts && isSameOsInstallation(one.facts, facts)),
   );
   return [...namesOrIds, ...others.map(({ hostId }) => hostId)];
 }
 
 /** Throws UsageError. */
 export function parseLabels(text: string): Labels {
-  const labels = readLabels(text);
+  const labels = parseLabelList(text);
   if (typeof labels === 'string') throw new UsageError(labels);
   return labels;
 }
@@ -200,7 +203,7 @@ function describeHosts(hosts: readonly HostView[]): OutputLines {
   const unasked = hosts.filter((host) => host.nodeIds.length === 0 && host.reachability.state === 'unknown');
   const names = unasked.map(({ name }) => name).join(' ');
   if (names !== '') printNote(`Hosts without nodes are not monitored. To check them: synod host check ${names}`);
-  const columns: Columns<HostView> = {
+  const columns: TableColumns<HostView> = {
     host: (one) => one.name,
     address: (one) => `${one.address}:${one.port}`,
     user: (one) => one.user,
@@ -209,8 +212,8 @@ function describeHosts(hosts: readonly HostView[]): OutputLines {
     cpu: ({ sample }) => (sample?.cpuRatio == null ? null : formatPercent(sample.cpuRatio)),
     nodes: (one) => one.nodeIds.length,
   };
-  for (const field of networkFields.filter((one) => hosts.some((host) => host[one] !== undefined)))
-    columns[networkTexts[field].label.toLowerCase()] = (one) => one[field] ?? 'default';
+  for (const field of hostNetworkFields.filter((one) => hosts.some((host) => host[one] !== undefined)))
+    columns[hostNetworkFieldTexts[field].label.toLowerCase()] = (one) => one[field] ?? 'default';
   if (hosts.some(({ labels }) => labels !== undefined)) columns['labels'] = (one) => formatLabels(one).join(' ');
-  return table(hosts, columns) ?? [];
+  return formatTable(hosts, columns) ?? [];
 }

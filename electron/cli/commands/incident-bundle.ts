@@ -4,25 +4,25 @@ import { dirname } from 'node:path';
 import { readBundle } from '../../contract/bundle.ts';
 import { writePrivateFile } from '../../engine/state/computer/private-files.ts';
 import { FailureError, failureOf } from '../../engine/state/failures/failure.ts';
-import { command } from '../command.ts';
+import { defineCommand } from '../command.ts';
 import { type GlobalOptions, printNote, printResult, UsageError } from '../context.ts';
-import { localPath } from '../local-path.ts';
-import { observedCluster } from '../observed.ts';
-import { clusterOption, historyPeriodFromOptions, outOption, periodOptions } from '../options.ts';
+import { resolveLocalPath } from '../local-path.ts';
+import { awaitObservedCluster } from '../observed.ts';
+import { clusterOption, historyPeriodFromOptions, outputFileOption, periodOptions } from '../options.ts';
 
-export const bundleCommands = [
-  command('incident export', {
+export const incidentBundleCommands = [
+  defineCommand('incident export', {
     about: 'save all diagnostic data for a period in one file (a bundle); secrets and the values of keys are left out',
     options: {
       ...clusterOption,
       ...periodOptions('15m'),
-      ...outOption,
+      ...outputFileOption,
       '--key-names':
         'include the names of keys that operators changed, and the key prefixes in client traffic statistics',
       '--replace-addresses': 'replace addresses and machine names with address-1, address-2, …',
     },
     prepare(given) {
-      const [period, file] = [historyPeriodFromOptions(given), localPath(given.out)];
+      const [period, file] = [historyPeriodFromOptions(given), resolveLocalPath(given.out)];
       if (existsSync(file)) throw new UsageError(`${given.out} already exists. Choose another name for --out`);
       try {
         accessSync(dirname(file), constants.W_OK);
@@ -32,7 +32,7 @@ export const bundleCommands = [
       return { period, file };
     },
     async run({ keyNames, replaceAddresses, ...given }, client, { period, file }) {
-      const { clusterId } = await observedCluster(client, given.cluster);
+      const { clusterId } = await awaitObservedCluster(client, given.cluster);
       const { base64, missing } = await client.bundles.export({ clusterId, ...period, keyNames, replaceAddresses });
       const content = Buffer.from(base64, 'base64');
       await writePrivateFile(file, content).catch((error: Error) => {
@@ -43,7 +43,7 @@ export const bundleCommands = [
       printResult(given, { file, bytes: content.length, missing }, () => `Saved to ${given.out}.`);
     },
   }),
-  command('incident open <file>', {
+  defineCommand('incident open <file>', {
     about: 'view a file from "incident export" in a read-only console; needs no setup or network access',
     engine: 'none',
     run: (given) => openBundle(given.file, given),
@@ -51,7 +51,7 @@ export const bundleCommands = [
 ];
 
 async function openBundle(typed: string, options: GlobalOptions): Promise<void> {
-  const path = localPath(typed);
+  const path = resolveLocalPath(typed);
   try {
     accessSync(path, constants.R_OK);
   } catch (error) {
@@ -66,8 +66,8 @@ async function openBundle(typed: string, options: GlobalOptions): Promise<void> 
     },
   );
   const about = { cluster: outline.name, fromUnixMs, toUnixMs, incidents, explanation: explanations[0], missing };
-  const { showBundle } = await import('../console.ts');
-  await showBundle(await file.bytes(), {
+  const { showIncidentBundle } = await import('../console.ts');
+  await showIncidentBundle(await file.bytes(), {
     hasWindow: options.json !== true,
     onAddress: (url) => printResult(options, { url, ...about }, () => url),
   });

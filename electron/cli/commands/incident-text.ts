@@ -1,10 +1,15 @@
 /** An explanation as text: a summary that fits one screen, or all of it. */
 import type { IncidentExplanation, CauseFinding, IncidentReport } from '../../contract/causes.ts';
 import type { Incident } from '../../contract/incidents.ts';
-import { changeLines, clientLines, findingsIn, reportIn } from '../../shared/post-mortem.ts';
+import {
+  signalChangeLines,
+  clientExperienceLines,
+  incidentFindingsByRole,
+  incidentReportIn,
+} from '../../shared/post-mortem.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { hintsFor } from '../hints.ts';
-import { indented, type OutputLines, paragraphs } from '../lines.ts';
+import { remedyHintsFor } from '../hints.ts';
+import { indented, type OutputLines, joinParagraphs } from '../lines.ts';
 
 const SCREEN = { rows: 23, columns: 80 };
 const MORE = 'For all evidence, other findings and the causes that were ruled out: --details';
@@ -24,10 +29,13 @@ export function incidentSummary(
       beganAtUnixMs <= explanation.toUnixMs && (endedAtUnixMs ?? Infinity) >= explanation.fromUnixMs,
   );
   const { notKnown, remedies } = explanation;
-  const { figures, timeline } = reportIn(explanation);
-  const { reasons, others, stillDown, todo } = findingsIn(explanation);
+  const { figures, timeline } = incidentReportIn(explanation);
+  const { reasons, others, stillDown, todo } = incidentFindingsByRole(explanation);
   const [causes, steps] = [reasons.map(headOf), todo.map(todoLines)];
-  const [changes, clients] = [changeLines(reportIn(explanation)), clientLines(reportIn(explanation))];
+  const [changes, clients] = [
+    signalChangeLines(incidentReportIn(explanation)),
+    clientExperienceLines(incidentReportIn(explanation)),
+  ];
   const down = stillDown.map((one) => [headOf(one), ...(todo.includes(one) ? [] : todoLines(one))]);
   const shown = {
     'Still down': down[0] ?? [],
@@ -38,7 +46,7 @@ export function incidentSummary(
     'What changed': changes.slice(0, 1),
     'Also in this period': [] as string[],
     Timeline: [] as string[],
-    'Not known': explanation.verdict === 'unknown' ? [...notKnown.slice(0, 1), ...hintsFor({ remedies })] : [],
+    'Not known': explanation.verdict === 'unknown' ? [...notKnown.slice(0, 1), ...remedyHintsFor({ remedies })] : [],
   };
   const notable = explanation.verdict === 'quiet' ? [] : [...reasons, ...others];
   const isOmitted = (one: CauseFinding) => !one.isOrdinary && !Object.values(shown).flat().includes(headOf(one));
@@ -84,7 +92,7 @@ function omittedLines(findings: readonly CauseFinding[]): string[] {
 }
 
 function headlineOf(explanation: IncidentExplanation): string {
-  const { title, timeline } = reportIn(explanation);
+  const { title, timeline } = incidentReportIn(explanation);
   return timeline.length === 0 || explanation.verdict === 'quiet' ? explanation.sentence : title;
 }
 
@@ -96,19 +104,19 @@ const timelineLine = ({ atUnixMs, text }: IncidentReport['timeline'][number]) =>
 
 export function incidentDetails(explanation: IncidentExplanation): OutputLines {
   const { ruledOut, notKnown, remedies } = explanation;
-  const { figures, timeline } = reportIn(explanation);
-  const { reasons, consequences, others, todo } = findingsIn(explanation);
-  const doubts = textSection('Not known', [...notKnown, ...hintsFor({ remedies })]);
-  return paragraphs([
+  const { figures, timeline } = incidentReportIn(explanation);
+  const { reasons, consequences, others, todo } = incidentFindingsByRole(explanation);
+  const doubts = textSection('Not known', [...notKnown, ...remedyHintsFor({ remedies })]);
+  return joinParagraphs([
     headlineOf(explanation),
     ...(reasons.length === 0 ? doubts : []),
     ...textSection('Effect', figures.map(figureLine)),
-    ...textSection('Clients', clientLines(reportIn(explanation))),
+    ...textSection('Clients', clientExperienceLines(incidentReportIn(explanation))),
     ...textSection('Timeline', timeline.map(timelineLine)),
     ...textSection('Causes', reasons.flatMap(causeLines)),
     ...textSection('What the fault did', consequences.flatMap(causeLines)),
     ...textSection('What to do', todo.flatMap(todoLines)),
-    ...textSection('What changed', changeLines(reportIn(explanation))),
+    ...textSection('What changed', signalChangeLines(incidentReportIn(explanation))),
     ...textSection(
       'Also in this period',
       others.flatMap((one) => [...causeLines(one), ...indented(todoLines(one))]),
@@ -126,7 +134,7 @@ function causeLines({ title, text, evidence }: CauseFinding): string[] {
 }
 
 function todoLines({ nextStep, remedies }: CauseFinding): string[] {
-  return nextStep === undefined ? [] : [nextStep, ...hintsFor({ remedies })];
+  return nextStep === undefined ? [] : [nextStep, ...remedyHintsFor({ remedies })];
 }
 
 export function textSection(title: string, lines: readonly string[]): OutputLines[] {

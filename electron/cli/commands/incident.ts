@@ -2,35 +2,41 @@
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { describeAuthor } from '../../contract/authors.ts';
 import type { IncidentExplanation } from '../../contract/causes.ts';
-import { renewalRemedy } from '../../contract/certificates.ts';
+import { certificateRenewalRemedy } from '../../contract/certificates.ts';
 import { fromJsonDiffs } from '../../contract/json-diff.ts';
 import {
   concernsCluster,
   type PeriodActivity,
-  hasCause,
+  isExplainableIncident,
   type Incident,
-  periodAround,
+  periodAroundIncident,
   type Symptom,
 } from '../../contract/incidents.ts';
-import { readDuration } from '../../contract/quantities.ts';
-import type { Columns } from '../../contract/tables.ts';
+import { parseDurationInput } from '../../contract/quantities.ts';
+import type { TableColumns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { describeIncidentDuration, postMortemMarkdown } from '../../shared/post-mortem.ts';
-import { formatZonedTime, readTime } from '../../shared/times.ts';
-import { command, commandGroup } from '../command.ts';
-import { type GlobalOptions, printResult, UsageError, withEngineCreatingState, withEngineToRead } from '../context.ts';
-import { hintsFor } from '../hints.ts';
-import { paragraphs } from '../lines.ts';
-import { observedCluster, observedClusters } from '../observed.ts';
+import { formatZonedTime, parseTimeInput } from '../../shared/times.ts';
+import { defineCommand, defineCommandGroup } from '../command.ts';
 import {
-  valueOrThrow,
+  type GlobalOptions,
+  printResult,
+  UsageError,
+  withEngineCreatingStateDir,
+  withReadOnlyEngine,
+} from '../context.ts';
+import { remedyHintsFor } from '../hints.ts';
+import { joinParagraphs } from '../lines.ts';
+import { awaitObservedCluster, awaitObservedClusters } from '../observed.ts';
+import {
+  parsedNumberOrThrow,
   clusterOption,
   millisecondsParser,
   periodFromOptions,
   periodOptions,
   integerParser,
 } from '../options.ts';
-import { table } from '../table.ts';
+import { formatTable } from '../table.ts';
 import { incidentDetails, textSection, incidentSummary } from './incident-text.ts';
 
 const formOptions = {
@@ -44,16 +50,16 @@ function refuseTwoForms({ markdown, json }: Form): void {
 }
 
 const asMarkdown = (explanation: IncidentExplanation, cluster: string, incident?: Incident) =>
-  postMortemMarkdown(explanation, { cluster, timeZone: timeZone(), incident });
+  postMortemMarkdown(explanation, { cluster, timeZone: localTimeZone(), incident });
 
 export const incidentCommands = [
-  commandGroup('incident', 'list incidents, explain them, and export diagnostic bundles'),
-  command('incident list', {
+  defineCommandGroup('incident', 'list incidents, explain them, and export diagnostic bundles'),
+  defineCommand('incident list', {
     about: 'list incidents and their IDs, including incidents that occurred while no console was running',
     options: { '--cluster <name>': 'list only the incidents of this cluster and its hosts' },
     engine: 'reading',
     async run(given, client) {
-      const clusters = await observedClusters(client, given.cluster);
+      const clusters = await awaitObservedClusters(client, given.cluster);
       const only = given.cluster === undefined ? undefined : clusters[0];
       const all = await client.incidents.list({ clusterId: only?.clusterId });
       const incidents = all.filter((one) => !only || concernsCluster(one, only.clusterId, only.nodes));
@@ -65,8 +71,8 @@ export const incidentCommands = [
         return `  ${name}, ${formatZonedTime(fromUnixMs)} to ${formatZonedTime(toUnixMs)}: ${text}`;
       });
       printResult(given, { incidents, unsearched }, () =>
-        paragraphs([
-          table(incidents, incidentColumns) ??
+        joinParagraphs([
+          formatTable(incidents, incidentColumns) ??
             (gaps.length === 0
               ? 'No incidents are known.'
               : 'No incidents were found in the periods that could be searched.'),
@@ -75,21 +81,21 @@ export const incidentCommands = [
       );
     },
   }),
-  command('incident show <id>', {
+  defineCommand('incident show <id>', {
     about: "show an incident's symptoms, cause, events, actions and notes",
     options: formOptions,
     isOnDemand: true,
     prepare: refuseTwoForms,
     run: (given, client) => show(client, given.id, given),
   }),
-  command('incident explain', {
+  defineCommand('incident explain', {
     about: 'explain what happened during a period, where it happened and why',
     options: { ...clusterOption, ...periodOptions('15m'), ...formOptions },
     prepare: refuseTwoForms,
     async run(given, client) {
       const period = periodFromOptions(given);
-      const { clusterId, name, nodes } = await observedCluster(client, given.cluster);
-      const explanation = await client.causes.explain({ clusterId, ...period, timeZone: timeZone() });
+      const { clusterId, name, nodes } = await awaitObservedCluster(client, given.cluster);
+      const explanation = await client.causes.explain({ clusterId, ...period, timeZone: localTimeZone() });
       if (given.json || given.markdown || given.details)
         return printResult(given, explanation, () =>
           given.markdown ? asMarkdown(explanation, name) : incidentDetails(explanation),
@@ -100,7 +106,7 @@ export const incidentCommands = [
       printResult(given, explanation, () => incidentSummary(explanation, incidents));
     },
   }),
-  command('incident note <text>', {
+  defineCommand('incident note <text>', {
     about:
       'attach a note to a point in time; the note appears in the incidents and diagnostic bundles that cover that time',
     options: {
@@ -111,30 +117,30 @@ export const incidentCommands = [
       },
     },
     prepare({ at }) {
-      const atUnixMs = readTime(at, { nowUnixMs: Date.now() });
+      const atUnixMs = parseTimeInput(at, { nowUnixMs: Date.now() });
       if (typeof atUnixMs !== 'number') throw new UsageError(`--at ${at}: ${atUnixMs.message}`);
       return atUnixMs;
     },
     async run(given, client, atUnixMs) {
-      const { clusterId } = await observedCluster(client, given.cluster);
+      const { clusterId } = await awaitObservedCluster(client, given.cluster);
       const note = await client.incidents.addNote({ clusterId, atUnixMs, text: given.text });
       printResult(given, { note }, () => `Note ${note.noteId} is attached to ${formatZonedTime(atUnixMs)}.`);
     },
   }),
-  command('incident remove-note <id>', {
+  defineCommand('incident remove-note <id>', {
     about: 'remove a note by its ID, as printed by "incident show"',
     async run(given, client) {
       await client.incidents.removeNote({ noteId: given.id });
       printResult(given, {}, () => `Note ${given.id} was removed, if it existed.`);
     },
   }),
-  command('incident thresholds', {
+  defineCommand('incident thresholds', {
     about: 'show or change the thresholds for opening incidents',
     options: {
       '--lasts-seconds <n>': {
         about: 'how long a problem must last before an incident is opened',
         parse: (text: string) =>
-          valueOrThrow(readDuration(text, { bare: 's', min: 2000, max: 600_000, step: 1000 })) / 1000,
+          parsedNumberOrThrow(parseDurationInput(text, { bare: 's', min: 2000, max: 600_000, step: 1000 })) / 1000,
       },
       '--slow-factor <n>': {
         about: 'treat commits as slow when their p99 latency is this many times its usual value',
@@ -152,15 +158,15 @@ export const incidentCommands = [
         return client.incidents.setThresholds({ lastsSeconds, slowFactor, slowFloorMs });
       };
       const now = await (given.flags.length > 0
-        ? withEngineCreatingState(given, change)
-        : withEngineToRead(given, (client) => client.incidents.thresholds()));
+        ? withEngineCreatingStateDir(given, change)
+        : withReadOnlyEngine(given, (client) => client.incidents.thresholds()));
       const slow = `${now.slowFactor} times their usual 99th percentile, and at least ${now.slowFloorMs} ms`;
       printResult(given, now, () => `An incident opens after ${now.lastsSeconds} s. Commits count as slow at ${slow}.`);
     },
   }),
 ];
 
-export const timeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
+export const localTimeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** Asks no host. undefined: the incident has no cluster, or no search has found it yet. */
 async function clusterOfIncident(client: EngineClient, id: string): Promise<string | undefined> {
@@ -175,14 +181,17 @@ async function clusterOfIncident(client: EngineClient, id: string): Promise<stri
 /** The result has a `period` if flight records can explain the incident. Throws UsageError. */
 export async function findIncident(client: EngineClient, id: string) {
   const only = await clusterOfIncident(client, id);
-  const clusters = await observedClusters(client, only);
+  const clusters = await awaitObservedClusters(client, only);
   const { atUnixMs } = await client.fleet.get();
   const known = await client.incidents.list({ clusterId: only });
   const incident = known.find(({ incidentId }) => String(incidentId) === id);
   if (incident === undefined) throw new UsageError(`there is no incident "${id}". For a list: synod incident list`);
   const cluster = clusters.find(({ clusterId, nodes }) => concernsCluster(incident, clusterId, nodes));
   const period = cluster &&
-    hasCause(incident) && { clusterId: cluster.clusterId, ...periodAround(incident, atUnixMs, known) };
+    isExplainableIncident(incident) && {
+      clusterId: cluster.clusterId,
+      ...periodAroundIncident(incident, atUnixMs, known),
+    };
   return { incident, cluster, period };
 }
 
@@ -190,17 +199,18 @@ async function show(client: EngineClient, id: string, options: Form): Promise<vo
   const { incident, cluster, period } = await findIncident(client, id);
   const isToRenew = cluster !== undefined && incident.kind === 'certificates' && incident.endedAtUnixMs === null;
   const explanation =
-    (await client.causes.postMortem({ incidentId: incident.incidentId, timeZone: timeZone() }))?.explanation ?? null;
+    (await client.causes.postMortem({ incidentId: incident.incidentId, timeZone: localTimeZone() }))?.explanation ??
+    null;
   if (options.markdown) {
     if (!explanation) throw new UsageError(`the flight records contain no data for incident ${id}. Omit --markdown`);
     return printResult(options, {}, () => asMarkdown(explanation, cluster?.name ?? explanation.clusterId, incident));
   }
   const { events = [], actions = [], notes = [] } = period ? await client.incidents.happenings(period) : {};
   printResult(options, { incident, explanation, events, actions, notes }, () =>
-    paragraphs([
-      table([incident], incidentColumns) ?? [],
+    joinParagraphs([
+      formatTable([incident], incidentColumns) ?? [],
       incident.text,
-      ...(isToRenew ? hintsFor({ remedies: [renewalRemedy(cluster.name, cluster.keys)] }) : []),
+      ...(isToRenew ? remedyHintsFor({ remedies: [certificateRenewalRemedy(cluster.name, cluster.keys)] }) : []),
       ...textSection('Symptoms', (incident.symptoms ?? []).flatMap(symptomLines)),
       ...(cluster === undefined && explanation === null
         ? ["The incident's cluster is no longer in the fleet, so there are no recordings."]
@@ -213,7 +223,7 @@ async function show(client: EngineClient, id: string, options: Form): Promise<vo
   );
 }
 
-const incidentColumns: Columns<Incident> = {
+const incidentColumns: TableColumns<Incident> = {
   id: (one) => one.incidentId,
   started: (one) => formatZonedTime(one.beganAtUnixMs),
   lasted,

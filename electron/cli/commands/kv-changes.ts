@@ -1,10 +1,10 @@
 /** Lists who changed which keys and when, and undoes changes. */
 import { ORPCError } from '@orpc/client';
-import type { ListedChange } from '../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { ListedKeyChange } from '../../../cluster-node/shared/contract/clients/key-changes.ts';
 import {
-  patternProblem,
-  MAX_PATTERNS,
-  TOO_MANY_PATTERNS,
+  keyPatternProblem,
+  MAX_KEY_PATTERNS,
+  TOO_MANY_PATTERNS_MESSAGE,
 } from '../../../cluster-node/shared/contract/clients/key-selection.ts';
 import {
   type RevisionSpans,
@@ -14,25 +14,25 @@ import {
 import {
   stampAuthorText,
   changedKeysText,
-  changeText,
+  describePutsAndDeletes,
   formatKeyCount,
-  NO_MATCH_MESSAGE,
+  NO_MATCHING_CHANGES_MESSAGE,
 } from '../../contract/change-list.ts';
 import {
   skippedKeyCount,
   describeSkippedKeys,
-  runUndo,
-  type UndoRequest,
-  type UndoPreview,
-  type UndoProgress,
-  type UndoPreviewRequest,
+  runKeyUndo,
+  type KeyUndoRequest,
+  type KeyUndoPreview,
+  type KeyUndoProgress,
+  type KeyUndoPreviewRequest,
 } from '../../contract/key-undo.ts';
 import type { ArchiveAccess } from '../../contract/kv.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatZonedTime, isRelativeTime } from '../../shared/times.ts';
-import { rerunCommand, commandLine, type OptionOverrides } from '../rerun-command.ts';
-import { runBatches, withProgress } from '../batches.ts';
-import { command, type OptionValues } from '../command.ts';
+import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../rerun-command.ts';
+import { runBatches, withBatchProgress } from '../batches.ts';
+import { defineCommand, type OptionValues } from '../command.ts';
 import { confirmPreview } from '../consent.ts';
 import {
   CommandFailure,
@@ -43,21 +43,21 @@ import {
   setRerunOptions,
   UsageError,
 } from '../context.ts';
-import { storedCluster } from '../find.ts';
+import { fetchStoredCluster } from '../find.ts';
 import { periodFromOptions, repeatedOption, parseTimeOption, integerParser } from '../options.ts';
-import { table } from '../table.ts';
+import { formatTable } from '../table.ts';
 import {
-  callWithAdvice,
-  archiveAccess,
-  identityOption,
-  parseKey,
+  callClusterWithAdvice,
+  readArchiveAccess,
+  ageIdentityOption,
+  parseKvKey,
   parseRevision,
-  previewedOptions,
-  readWithAdvice,
-  readNowOptions,
+  previewedChangeOptions,
+  readClusterWithAdvice,
+  currentKvReadOptions,
   stampColumns,
   missingHistoryLines,
-  resolveReadTarget,
+  resolveKvReadTarget,
 } from './data.ts';
 
 const pickOptions = {
@@ -73,16 +73,16 @@ const targetOptions = {
 };
 
 export const keyChangeCommands = [
-  command('kv changes [prefix]', {
+  defineCommand('kv changes [prefix]', {
     about: 'list who changed keys and when, one revision per line, newest first',
     options: {
-      ...readNowOptions,
+      ...currentKvReadOptions,
       '--from <time>': 'start of the period: a relative time (15m), a time of day (14:02), or a date and time',
       '--to <time>': 'end of the period, in the same format as --from',
       ...pickOptions,
       '--revision <number>': 'list only this revision and earlier revisions',
       '--count <n>': { about: 'maximum number of changes to list', parse: integerParser(1, 1000), default: 50 },
-      ...identityOption,
+      ...ageIdentityOption,
     },
     prepare({ prefix = '', match, from, to, by = '', deletions: onlyDeletions = false }) {
       const period = from === undefined ? null : periodFromOptions({ from, to: to ?? 'now' });
@@ -90,28 +90,31 @@ export const keyChangeCommands = [
       const fromUnixMs = period?.fromUnixMs ?? null;
       // The list shows whole seconds. Include all of the last second, so that a time copied from a line includes that line.
       const end = toUnixMs !== null && toUnixMs % 1000 === 0 ? toUnixMs + 999 : toUnixMs;
-      return { prefix: parseKey(prefix), match: parsePatterns(match), fromUnixMs, toUnixMs: end, by, onlyDeletions };
+      return { prefix: parseKvKey(prefix), match: parsePatterns(match), fromUnixMs, toUnixMs: end, by, onlyDeletions };
     },
     async run(given, client, filter) {
-      const { revision: upTo, ...where } = await resolveReadTarget(client, given);
+      const { revision: upTo, ...where } = await resolveKvReadTarget(client, given);
       await requirePatterns(client, { ...where, ...filter });
       const order = { ...where, ...filter, upTo, limit: given.count };
       const ask = (archive?: ArchiveAccess) =>
-        readWithAdvice(client, where.clusterId, () => client.kv.changes({ ...order, archive }));
+        readClusterWithAdvice(client, where.clusterId, () => client.kv.changes({ ...order, archive }));
       // A plain listing of the latest changes skips the archived log at first, so that it does not wait for a replay.
       const isPlain = [given.from, given.to, given.revision, given.identity].every((one) => one === undefined);
       let list = await ask(isPlain ? undefined : where.archive);
       if (list.changes.length === 0 && list.unread?.archivedUpTo) list = await ask(where.archive);
       const unread = missingHistoryLines(list.unread);
-      const none = [...unread, unread.length > 0 ? NO_MATCH_MESSAGE : 'The history contains no matching changes.'];
+      const none = [
+        ...unread,
+        unread.length > 0 ? NO_MATCHING_CHANGES_MESSAGE : 'The history contains no matching changes.',
+      ];
       const columns = {
-        revision: (one: ListedChange) => one.revision,
-        change: changeText,
+        revision: (one: ListedKeyChange) => one.revision,
+        change: describePutsAndDeletes,
         keys: changedKeysText,
         ...stampColumns(list.changes),
       };
-      printResult(given, list, () => table(list.changes, columns) ?? none);
-      const { name, settings } = await storedCluster(client, given.cluster);
+      printResult(given, list, () => formatTable(list.changes, columns) ?? none);
+      const { name, settings } = await fetchStoredCluster(client, given.cluster);
       if (list.changes.length > 0) printNote(...unread);
       if (list.hasUnrecorded)
         printNote('Changes without a recorded time and author are not shown. To see them, omit --from, --to and --by.');
@@ -121,10 +124,10 @@ export const keyChangeCommands = [
         );
       if (list.next === null) return;
       const start = given.from && isRelativeTime(given.from) ? { '--from': exactly(filter.fromUnixMs ?? 0) } : {};
-      printNote(`For older changes: ${rerunCommand({ ...start, '--revision': String(list.next) })}`);
+      printNote(`For older changes: ${formatRerunCommand({ ...start, '--revision': String(list.next) })}`);
     },
   }),
-  command('kv undo [prefix]', {
+  defineCommand('kv undo [prefix]', {
     about: 'preview and revert key changes by writing the previous values back',
     notes: `
 A key is skipped if it was modified again after the changes that you are reverting.
@@ -136,20 +139,22 @@ It is safe to run the command again.`,
       ...targetOptions,
       '--seen <revision>':
         'keep changes made after this revision; you need not set this yourself, because Synod includes it in the commands that it suggests',
-      ...identityOption,
-      ...previewedOptions,
+      ...ageIdentityOption,
+      ...previewedChangeOptions,
     },
     prepare: async (given) => ({
       target: targetOf(given),
-      prefix: parseKey(given.prefix ?? ''),
+      prefix: parseKvKey(given.prefix ?? ''),
       seen: parseRevision(given.seen),
       match: parsePatterns(given.match),
-      archive: await archiveAccess(given),
+      archive: await readArchiveAccess(given),
     }),
     async run(given, client, question) {
-      const { clusterId, name } = await storedCluster(client, given.cluster);
+      const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
       await requirePatterns(client, { clusterId, ...question });
-      const preview = await callWithAdvice(client, clusterId, () => client.kv.previewUndo({ clusterId, ...question }));
+      const preview = await callClusterWithAdvice(client, clusterId, () =>
+        client.kv.previewUndo({ clusterId, ...question }),
+      );
       const { plan, tallies, change } = preview;
       // With --seen, run even if nothing is left to write. The run finds the previous run's revisions, which are needed to
       // reverse the undo.
@@ -170,7 +175,7 @@ It is safe to run the command again.`,
       const undoHint = (spans: RevisionSpans) =>
         spans.length === 0
           ? null
-          : commandLine(['kv', 'undo', '--revision', formatRevisionSpans(spans), '--cluster', name]);
+          : formatSynodCommand(['kv', 'undo', '--revision', formatRevisionSpans(spans), '--cluster', name]);
       const done = await follow(
         client,
         { clusterId, plan, archive: question.archive, why: given.why ?? null },
@@ -189,10 +194,10 @@ It is safe to run the command again.`,
 const exactly = (unixMs: number) => new Date(unixMs).toISOString();
 
 function parsePatterns(patterns: string[] = []): string[] {
-  if (patterns.length > MAX_PATTERNS)
-    throw new UsageError(`--match is specified ${patterns.length} times: ${TOO_MANY_PATTERNS}`);
+  if (patterns.length > MAX_KEY_PATTERNS)
+    throw new UsageError(`--match is specified ${patterns.length} times: ${TOO_MANY_PATTERNS_MESSAGE}`);
   for (const pattern of patterns) {
-    const problem = patternProblem(parseKey(pattern));
+    const problem = keyPatternProblem(parseKvKey(pattern));
     if (problem !== null) throw new UsageError(`--match "${pattern}" is not valid: ${problem}`);
   }
   return patterns;
@@ -216,7 +221,7 @@ async function requirePatterns(client: EngineClient, { clusterId, match }: { clu
 
 function targetOf(
   given: OptionValues<typeof targetOptions> & { prefix?: string | undefined },
-): UndoPreviewRequest['target'] {
+): KeyUndoPreviewRequest['target'] {
   const { prefix, revision, to, by = '', deletions: onlyDeletions = false } = given;
   if (revision !== undefined && to === undefined) {
     if (by !== '' || onlyDeletions)
@@ -234,15 +239,15 @@ function targetOf(
   return { kind: 'since', atUnixMs: parseTimeOption('--to', to), by, onlyDeletions };
 }
 
-function describe(change: ListedChange): string {
+function describe(change: ListedKeyChange): string {
   const { stamp, revision, isOneKey } = change;
   const keys = isOneKey ? changedKeysText(change) : `(${changedKeysText(change)})`;
   const made = stamp === null ? '' : ` at ${formatZonedTime(stamp.atUnixMs)}, by ${stampAuthorText(stamp)}`;
-  return `Revision ${revision} ${changeText(change)} ${keys}${made}.`;
+  return `Revision ${revision} ${describePutsAndDeletes(change)} ${keys}${made}.`;
 }
 
 /** The output of an undo with nothing to write. Throws CommandFailure if all of its keys had to be skipped. */
-function withoutWrites({ title, tallies, notes = [], warnings }: UndoPreview): () => string[] {
+function withoutWrites({ title, tallies, notes = [], warnings }: KeyUndoPreview): () => string[] {
   const same = tallies.same.count;
   if (same === 0 && skippedKeyCount(tallies) > 0)
     throw new CommandFailure({
@@ -261,16 +266,16 @@ function withoutWrites({ title, tallies, notes = [], warnings }: UndoPreview): (
 /** Ctrl-C stops after the running step. A failure includes the commands that continue and reverse the undo. */
 async function follow(
   client: EngineClient,
-  order: UndoRequest,
+  order: KeyUndoRequest,
   { goOn, undoHint }: { goOn: OptionOverrides; undoHint: (spans: RevisionSpans) => string | null },
-): Promise<UndoProgress> {
-  const state = { last: null as UndoProgress | null };
+): Promise<KeyUndoProgress> {
+  const state = { last: null as KeyUndoProgress | null };
   const hints = () => {
     const back = undoHint(state.last?.revisions ?? []);
-    return [`To continue: ${rerunCommand(goOn)}`, back && `To revert the partial undo: ${back}`].filter(Boolean);
+    return [`To continue: ${formatRerunCommand(goOn)}`, back && `To revert the partial undo: ${back}`].filter(Boolean);
   };
-  const steps = runUndo((step) => callWithAdvice(client, order.clusterId, () => client.kv.undo(step)), order);
-  const batches = withProgress(steps, (progress) => progress?.outcome);
+  const steps = runKeyUndo((step) => callClusterWithAdvice(client, order.clusterId, () => client.kv.undo(step)), order);
+  const batches = withBatchProgress(steps, (progress) => progress?.outcome);
   try {
     const last = await runBatches(batches, (progress) => (state.last = progress));
     if (last?.next === null) return last;

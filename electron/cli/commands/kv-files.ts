@@ -7,63 +7,73 @@ import { reduceFullGcs } from '../../engine/state/computer/garbage.ts';
 import { createPrivateFile } from '../../engine/state/computer/private-files.ts';
 import { MAX_KEY_FILE_BYTES, validateKeyFile } from '../../shared/key-file-reader.ts';
 import {
-  type ExportPart,
-  exportParts,
-  type ImportPlan,
+  type KeyExportChunk,
+  exportKeyChunks,
+  type KeyImportPlan,
   totalKeyCount,
   emptyImportCounts,
-  previewImport,
-  runImport,
+  previewKeyImport,
+  runKeyImport,
 } from '../../shared/key-transfer.ts';
 import { raceWithAbort } from '../../shared/or-aborted.ts';
-import { rerunCommand } from '../rerun-command.ts';
-import { runBatches, withProgress } from '../batches.ts';
-import { command, type OptionValues } from '../command.ts';
+import { formatRerunCommand } from '../rerun-command.ts';
+import { runBatches, withBatchProgress } from '../batches.ts';
+import { defineCommand, type OptionValues } from '../command.ts';
 import { confirmPreview } from '../consent.ts';
 import { Interrupted, printResult, UsageError } from '../context.ts';
-import { storedCluster } from '../find.ts';
+import { fetchStoredCluster } from '../find.ts';
 import { showProgress } from '../follow.ts';
 import { openLargeInput } from '../large-input.ts';
-import { localPath } from '../local-path.ts';
-import { clearLiveLines, isTerminal, printData, showLiveLines } from '../output.ts';
-import { interrupt, onFirstInterrupt, wasInterrupted } from '../signals.ts';
-import { callWithAdvice, parseKey, previewedOptions, readWithAdvice, readOptions, resolveReadTarget } from './data.ts';
+import { resolveLocalPath } from '../local-path.ts';
+import { clearProgressLines, isTerminal, printRawData, showProgressLines } from '../output.ts';
+import { markCommandInterrupted, onFirstInterrupt, wasInterrupted } from '../signals.ts';
+import {
+  callClusterWithAdvice,
+  parseKvKey,
+  previewedChangeOptions,
+  readClusterWithAdvice,
+  kvReadOptions,
+  resolveKvReadTarget,
+} from './data.ts';
 
 const importOptions = {
   '--overwrite': 'overwrite existing keys that have a different value',
   '--leased': 'also import keys that had a lease; the imported keys will never expire',
-  ...previewedOptions,
+  ...previewedChangeOptions,
 };
 
 export const keyFileCommands = [
-  command('kv export [prefix]', {
+  defineCommand('kv export [prefix]', {
     about: 'export keys and their values as JSON',
-    options: { ...readOptions, '--out <file>': 'output file to create, readable only by you (default: stdout)' },
+    options: { ...kvReadOptions, '--out <file>': 'output file to create, readable only by you (default: stdout)' },
     prepare({ out, json }) {
-      const path = out === undefined ? null : localPath(out);
+      const path = out === undefined ? null : resolveLocalPath(out);
       if (path !== null && existsSync(path)) throw new UsageError(`${path} already exists. Choose another name`);
       if (path === null && json) throw new UsageError('with --json, specify a file with --out');
       return path;
     },
     async run(given, client, path) {
-      const { clusterId, name: cluster } = await storedCluster(client, given.cluster);
-      const order = { ...(await resolveReadTarget(client, given)), cluster, prefix: parseKey(given.prefix ?? '') };
-      const parts = exportParts((page) => readWithAdvice(client, clusterId, () => client.kv.export(page)), order);
+      const { clusterId, name: cluster } = await fetchStoredCluster(client, given.cluster);
+      const order = { ...(await resolveKvReadTarget(client, given)), cluster, prefix: parseKvKey(given.prefix ?? '') };
+      const parts = exportKeyChunks(
+        (page) => readClusterWithAdvice(client, clusterId, () => client.kv.export(page)),
+        order,
+      );
       if (path !== null) {
-        const { keys, revision } = await save(withProgress(parts, exportProgress), path);
+        const { keys, revision } = await save(withBatchProgress(parts, exportProgress), path);
         const text = `Exported ${pluralize(keys, 'key')} at revision ${revision} to ${path}.`;
         return printResult(given, { path, keys, revision }, () => text);
       }
-      for await (const { text } of isTerminal('stdout') ? parts : withProgress(parts, exportProgress))
-        await printData(text);
+      for await (const { text } of isTerminal('stdout') ? parts : withBatchProgress(parts, exportProgress))
+        await printRawData(text);
     },
   }),
-  command('kv import <file>', {
+  defineCommand('kv import <file>', {
     about: 'preview and import keys from a "kv export" file; never deletes keys and is safe to repeat',
     options: importOptions,
     async prepare({ file }) {
       reduceFullGcs();
-      const input = await openLargeInput(localPath(file), MAX_KEY_FILE_BYTES);
+      const input = await openLargeInput(resolveLocalPath(file), MAX_KEY_FILE_BYTES);
       const stopTelling = showProgress(() => ['  validating the file']);
       try {
         return { input, file: await validateKeyFile(input) };
@@ -77,9 +87,9 @@ export const keyFileCommands = [
     async run(given, client, { input, file }) {
       await using _ = input;
       const { overwrite = false, leased: withLeased = false, why = null } = given;
-      const { clusterId, name } = await storedCluster(client, given.cluster);
-      const plan = await previewImport(
-        (batch) => callWithAdvice(client, clusterId, () => client.kv.previewImport(batch)),
+      const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
+      const plan = await previewKeyImport(
+        (batch) => callClusterWithAdvice(client, clusterId, () => client.kv.previewImport(batch)),
         {
           clusterId,
           file,
@@ -91,10 +101,10 @@ export const keyFileCommands = [
       const title = `Import ${fileName} into ${name}`;
       const preview = { title, ...wordsOf(plan, given), refusals: [], tallies, missing, different, leased };
       await confirmPreview(given, preview, { more: different.map((key) => `     differs: ${key}`) });
-      const batches = runImport((batch) => client.kv.import(batch), plan, { clusterId, overwrite, fileName, why });
+      const batches = runKeyImport((batch) => client.kv.import(batch), plan, { clusterId, overwrite, fileName, why });
       const last = await runBatches(batches, ({ outcome }) => {
-        if (isTerminal('stderr')) showLiveLines([outcome]);
-      }).finally(clearLiveLines);
+        if (isTerminal('stderr')) showProgressLines([outcome]);
+      }).finally(clearProgressLines);
       if (last !== null && totalKeyCount(last.tallies) < plan.total) throw interrupted(last.outcome, 'To continue');
       printResult(
         given,
@@ -105,7 +115,7 @@ export const keyFileCommands = [
   }),
 ];
 
-function wordsOf({ tallies, leased }: ImportPlan, given: OptionValues<typeof importOptions>) {
+function wordsOf({ tallies, leased }: KeyImportPlan, given: OptionValues<typeof importOptions>) {
   const others = `${pluralize(tallies.different, 'key')} with a different value`;
   const ofLeases = `${pluralize(leased, 'key')} had a lease`;
   return {
@@ -128,15 +138,18 @@ function wordsOf({ tallies, leased }: ImportPlan, given: OptionValues<typeof imp
 }
 
 function interrupted(message: string, purpose: string): Interrupted {
-  return new Interrupted({ kind: 'interrupted', message, nextStep: `${purpose}: ${rerunCommand({})}` });
+  return new Interrupted({ kind: 'interrupted', message, nextStep: `${purpose}: ${formatRerunCommand({})}` });
 }
 
-function exportProgress(last: ExportPart | null): string | undefined {
+function exportProgress(last: KeyExportChunk | null): string | undefined {
   return wasInterrupted() ? undefined : (last?.progress ?? 'reading the first keys');
 }
 
 /** The file gets its name only when it is complete. Ctrl-C leaves no part of it behind: values may be secrets. */
-async function save(parts: AsyncGenerator<ExportPart>, path: string): Promise<Pick<ExportPart, 'keys' | 'revision'>> {
+async function save(
+  parts: AsyncGenerator<KeyExportChunk>,
+  path: string,
+): Promise<Pick<KeyExportChunk, 'keys' | 'revision'>> {
   const aside = `${path}.${process.pid}.part`;
   const pressed = new AbortController();
   const stopListening = onFirstInterrupt(() =>
@@ -165,10 +178,10 @@ async function save(parts: AsyncGenerator<ExportPart>, path: string): Promise<Pi
   } finally {
     await file.close();
     await rm(aside, { force: true });
-    clearLiveLines();
+    clearProgressLines();
     stopListening();
     // Otherwise the process would wait for the page that is in flight.
-    if (pressed.signal.aborted) interrupt();
+    if (pressed.signal.aborted) markCommandInterrupted();
     else await parts.return(undefined);
   }
 }

@@ -3,70 +3,70 @@ import { formatBytes } from '../../../cluster-node/shared/contract/common/wordin
 import {
   diffMarks,
   type KeyVersions,
-  leaseWarnings,
+  keyRestoreLeaseWarnings,
   type ValueDiff,
   describeEmptyDiff,
 } from '../../contract/key-history.ts';
-import type { Columns } from '../../contract/tables.ts';
+import type { TableColumns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { rerunCommand } from '../rerun-command.ts';
-import { command } from '../command.ts';
+import { formatRerunCommand } from '../rerun-command.ts';
+import { defineCommand } from '../command.ts';
 import { confirmPreview } from '../consent.ts';
 import { CommandFailure, toCliFailure, printNote, printResult, setRerunOptions } from '../context.ts';
 import { integerParser } from '../options.ts';
-import { table } from '../table.ts';
+import { formatTable } from '../table.ts';
 import {
   type ClusterCallWrapper,
-  callWithAdvice,
-  identityOption,
-  noSuchKey,
-  parseKey,
+  callClusterWithAdvice,
+  ageIdentityOption,
+  noSuchKeyFailure,
+  parseKvKey,
   parseRevision,
-  previewedOptions,
-  readWithAdvice,
-  readNowOptions,
-  readOptions,
+  previewedChangeOptions,
+  readClusterWithAdvice,
+  currentKvReadOptions,
+  kvReadOptions,
   stampColumns,
   missingHistoryLines,
-  type ReadTarget,
-  resolveReadTarget,
+  type KvReadTarget,
+  resolveKvReadTarget,
 } from './data.ts';
 import { seenRevisionOption } from './kv.ts';
 
 const RUNBOOK = 'synod runbook keys-deleted';
 
 export const keyHistoryCommands = [
-  command('kv versions <key>', {
+  defineCommand('kv versions <key>', {
     about: 'list the versions of an existing or deleted key with their time and author, newest first',
     options: {
-      ...readOptions,
+      ...kvReadOptions,
       '--count <n>': { about: 'maximum number of versions to list', parse: integerParser(1, 1000), default: 50 },
     },
     async run(given, client) {
-      const at = { ...(await resolveReadTarget(client, given)), key: parseKey(given.key) };
+      const at = { ...(await resolveKvReadTarget(client, given)), key: parseKvKey(given.key) };
       const history = await historyOf(
         client,
         { ...at, limit: given.count },
-        { ask: readWithAdvice, enough: given.identity === undefined ? reachesCreation : () => false },
+        { ask: readClusterWithAdvice, enough: given.identity === undefined ? reachesCreation : () => false },
       );
       const oldest = history.versions.at(-1)?.revision ?? 1;
       if (history.hasMore)
-        printNote(`For older versions: ${rerunCommand({ '--at': null, '--revision': String(oldest - 1) })}`);
+        printNote(`For older versions: ${formatRerunCommand({ '--at': null, '--revision': String(oldest - 1) })}`);
       const columns = { ...versionColumns, ...stampColumns(history.versions) };
-      printResult(given, history, () => table(history.versions, columns) ?? []);
+      printResult(given, history, () => formatTable(history.versions, columns) ?? []);
       printNote(...missingHistoryLines(history.unread));
     },
   }),
-  command('kv diff <key>', {
+  defineCommand('kv diff <key>', {
     about: 'compare two versions of a key',
     options: {
-      ...readNowOptions,
+      ...currentKvReadOptions,
       '--from <revision>': 'revision of the older version (default: the version before --to)',
       '--to <revision>': 'revision of the newer version (default: the current version)',
-      ...identityOption,
+      ...ageIdentityOption,
     },
     async run({ key, ...given }, client) {
-      const at = { ...(await resolveReadTarget(client, given)), key: parseKey(key) };
+      const at = { ...(await resolveKvReadTarget(client, given)), key: parseKvKey(key) };
       const [from, to] = [parseRevision(given.from), parseRevision(given.to)];
       const known =
         from && to
@@ -74,42 +74,48 @@ export const keyHistoryCommands = [
           : await historyOf(
               client,
               { ...at, revision: to, limit: 2 },
-              { ask: readWithAdvice, enough: ({ length }) => length > (from ? 0 : 1) },
+              { ask: readClusterWithAdvice, enough: ({ length }) => length > (from ? 0 : 1) },
             );
       const range = { from: from ?? known?.versions[1]?.readAt ?? noEarlier(key), to: to ?? known?.revision ?? 1 };
-      const diff = await readWithAdvice(client, at.clusterId, () => client.kv.diff({ ...at, ...range }));
+      const diff = await readClusterWithAdvice(client, at.clusterId, () => client.kv.diff({ ...at, ...range }));
       printNote(`- revision ${range.from}, + revision ${range.to}`);
       printResult(given, { ...range, ...diff }, () => diffLines(diff));
     },
   }),
-  command('kv restore <key>', {
+  defineCommand('kv restore <key>', {
     about: 'restore an earlier value of a key, or restore a deleted key',
     options: {
       '--revision <number>': "restore the key's value at this revision (default: the value before its last change)",
       ...seenRevisionOption,
-      ...identityOption,
-      ...previewedOptions,
+      ...ageIdentityOption,
+      ...previewedChangeOptions,
     },
     async run({ key, ...given }, client) {
-      const at = { ...(await resolveReadTarget(client, given)), key: parseKey(key) };
+      const at = { ...(await resolveKvReadTarget(client, given)), key: parseKvKey(key) };
       const now = await historyOf(
         client,
         { ...at, revision: null, limit: 3 },
-        { ask: callWithAdvice, enough: ({ length }) => length > (at.revision ? 0 : 1) },
+        { ask: callClusterWithAdvice, enough: ({ length }) => length > (at.revision ? 0 : 1) },
       );
       const [newest, ...earlier] = now.versions;
       const lastChange = newest?.revision ?? 0;
       if (lastChange > (parseRevision(given.seen) ?? lastChange)) throw changedSince(key, lastChange);
       const revision = at.revision ?? earlier.find(({ version }) => version > 0)?.readAt ?? noEarlier(key);
-      const { found } = await callWithAdvice(client, at.clusterId, () =>
+      const { found } = await callClusterWithAdvice(client, at.clusterId, () =>
         client.kv.get({ ...at, revision, valueBytesUpTo: 0 }),
       );
-      if (found === null) throw noSuchKey(key, `at revision ${revision}`);
+      if (found === null) throw noSuchKeyFailure(key, `at revision ${revision}`);
       const seenRevision = newest?.version ? newest.revision : 0;
       const diff = await client.kv.diff({ ...at, from: now.revision, to: revision });
       const target = seenRevision === 0 ? 'to the deleted key' : `over the value of revision ${seenRevision}`;
       const runs = [`Write the value of revision ${found.modRevision} ${target}.`];
-      const preview = { title: `Restore ${key}`, runs, warnings: leaseWarnings(found, newest), refusals: [], diff };
+      const preview = {
+        title: `Restore ${key}`,
+        runs,
+        warnings: keyRestoreLeaseWarnings(found, newest),
+        refusals: [],
+        diff,
+      };
       const pinned = { '--revision': String(revision), '--seen': String(lastChange) };
       await confirmPreview(given, preview, { more: diffLines(diff), pinned });
       const order = {
@@ -122,11 +128,11 @@ export const keyHistoryCommands = [
       };
       // Pin these options for a rerun. Without them, a second run would undo the first.
       setRerunOptions(client, pinned);
-      const written = await callWithAdvice(client, at.clusterId, () => client.kv.restore(order)).catch(
+      const written = await callClusterWithAdvice(client, at.clusterId, () => client.kv.restore(order)).catch(
         (error: unknown) => {
           const failure = toCliFailure(error);
           if (failure.kind !== 'changeUnknown') throw error;
-          const nextStep = `Check the key once the cluster responds again. This command repeats the change only if it was not applied: ${rerunCommand(pinned)}`;
+          const nextStep = `Check the key once the cluster responds again. This command repeats the change only if it was not applied: ${formatRerunCommand(pinned)}`;
           throw new CommandFailure({ ...failure, nextStep });
         },
       );
@@ -135,7 +141,7 @@ export const keyHistoryCommands = [
   }),
 ];
 
-const versionColumns: Columns<KeyVersions['versions'][number]> = {
+const versionColumns: TableColumns<KeyVersions['versions'][number]> = {
   revision: ({ version, revision, readAt }) =>
     version === 0 || readAt === revision ? revision : `${revision} (read it at ${readAt})`,
   version: (one) => one.version || 'deleted',
@@ -148,16 +154,16 @@ const reachesCreation = (versions: KeyVersions['versions']) => versions.at(-1)?.
 /** Without a revision, the archived log is read only if the nodes do not have `enough` versions. */
 async function historyOf(
   client: EngineClient,
-  asked: ReadTarget & { key: string; limit: number },
+  asked: KvReadTarget & { key: string; limit: number },
   { ask, enough }: { ask: ClusterCallWrapper; enough: (versions: KeyVersions['versions']) => boolean },
 ): Promise<KeyVersions> {
-  const list = (archive?: ReadTarget['archive']) =>
+  const list = (archive?: KvReadTarget['archive']) =>
     ask(client, asked.clusterId, () => client.kv.versions({ ...asked, archive }));
   let history = await list(asked.revision === null ? undefined : asked.archive);
   if (history.unread?.archivedUpTo && !enough(history.versions)) history = await list(asked.archive);
   if (history.versions.length > 0) return history;
   const unread = missingHistoryLines(history.unread);
-  const { failure } = noSuchKey(
+  const { failure } = noSuchKeyFailure(
     asked.key,
     `and the ${unread.length > 0 ? 'remaining ' : ''}history has no version of it`,
   );
@@ -174,7 +180,7 @@ function changedSince(key: string, revision: number): CommandFailure {
   return new CommandFailure({
     kind: 'changedSince',
     message,
-    nextStep: `To see what would change now: ${rerunCommand({ '--seen': null, '--yes': false })}`,
+    nextStep: `To see what would change now: ${formatRerunCommand({ '--seen': null, '--yes': false })}`,
   });
 }
 

@@ -1,27 +1,27 @@
 /** Reads and changes keys. An existing key is changed or deleted only at the revision that the person has seen. */
 import { MAX_REQUEST_BYTES } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { KeysFound } from '../../contract/key-search.ts';
-import { MAX_STORED_BYTES } from '../../contract/kv.ts';
-import { sizeColumns, sizeRows } from '../../contract/tables.ts';
+import type { KeySearchResult } from '../../contract/key-search.ts';
+import { MAX_STORED_VALUE_BYTES } from '../../contract/kv.ts';
+import { keySizeColumns, keySizeRows } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { rerunCommand, commandLine } from '../rerun-command.ts';
-import { command, commandGroup } from '../command.ts';
+import { formatRerunCommand, formatSynodCommand } from '../rerun-command.ts';
+import { defineCommand, defineCommandGroup } from '../command.ts';
 import { requireConsent, checkConfirmedName } from '../consent.ts';
 import { CommandFailure, toCliFailure, printNote, printResult, UsageError } from '../context.ts';
-import { storedCluster } from '../find.ts';
-import { clusterOption, consentOptions, integerParser, whyOption } from '../options.ts';
-import { printData, printJson } from '../output.ts';
-import { formatGrid, table } from '../table.ts';
-import { readBytes } from '../text-input.ts';
+import { fetchStoredCluster } from '../find.ts';
+import { clusterOption, consentOptions, integerParser, auditReasonOption } from '../options.ts';
+import { printRawData, printJson } from '../output.ts';
+import { formatGrid, formatTable } from '../table.ts';
+import { readInputBytes } from '../text-input.ts';
 import {
-  callWithAdvice,
-  noSuchKey,
-  parseKey,
+  callClusterWithAdvice,
+  noSuchKeyFailure,
+  parseKvKey,
   parseRevision,
-  readWithAdvice,
-  readOptions,
-  resolveReadTarget,
+  readClusterWithAdvice,
+  kvReadOptions,
+  resolveKvReadTarget,
 } from './data.ts';
 
 const MAX_LISTED = 10_000;
@@ -33,14 +33,14 @@ export const seenRevisionOption = {
 };
 
 export const keyCommands = [
-  commandGroup('kv', 'read and change the keys of a cluster', KEYS),
-  command('kv list [prefix]', {
+  defineCommandGroup('kv', 'read and change the keys of a cluster', KEYS),
+  defineCommand('kv list [prefix]', {
     about: 'list keys, grouped by prefix like directories',
-    options: { ...readOptions, '--flat': 'list every key instead of grouping keys by prefix' },
+    options: { ...kvReadOptions, '--flat': 'list every key instead of grouping keys by prefix' },
     async run(given, client) {
-      const where = { ...(await resolveReadTarget(client, given)), prefix: parseKey(given.prefix ?? '') };
+      const where = { ...(await resolveKvReadTarget(client, given)), prefix: parseKvKey(given.prefix ?? '') };
       const order = { ...where, from: null, delimiter: given.flat ? null : '/', limit: MAX_LISTED };
-      const page = await readWithAdvice(client, where.clusterId, () => client.kv.list(order));
+      const page = await readClusterWithAdvice(client, where.clusterId, () => client.kv.list(order));
       if (page.next !== null) printNote(`Only the first ${page.entries.length} lines are listed. Use a longer prefix.`);
       const rows = page.entries.map((one) =>
         one.kind === 'folder' ? [one.prefix, '', one.keys] : [one.key, one.modRevision, ''],
@@ -50,51 +50,51 @@ export const keyCommands = [
       );
     },
   }),
-  command('kv get <key>', {
+  defineCommand('kv get <key>', {
     about: "print a key's exact value on stdout, and its revision on stderr",
-    options: readOptions,
+    options: kvReadOptions,
     async run(given, client) {
       const order = {
-        ...(await resolveReadTarget(client, given)),
-        key: parseKey(given.key),
-        valueBytesUpTo: MAX_STORED_BYTES,
+        ...(await resolveKvReadTarget(client, given)),
+        key: parseKvKey(given.key),
+        valueBytesUpTo: MAX_STORED_VALUE_BYTES,
       };
-      const answer = await readWithAdvice(client, order.clusterId, () => client.kv.get(order));
+      const answer = await readClusterWithAdvice(client, order.clusterId, () => client.kv.get(order));
       const { found } = answer;
       const source = `${answer.node} at revision ${answer.revision}`;
-      if (found === null) throw noSuchKey(given.key, `according to ${source}`);
+      if (found === null) throw noSuchKeyFailure(given.key, `according to ${source}`);
       if (given.json) return printJson({ ok: true, ...answer });
       const lease = found.lease === null ? '' : `, deleted when lease ${found.lease} expires`;
       printNote(`version ${found.version}, written at revision ${found.modRevision}${lease}; read from ${source}`);
-      await printData(Buffer.from(found.value, 'base64'));
+      await printRawData(Buffer.from(found.value, 'base64'));
     },
   }),
-  command('kv put <key> [value]', {
+  defineCommand('kv put <key> [value]', {
     about:
       'create or update a key; an update requires --seen with the "written at" revision that "kv get" prints, and keeps any lease on the key',
     args: {
       value: 'value to write (default: read from stdin); piped input is stored unchanged, including any final newline',
     },
-    options: { ...clusterOption, ...seenRevisionOption, ...whyOption },
+    options: { ...clusterOption, ...seenRevisionOption, ...auditReasonOption },
     async prepare({ key, value, seen, sudoPasswordStdin }) {
       const seenRevision = parseRevision(seen) ?? 0;
       if (value === undefined && sudoPasswordStdin && !process.stdin.isTTY)
         throw new UsageError('--sudo-password-stdin already uses stdin; specify the value as an argument');
-      const bytes = value === undefined ? await valueFromStdin(parseKey(key)) : Buffer.from(value);
+      const bytes = value === undefined ? await valueFromStdin(parseKvKey(key)) : Buffer.from(value);
       return { seenRevision, value: bytes.toString('base64') };
     },
     async run({ key, why = null, ...given }, client, written) {
-      const at = { clusterId: (await storedCluster(client, given.cluster)).clusterId, key: parseKey(key) };
+      const at = { clusterId: (await fetchStoredCluster(client, given.cluster)).clusterId, key: parseKvKey(key) };
       const revision = await change(client, at, () => client.kv.put({ ...at, ...written, why }));
       printResult(given, { revision }, () => `${key} was written at revision ${revision}.`);
     },
   }),
-  command('kv del <key>', {
+  defineCommand('kv del <key>', {
     about: 'delete a key',
-    options: { ...clusterOption, ...seenRevisionOption, ...consentOptions('key'), ...whyOption },
+    options: { ...clusterOption, ...seenRevisionOption, ...consentOptions('key'), ...auditReasonOption },
     prepare: (given) => parseRevision(given.seen),
     async run({ key, why = null, ...given }, client, seen) {
-      const at = { clusterId: (await storedCluster(client, given.cluster)).clusterId, key: parseKey(key) };
+      const at = { clusterId: (await fetchStoredCluster(client, given.cluster)).clusterId, key: parseKvKey(key) };
       const seenRevision = await revisionToDelete(client, at, seen);
       checkConfirmedName(given, key);
       await requireConsent(given, { what: `This deletes ${key}, written at revision ${seenRevision}.` });
@@ -102,10 +102,10 @@ export const keyCommands = [
       printResult(given, { revision }, () => `${key} was deleted at revision ${revision}.`);
     },
   }),
-  command('kv find [text]', {
+  defineCommand('kv find [text]', {
     about: 'list keys that contain the text, ignoring case',
     options: {
-      ...readOptions,
+      ...kvReadOptions,
       '--prefix <prefix>': 'search only keys with this prefix',
       '--values': 'also search the values',
       '--deleted': 'search the keys deleted since the last compaction',
@@ -113,42 +113,46 @@ export const keyCommands = [
     },
     prepare({ text, prefix = '', values: inValues = false, deleted = false }) {
       if (text === undefined && !deleted) throw new UsageError('specify the text to search for, or --deleted');
-      return { text: parseKey(text ?? ''), prefix: parseKey(prefix), inValues, deleted };
+      return { text: parseKvKey(text ?? ''), prefix: parseKvKey(prefix), inValues, deleted };
     },
     async run({ count, ...given }, client, search) {
-      const where = await resolveReadTarget(client, given);
-      const found: KeysFound['found'] = [];
-      let last: KeysFound | null = null;
+      const where = await resolveKvReadTarget(client, given);
+      const found: KeySearchResult['found'] = [];
+      let last: KeySearchResult | null = null;
       while (last === null || (last.next !== null && found.length < count)) {
         const order = { ...where, ...search, from: last?.next ?? null, limit: count - found.length };
-        last = await readWithAdvice(client, where.clusterId, (): Promise<KeysFound> => client.kv.find(order));
+        last = await readClusterWithAdvice(
+          client,
+          where.clusterId,
+          (): Promise<KeySearchResult> => client.kv.find(order),
+        );
         found.push(...last.found);
       }
       const { node, revision, next } = last;
       if (next !== null)
         printNote(`The list stops after ${pluralize(found.length, 'key')}. Use --prefix, or a higher --count.`);
       const when = `${search.deleted ? 'deleted' : 'written'} at revision`;
-      const lines = () => table(found, { key: (one) => one.key, [when]: (one) => one.modRevision });
+      const lines = () => formatTable(found, { key: (one) => one.key, [when]: (one) => one.modRevision });
       const none = search.deleted ? 'No matching key was deleted since the last compaction.' : 'No key was found.';
       printResult(given, { node, revision, found, hasMore: next !== null }, () => lines() ?? none);
       if (!search.deleted) return;
-      const { name } = await storedCluster(client, given.cluster);
+      const { name } = await fetchStoredCluster(client, given.cluster);
       printNote(
-        `For deletions before a compaction: ${commandLine(['kv', 'changes', '--deletions', '--cluster', name])}`,
+        `For deletions before a compaction: ${formatSynodCommand(['kv', 'changes', '--deletions', '--cluster', name])}`,
       );
     },
   }),
-  command('kv sizes [prefix]', {
+  defineCommand('kv sizes [prefix]', {
     about: 'show the data size under each key prefix, excluding history',
     options: {
-      ...readOptions,
+      ...kvReadOptions,
       '--delimiter <text>': { about: 'separator used to group keys by prefix', default: '/' },
     },
     async run({ prefix, delimiter, ...given }, client) {
-      const order = { ...(await resolveReadTarget(client, given)), prefix: parseKey(prefix ?? ''), delimiter };
-      const sizes = await readWithAdvice(client, order.clusterId, () => client.kv.sizes(order));
-      const rows = [...sizeRows(sizes), { ...sizes.total, name: '(all)' }].filter(({ keys }) => keys > 0);
-      printResult(given, sizes, () => table(rows, sizeColumns) ?? noKeys(prefix));
+      const order = { ...(await resolveKvReadTarget(client, given)), prefix: parseKvKey(prefix ?? ''), delimiter };
+      const sizes = await readClusterWithAdvice(client, order.clusterId, () => client.kv.sizes(order));
+      const rows = [...keySizeRows(sizes), { ...sizes.total, name: '(all)' }].filter(({ keys }) => keys > 0);
+      printResult(given, sizes, () => formatTable(rows, keySizeColumns) ?? noKeys(prefix));
     },
   }),
 ];
@@ -157,7 +161,7 @@ const noKeys = (prefix?: string) => (prefix === undefined ? 'No keys yet.' : `No
 
 async function valueFromStdin(key: string): Promise<Buffer> {
   if (process.stdin.isTTY) printNote(`Type the value of ${key}. Press Ctrl-D on an empty line to finish.`);
-  const typed = await readBytes('-', MAX_REQUEST_BYTES);
+  const typed = await readInputBytes('-', MAX_REQUEST_BYTES);
   // The final Enter only made Ctrl-D possible, so it is not part of the value.
   return process.stdin.isTTY && typed.at(-1) === NEWLINE ? typed.subarray(0, -1) : typed;
 }
@@ -173,7 +177,7 @@ interface Key {
  */
 async function change(client: EngineClient, key: Key, make: () => Promise<{ revision: number }>): Promise<number> {
   try {
-    return (await callWithAdvice(client, key.clusterId, make)).revision;
+    return (await callClusterWithAdvice(client, key.clusterId, make)).revision;
   } catch (error) {
     const failure = toCliFailure(error);
     if (failure.kind !== 'changedSince') throw error;
@@ -186,8 +190,8 @@ async function change(client: EngineClient, key: Key, make: () => Promise<{ revi
  * has seen.
  */
 async function revisionToDelete(client: EngineClient, key: Key, seen: number | null): Promise<number> {
-  const current = await callWithAdvice(client, key.clusterId, () => revisionOf(client, key));
-  if (current === null && seen === null) throw noSuchKey(key.key, 'so there is nothing to delete');
+  const current = await callClusterWithAdvice(client, key.clusterId, () => revisionOf(client, key));
+  if (current === null && seen === null) throw noSuchKeyFailure(key.key, 'so there is nothing to delete');
   if (current !== null && (seen === null || seen === current)) return current;
   const now = current === null ? 'was deleted' : `was written at revision ${current}, not at ${seen}`;
   const nextStep = current === null ? 'For a list of keys: synod kv list' : asItIsNow(current);
@@ -196,7 +200,7 @@ async function revisionToDelete(client: EngineClient, key: Key, seen: number | n
 
 function asItIsNow(revision: number | null): string {
   const seen = revision === null ? null : String(revision);
-  return `Check the current value. To change it anyway: ${rerunCommand({ '--seen': seen })}`;
+  return `Check the current value. To change it anyway: ${formatRerunCommand({ '--seen': seen })}`;
 }
 
 /** The revision at which the value was written. null: the key does not exist. */

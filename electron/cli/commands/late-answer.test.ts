@@ -2,17 +2,17 @@
 import { tmpdir } from 'node:os';
 import { beforeEach, expect, it, vi } from 'vitest';
 import type { Action } from '../../contract/actions.ts';
-import { consequenceOf } from '../../engine/changes/actions/consequence.ts';
+import { actionConsequenceOf } from '../../engine/changes/actions/consequence.ts';
 import { observedExample } from '../../engine/monitoring/status/observed-under-test.ts';
 import { printNote } from '../context.ts';
-import { createProgram } from '../program.ts';
+import { createCliProgram } from '../program.ts';
 
 const cluster = { clusterId: 'c-00000001', name: 'orders', nodes: [{ standing: 'learner' }] };
 const now = { generation: 1, refusals: [] as string[] };
 const run = vi.fn(async (_action: Action) => ({ operationId: 'o-00000001' }));
 
 function preview(action: Action) {
-  const { consent, ...shown } = consequenceOf(observedExample({ voters: 3 }), action);
+  const { consent, ...shown } = actionConsequenceOf(observedExample({ voters: 3 }), action);
   return { ...shown, refusals: now.refusals, warnings: ['Mind.'], consent: { ...consent, generation: now.generation } };
 }
 
@@ -28,11 +28,11 @@ vi.mock('../consent.ts', async (real) => ({
   ...(await real<object>()),
   requireConsent: () => void (now.generation = 2),
 }));
-vi.mock('../observed.ts', () => ({ observedCluster: () => cluster }));
+vi.mock('../observed.ts', () => ({ awaitObservedCluster: () => cluster }));
 vi.mock('../follow.ts');
 
 const give = (command: string) =>
-  createProgram('0', {}).parseAsync(['--state', tmpdir(), 'cluster', command, 'orders'], { from: 'user' });
+  createCliProgram('0', {}).parseAsync(['--state', tmpdir(), 'cluster', command, 'orders'], { from: 'user' });
 
 beforeEach(() => {
   Object.assign(now, { generation: 1, refusals: [] });

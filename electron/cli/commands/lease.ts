@@ -4,46 +4,48 @@ import {
   type ListedLease,
   type ListedLock,
   formatLeaseId,
-  MAX_SHOWN_WAITERS,
+  MAX_LISTED_LOCK_WAITERS,
 } from '../../../cluster-node/shared/contract/clients/inspection.ts';
 import { pluralize, formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { runRevocation } from '../../contract/client-leases.ts';
+import { runLeaseRevocation } from '../../contract/client-leases.ts';
 import { grantorText, MAX_LEASE_ROWS } from '../../contract/leases.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { rerunCommand } from '../rerun-command.ts';
-import { runBatches, withProgress } from '../batches.ts';
-import { command, commandGroup } from '../command.ts';
+import { formatRerunCommand } from '../rerun-command.ts';
+import { runBatches, withBatchProgress } from '../batches.ts';
+import { defineCommand, defineCommandGroup } from '../command.ts';
 import { confirmPreview, type ConsentOptions } from '../consent.ts';
 import { CommandFailure, Interrupted, printNote, printResult, UsageError } from '../context.ts';
-import { type OutputLines, paragraphs } from '../lines.ts';
+import { type OutputLines, joinParagraphs } from '../lines.ts';
 import { integerParser } from '../options.ts';
 import { formatGrid } from '../table.ts';
 import {
   type ClusterCallWrapper,
-  callWithAdvice,
-  parseKey,
-  previewedOptions,
-  readWithAdvice,
-  readNowOptions,
-  type ReadTarget,
-  resolveReadTarget,
+  callClusterWithAdvice,
+  parseKvKey,
+  previewedChangeOptions,
+  readClusterWithAdvice,
+  currentKvReadOptions,
+  type KvReadTarget,
+  resolveKvReadTarget,
 } from './data.ts';
 
 const listOptions = {
-  ...readNowOptions,
+  ...currentKvReadOptions,
   '--count <n>': { about: 'maximum number of entries to list', parse: integerParser(1, 100_000), default: 200 },
 };
 
 export const leaseCommands = [
-  commandGroup('lease', 'list and revoke the leases of a cluster'),
-  command('lease list [text]', {
+  defineCommandGroup('lease', 'list and revoke the leases of a cluster'),
+  defineCommand('lease list [text]', {
     about: 'list leases with their remaining time, their keys and the client that created them, oldest first',
     args: { text: 'list only leases whose ID or keys contain this text' },
     options: listOptions,
     async run(given, client) {
-      const order = { ...(await resolveReadTarget(client, given)), text: parseKey(given.text ?? '') };
+      const order = { ...(await resolveKvReadTarget(client, given)), text: parseKvKey(given.text ?? '') };
       const { rows: leases, total } = await rowsUpTo(given.count, async (window) => {
-        const page = await readWithAdvice(client, order.clusterId, () => client.leases.list({ ...order, ...window }));
+        const page = await readClusterWithAdvice(client, order.clusterId, () =>
+          client.leases.list({ ...order, ...window }),
+        );
         return { rows: page.leases, total: page.total };
       });
       const rows = leases.map((one) => [one.lease, ...timesOf(one), one.keyCount, one.keys[0] ?? '', grantorText(one)]);
@@ -54,16 +56,16 @@ export const leaseCommands = [
       );
     },
   }),
-  command('lease show <lease>', {
+  defineCommand('lease show <lease>', {
     about: 'show a lease with its keys and locks',
-    options: readNowOptions,
+    options: currentKvReadOptions,
     async run(given, client) {
-      const asked = { ...(await resolveReadTarget(client, given)), lease: parseLease(given.lease) };
-      const { found, locks, node, revision } = await leaseOf(client, asked, readWithAdvice);
+      const asked = { ...(await resolveKvReadTarget(client, given)), lease: parseLease(given.lease) };
+      const { found, locks, node, revision } = await leaseOf(client, asked, readClusterWithAdvice);
       const [left, granted] = timesOf(found);
       const more = found.keyCount - found.keys.length;
       printResult(given, { node, revision, found, locks }, () =>
-        paragraphs([
+        joinParagraphs([
           `lease ${found.lease}: ${left ?? 'an unknown time'} left of ${granted}, granted by ${grantorText(found)}`,
           found.keyCount === 0
             ? 'It has no keys.'
@@ -73,12 +75,12 @@ export const leaseCommands = [
       );
     },
   }),
-  command('lease revoke [lease]', {
+  defineCommand('lease revoke [lease]', {
     about: 'revoke a lease, or all leases of a client; this deletes their keys and releases their locks',
     options: {
       '--by <name>':
         'revoke all leases that this client created; specify a user name, a certificate name, an address, or "NAME at ADDRESS"',
-      ...previewedOptions,
+      ...previewedChangeOptions,
     },
     prepare({ lease, by }): { lease: string } | { by: string } {
       if (lease !== undefined && by === undefined) return { lease };
@@ -86,12 +88,12 @@ export const leaseCommands = [
       throw new UsageError('specify either a lease, or a client with --by. "synod lease list" shows both');
     },
     async run(given, client, target) {
-      const where = await resolveReadTarget(client, given);
+      const where = await resolveKvReadTarget(client, given);
       if ('by' in target) return revokeByClient(given, client, { ...where, ...target, why: given.why ?? null });
       const { found, revocation } = await leaseOf(
         client,
         { ...where, lease: parseLease(target.lease) },
-        callWithAdvice,
+        callClusterWithAdvice,
       );
       const { lease, keys } = found;
       const preview = { title: `Revoke lease ${lease}`, ...revocation, refusals: [], keys };
@@ -103,22 +105,24 @@ export const leaseCommands = [
         plan: revocation.plan,
         why: given.why ?? null,
       };
-      const { revision } = await callWithAdvice(client, where.clusterId, () => client.leases.revoke(order));
+      const { revision } = await callClusterWithAdvice(client, where.clusterId, () => client.leases.revoke(order));
       printResult(given, { revision }, () => `Lease ${lease} was revoked at revision ${revision}.`);
     },
   }),
-  command('locks [text]', {
+  defineCommand('locks [text]', {
     about: 'list locks and elections with their holders and waiting clients',
     args: { text: 'list only locks and elections whose name contains this text' },
     options: listOptions,
     async run(given, client) {
       const order = {
-        ...(await resolveReadTarget(client, given)),
-        text: parseKey(given.text ?? ''),
-        placesUpTo: MAX_SHOWN_WAITERS,
+        ...(await resolveKvReadTarget(client, given)),
+        text: parseKvKey(given.text ?? ''),
+        placesUpTo: MAX_LISTED_LOCK_WAITERS,
       };
       const { rows: locks, total } = await rowsUpTo(given.count, async (window) => {
-        const page = await readWithAdvice(client, order.clusterId, () => client.leases.locks({ ...order, ...window }));
+        const page = await readClusterWithAdvice(client, order.clusterId, () =>
+          client.leases.locks({ ...order, ...window }),
+        );
         return { rows: page.locks, total: page.total };
       });
       const none = given.text
@@ -155,7 +159,7 @@ function parseLease(id: string): string {
   throw new UsageError(`"${id}" is not a lease ID. "synod lease list" prints the IDs`);
 }
 
-async function leaseOf(client: EngineClient, asked: ReadTarget & { lease: string }, ask: ClusterCallWrapper) {
+async function leaseOf(client: EngineClient, asked: KvReadTarget & { lease: string }, ask: ClusterCallWrapper) {
   const { found, ...rest } = await ask(client, asked.clusterId, () => client.leases.get(asked));
   if (found !== null) return { found, ...rest };
   const message = `There is no lease ${asked.lease}. It may have expired or been revoked.`;
@@ -196,7 +200,9 @@ async function revokeByClient(
   client: EngineClient,
   { clusterId, by, why }: { clusterId: string; by: string; why: string | null },
 ): Promise<void> {
-  const preview = await callWithAdvice(client, clusterId, () => client.leases.previewRevokeBy({ clusterId, by }));
+  const preview = await callClusterWithAdvice(client, clusterId, () =>
+    client.leases.previewRevokeBy({ clusterId, by }),
+  );
   const { plan, grantors, keys, warnings } = preview;
   if (plan.total === 0)
     throw new CommandFailure({
@@ -210,13 +216,16 @@ async function revokeByClient(
     });
   await confirmPreview(given, preview, { more: keys.map((key) => `     deletes: ${key}`) });
   const order = { clusterId, plan, why };
-  const batches = runRevocation((step) => callWithAdvice(client, clusterId, () => client.leases.revokeBy(step)), order);
-  const last = await runBatches(withProgress(batches, (progress) => progress?.outcome));
+  const batches = runLeaseRevocation(
+    (step) => callClusterWithAdvice(client, clusterId, () => client.leases.revokeBy(step)),
+    order,
+  );
+  const last = await runBatches(withBatchProgress(batches, (progress) => progress?.outcome));
   if (!last?.isComplete)
     throw new Interrupted({
       kind: 'interrupted',
       message: last?.outcome ?? '',
-      nextStep: `To continue: ${rerunCommand({})}`,
+      nextStep: `To continue: ${formatRerunCommand({})}`,
     });
   const { outcome, revoked, isLowerBound, remaining } = last;
   printResult(given, { revoked, isLowerBound, remaining, grantors }, () => outcome);

@@ -1,17 +1,17 @@
 /** Changes the members of a cluster, after a preview. */
 import type { FleetSnapshot } from '../../contract/fleet.ts';
-import type { MembersChange } from '../../contract/members.ts';
+import type { MembershipChange } from '../../contract/members.ts';
 import type { ClusterView } from '../../contract/model.ts';
 import { describeToleratedLosses } from '../../contract/survival.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { parseFolder } from '../cluster-options.ts';
-import { command, type CommandArgs, type OptionValues } from '../command.ts';
+import { parseDataDirOption } from '../cluster-options.ts';
+import { defineCommand, type CommandArgs, type OptionValues } from '../command.ts';
 import { confirmPreview, checkConfirmedName } from '../consent.ts';
 import { UsageError } from '../context.ts';
 import { findHost } from '../find.ts';
-import { followAndPrint } from '../follow.ts';
-import { observedCluster } from '../observed.ts';
-import { portOption, whyOption, yesOption } from '../options.ts';
+import { followAndPrintOperation } from '../follow.ts';
+import { awaitObservedCluster } from '../observed.ts';
+import { portOption, auditReasonOption, yesOption } from '../options.ts';
 import { describeQuorum } from './plan-text.ts';
 
 const notes = `
@@ -25,7 +25,7 @@ const changeOptions = {
   '--confirm <node>':
     'safety check: fail unless the node being removed, replaced or moved has this name (does not imply --yes)',
   '--accept-outage': { about: 'included in --yes', isHidden: true },
-  ...whyOption,
+  ...auditReasonOption,
 };
 const newNodeOptions = {
   '--data-dir <dir>':
@@ -36,20 +36,20 @@ const newNodeOptions = {
 };
 
 export const memberCommands = [
-  command('cluster add-node <cluster> <host>', {
+  defineCommand('cluster add-node <cluster> <host>', {
     about: 'add a node, which becomes a voter once it has caught up',
     options: newNodeOptions,
     notes,
     run: (given, client) => changeMembers(given, client, (at) => ({ kind: 'add', ...newNode(at, given) })),
   }),
-  command('cluster remove-node <cluster> <node>', {
+  defineCommand('cluster remove-node <cluster> <node>', {
     about: 'remove a node, then delete its data',
     args: { node },
     options: changeOptions,
     notes,
     run: (given, client) => changeMembers(given, client, (at) => ({ kind: 'remove', ...oldNode(at, given.node) })),
   }),
-  command('cluster replace-node <cluster> <node> <host>', {
+  defineCommand('cluster replace-node <cluster> <node> <host>', {
     about: 'replace a node that is dead or has damaged data',
     args: {
       node,
@@ -72,7 +72,7 @@ export const memberCommands = [
         keepsDisk: !given.standardDataDir,
       })),
   }),
-  command('cluster move-node <cluster> <node>', {
+  defineCommand('cluster move-node <cluster> <node>', {
     about: "move a node's data to another directory; the node is stopped during the move",
     args: { node },
     options: { '--data-dir <dir>': newNodeOptions['--data-dir <dir>'], ...changeOptions },
@@ -88,7 +88,7 @@ interface Named {
 }
 
 const folderOf = ({ dataDir }: OptionValues<typeof newNodeOptions>) =>
-  dataDir === undefined ? null : parseFolder(dataDir);
+  dataDir === undefined ? null : parseDataDirOption(dataDir);
 
 function newNode(
   { fleet, cluster: { clusterId } }: Named,
@@ -112,9 +112,9 @@ function oldNode({ fleet, cluster }: Named, text: string) {
 async function changeMembers(
   given: CommandArgs<typeof changeOptions> & { cluster: string },
   client: EngineClient,
-  changeOf: (at: Named) => MembersChange,
+  changeOf: (at: Named) => MembershipChange,
 ): Promise<void> {
-  const cluster = await observedCluster(client, given.cluster);
+  const cluster = await awaitObservedCluster(client, given.cluster);
   const change = changeOf({ fleet: await client.fleet.get(), cluster });
   const changed = [...cluster.nodes, ...cluster.leaving].find(
     (one) => 'nodeId' in change && one.nodeId === change.nodeId,
@@ -131,5 +131,9 @@ async function changeMembers(
   });
   // The preview has shown both the deletion and the outage, so one confirmation covers them.
   const accepted = { confirmName: deleted?.name ?? null, acceptOutage: preview.stopsWrites, consent: preview.consent };
-  await followAndPrint(given, client, client.clusters.changeMembers({ change, ...accepted, why: given.why ?? null }));
+  await followAndPrintOperation(
+    given,
+    client,
+    client.clusters.changeMembers({ change, ...accepted, why: given.why ?? null }),
+  );
 }

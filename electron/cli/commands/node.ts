@@ -2,12 +2,12 @@
 import * as z from 'zod';
 import type { Action } from '../../contract/actions.ts';
 import { runAction } from '../act.ts';
-import { command, commandGroup } from '../command.ts';
+import { defineCommand, defineCommandGroup } from '../command.ts';
 import { printResult } from '../context.ts';
 import { findNode } from '../find.ts';
-import { printOutcome } from '../follow.ts';
-import { observedCluster } from '../observed.ts';
-import { clusterOption, integerParser, whyOption, yesOption } from '../options.ts';
+import { printOperationOutcome } from '../follow.ts';
+import { awaitObservedCluster } from '../observed.ts';
+import { clusterOption, integerParser, auditReasonOption, yesOption } from '../options.ts';
 
 const verbs = [
   { word: 'start', kind: 'nodeStart', what: 'start a stopped node' },
@@ -19,37 +19,40 @@ const verbs = [
 const options = { ...clusterOption, ...yesOption };
 
 export const nodeCommands = [
-  commandGroup('node', 'start, stop, restart or kill a node, or read its logs'),
+  defineCommandGroup('node', 'start, stop, restart or kill a node, or read its logs'),
   ...verbs.map(({ word, kind, what }) =>
-    command(`node ${word} <node>`, {
+    defineCommand(`node ${word} <node>`, {
       about: what,
-      options: { ...options, ...whyOption },
+      options: { ...options, ...auditReasonOption },
       async run(given, client) {
-        const cluster = await observedCluster(client, given.cluster);
+        const cluster = await awaitObservedCluster(client, given.cluster);
         const { nodeId } = findNode(cluster, given.node);
-        printOutcome(given, await runAction(client, { kind, clusterId: cluster.clusterId, nodeId }, given));
+        printOperationOutcome(given, await runAction(client, { kind, clusterId: cluster.clusterId, nodeId }, given));
       },
     }),
   ),
-  command('node log <node>', {
+  defineCommand('node log <node>', {
     about: "print the last lines of a node's logs",
     options: {
       '--lines <n>': { about: 'number of log lines to print', parse: integerParser(1, 2000), default: 50 },
       ...clusterOption,
     },
     async run(given, client) {
-      const { nodeId } = findNode(await observedCluster(client, given.cluster), given.node);
+      const { nodeId } = findNode(await awaitObservedCluster(client, given.cluster), given.node);
       const { lines } = await client.nodes.log({ nodeId, lines: given.lines });
       printResult(given, { nodeId, lines }, () => lines.map(readable));
     },
   }),
-  command('failover <node>', {
+  defineCommand('failover <node>', {
     about: 'transfer leadership to a node',
     options,
     async run(given, client) {
-      const cluster = await observedCluster(client, given.cluster);
+      const cluster = await awaitObservedCluster(client, given.cluster);
       const target = findNode(cluster, given.node).nodeId;
-      printOutcome(given, await runAction(client, { kind: 'failover', clusterId: cluster.clusterId, target }, given));
+      printOperationOutcome(
+        given,
+        await runAction(client, { kind: 'failover', clusterId: cluster.clusterId, target }, given),
+      );
     },
   }),
 ];

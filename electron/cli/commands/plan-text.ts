@@ -1,24 +1,27 @@
 /** Plans and previews as text. */
 import { pluralize, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { describeSecretFiles, type ClusterFilePlan, hasNothingToDo } from '../../contract/cluster-files.ts';
+import { describeSecretFiles, type ClusterFilePlan, isClusterFilePlanEmpty } from '../../contract/cluster-files.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
 import type { QuorumAtStage } from '../../contract/members.ts';
 import type { HostPlan } from '../../contract/plan.ts';
 import { describeToleratedLosses } from '../../contract/survival.ts';
-import { commandLine } from '../rerun-command.ts';
-import { checkRefusals, numberedLines } from '../consent.ts';
+import { formatSynodCommand } from '../rerun-command.ts';
+import { throwIfRefused, numberedLines } from '../consent.ts';
 import { printNote } from '../context.ts';
-import { hintsFor } from '../hints.ts';
+import { remedyHintsFor } from '../hints.ts';
 import { indented, type OutputLines, labelledLines } from '../lines.ts';
 
 /** Throws CommandFailure if the plan is refused. */
-export function checkPlan(plan: Pick<ClusterPlan, 'refusals' | 'remedies'>, state = 'Nothing was changed.'): void {
+export function throwIfPlanRefused(
+  plan: Pick<ClusterPlan, 'refusals' | 'remedies'>,
+  state = 'Nothing was changed.',
+): void {
   const nextStep = `${state} Fix the problem, then run the command again.`;
-  checkRefusals(plan, { kind: 'planRefused', step: 'plan', nextStep });
+  throwIfRefused(plan, { kind: 'planRefused', step: 'plan', nextStep });
 }
 
-export function warnOfOnlyKeyCopy(cluster: string): void {
-  const hints = hintsFor({ remedies: [{ kind: 'saveKeys', cluster }] });
+export function warnOfOnlyCaKeyCopy(cluster: string): void {
+  const hints = remedyHintsFor({ remedies: [{ kind: 'saveKeys', cluster }] });
   printNote("This computer has the only copy of the cluster's CA key.", ...indented(hints));
 }
 
@@ -31,15 +34,15 @@ export function describePlan(plan: ClusterPlan): OutputLines {
     ...plan.hosts.map(describeHost),
     `${pluralize(plan.changes, 'change')} on ${pluralize(plan.hosts.filter((host) => host.steps.length > 0).length, 'host')}, plan ${plan.hash}.`,
     numberedLines(plan.runs),
-    `To apply exactly this plan: ${commandLine(['cluster', 'apply', plan.name])} --plan ${plan.hash}${plan.downgrade ? ' --allow-downgrade' : ''}`,
+    `To apply exactly this plan: ${formatSynodCommand(['cluster', 'apply', plan.name])} --plan ${plan.hash}${plan.downgrade ? ' --allow-downgrade' : ''}`,
   ];
 }
 
-export function describeFilePlan(plan: ClusterFilePlan): OutputLines {
+export function describeClusterFilePlan(plan: ClusterFilePlan): OutputLines {
   const { name, newHosts, steps, onHosts, deletes } = plan;
   const notes = notesOf({ ...plan, warnings: [...describeSecretFiles(plan), ...plan.warnings] });
   if (plan.refusals.length > 0) return notes;
-  if (hasNothingToDo(plan)) return [...notes, `Nothing to do: ${name} already matches the file.`];
+  if (isClusterFilePlanEmpty(plan)) return [...notes, `Nothing to do: ${name} already matches the file.`];
   return [
     newHosts.map(
       ({ name: host, login, fingerprint }) =>
@@ -61,7 +64,7 @@ function notesOf(plan: Pick<ClusterPlan, 'warnings' | 'refusals' | 'remedies' | 
   return [
     ...[...describeToleratedLosses(plan), ...plan.warnings].map((warning) => `note: ${warning}`),
     ...plan.refusals.map((refusal) => `refused: ${refusal}`),
-    ...hintsFor(plan),
+    ...remedyHintsFor(plan),
   ];
 }
 

@@ -1,36 +1,46 @@
 /** Replaces a cluster's data: from a backup, from what was set aside, or from the disks that are left. */
-import { formatBytes, formatList, utcTime } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, formatList, formatUtcTime } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { revisionBumpSchema, DEFAULT_REVISION_BUMP } from '../../contract/backup.ts';
 import type { RecoveryPreview } from '../../contract/recovery.ts';
-import { describeRestorePoint, type RestoreSource, type SetAsideData } from '../../contract/restore.ts';
-import { recoveredColumns } from '../../contract/tables.ts';
+import { describeRestorePoint, type RestoreSource, type OldGenerationData } from '../../contract/restore.ts';
+import { recoveredNodeColumns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { rerunCommand, commandLine, type OptionOverrides } from '../rerun-command.ts';
-import { resolveBackupLocation, openBackup, sourceOptions } from '../backup-source.ts';
-import { newClusterRequest, newClusterOptions, refuseDifferences, refuseIgnoredCas } from '../cluster-options.ts';
-import { command, type CommandArgs, type OptionValues } from '../command.ts';
+import { formatRerunCommand, formatSynodCommand, type OptionOverrides } from '../rerun-command.ts';
+import { resolveBackupLocation, openBackup, backupSourceOptions } from '../backup-source.ts';
+import {
+  loadClusterRequest,
+  newClusterOptions,
+  checkOptionsMatchCluster,
+  checkEngineSupportsCaOptions,
+} from '../cluster-options.ts';
+import { defineCommand, type CommandArgs, type OptionValues } from '../command.ts';
 import {
   requireConsent,
   confirmDowngrade,
   confirmPreview,
   hasConsent,
   printPlannedSteps,
-  printSteps,
+  printStepsBeforeConsent,
   shouldPrintSteps,
   checkConfirmedName,
 } from '../consent.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
-import { findNodeOrFormer, parseName, storedCluster } from '../find.ts';
-import { followAndPrint, followOperation, printOutcome, withWaitIndicator } from '../follow.ts';
+import { findNodeOrFormerMember, parseNewName, fetchStoredCluster } from '../find.ts';
+import { followAndPrintOperation, followOperation, printOperationOutcome, withWaitIndicator } from '../follow.ts';
 import { indented, type OutputLines } from '../lines.ts';
-import { restorePointOptions, absoluteTargetOptions, replayToRestorePoint, restoreTargetOf } from '../restore-point.ts';
-import { observedCluster } from '../observed.ts';
-import { commaListOption, consentOptions, downgradeOption, whyOption } from '../options.ts';
+import {
+  restorePointOptions,
+  absoluteRestorePointOptions,
+  replayToRestorePoint,
+  restoreTargetOf,
+} from '../restore-point.ts';
+import { awaitObservedCluster } from '../observed.ts';
+import { commaListOption, consentOptions, downgradeOption, auditReasonOption } from '../options.ts';
 import { print } from '../output.ts';
-import { table } from '../table.ts';
+import { formatTable } from '../table.ts';
 import { describeBackupContent, generationOption } from './backup.ts';
 
-const deletingOptions = { ...consentOptions('name'), ...whyOption };
+const deletingOptions = { ...consentOptions('name'), ...auditReasonOption };
 const inPlaceOptions = { ...downgradeOption, ...deletingOptions };
 const intoOptions = { '--into <cluster>': 'replace the data of this cluster', ...inPlaceOptions };
 const asNewOptions = { '--name <name>': 'restore into a new cluster with this name', ...newClusterOptions };
@@ -42,7 +52,7 @@ const restoreOptions = {
     about: 'number of revisions to skip ahead, so that clients do not see the revision go backwards after the restore',
     default: String(DEFAULT_REVISION_BUMP),
   },
-  ...sourceOptions,
+  ...backupSourceOptions,
 };
 
 /** A plain backup on this computer. `pinned`: options that select the same backup later. */
@@ -53,7 +63,7 @@ interface Opened {
 }
 
 export const restoreCommands = [
-  command('cluster restore [file]', {
+  defineCommand('cluster restore [file]', {
     about: 'restore a backup or a point in time into an existing or new cluster',
     args: {
       file: 'backup to restore: a file from "cluster backup" or "etcdctl snapshot save", or a name or location from "backup list" (not needed with --at or --revision; see below)',
@@ -90,47 +100,52 @@ need the backup file.`,
         throw new UsageError('when combined with --into or --name, --cluster needs --at or --revision');
       const inPlace = isInto ? given.cluster : given.into;
       refuseMixed(inPlace, given);
-      return { target, inPlace, revisionBump: parseBump(given, inPlace), name: inPlace ?? parseName(given.name ?? '') };
+      return {
+        target,
+        inPlace,
+        revisionBump: parseBump(given, inPlace),
+        name: inPlace ?? parseNewName(given.name ?? ''),
+      };
     },
     async run({ file, ...given }, client, { target, inPlace, revisionBump, name }) {
       const open = async (into: string): Promise<Opened> => {
         if (target === null)
           return { path: await openBackup(client, file ?? '', given), name: resolveBackupLocation(file ?? '') };
         const replayed = await replayToRestorePoint(client, { target, into, place: file }, given);
-        return { path: replayed.path, name: replayed.name, pinned: absoluteTargetOptions(target, replayed) };
+        return { path: replayed.path, name: replayed.name, pinned: absoluteRestorePointOptions(target, replayed) };
       };
       if (inPlace !== undefined) {
         // Check the name first, so that a wrong one fails before a long replay.
-        const cluster = await storedCluster(client, name);
+        const cluster = await fetchStoredCluster(client, name);
         checkConfirmedName(given, cluster.name);
         // The engine warns if the destination ends before what the nodes report as archived.
-        if (target?.kind === 'latest') await observedCluster(client, name);
+        if (target?.kind === 'latest') await awaitObservedCluster(client, name);
         const { pinned, ...backup } = await open(cluster.name);
         const source = { kind: 'backup', ...backup } as const;
         return restoreInPlace({ ...given, cluster: name }, client, { source, revisionBump, pinned });
       }
-      refuseIgnoredCas(client, given);
+      checkEngineSupportsCaOptions(client, given);
       const fleet = await client.fleet.get();
-      const request = await newClusterRequest(fleet, name, given);
+      const request = await loadClusterRequest(fleet, name, given);
       const unfinished = fleet.clusters.find((one) => one.name === name && one.lifecycle === 'incomplete');
-      if (unfinished) refuseDifferences(fleet, unfinished, given);
+      if (unfinished) checkOptionsMatchCluster(fleet, unfinished, given);
       const order = { ...request, path: (await open(name)).path, revisionBump };
       if (shouldPrintSteps(given))
-        printSteps(
+        printStepsBeforeConsent(
           given,
           (await client.clusters.plan(unfinished ? { clusterId: unfinished.clusterId } : request)).runs,
         );
       const reading = `reading ${target === null ? file : 'the result'}`;
       const { clusterId, manifest, operationId } = await withWaitIndicator(reading, client.backups.restore(order));
-      printNote(describeRestorePoint(manifest, utcTime) ?? describeBackupContent(manifest));
+      printNote(describeRestorePoint(manifest, formatUtcTime) ?? describeBackupContent(manifest));
       if ('replayed' in manifest) printNote(...(manifest.replayed?.doubts ?? []).map((doubt) => `note: ${doubt}`));
       if (revisionBump > 0)
         printNote(`${name} starts at revision ${manifest.revision + revisionBump}; earlier revisions are compacted.`);
-      const goOn = commandLine(['cluster', 'create', name, '--hosts', given.hosts ?? '']);
-      printOutcome(given, await followOperation(client, operationId, goOn), { clusterId, manifest });
+      const goOn = formatSynodCommand(['cluster', 'create', name, '--hosts', given.hosts ?? '']);
+      printOperationOutcome(given, await followOperation(client, operationId, goOn), { clusterId, manifest });
     },
   }),
-  command('cluster undo-restore <cluster>', {
+  defineCommand('cluster undo-restore <cluster>', {
     about: 'roll a cluster back to the data that it had before a restore or recovery (by default, the last one)',
     options: { ...generationOption, ...inPlaceOptions },
     notes:
@@ -138,7 +153,7 @@ need the backup file.`,
     run: ({ generation = null, ...given }, client) =>
       restoreInPlace(given, client, { source: { kind: 'setAside', generation } }),
   }),
-  command('cluster set-aside <cluster>', {
+  defineCommand('cluster set-aside <cluster>', {
     about: 'list the old data that was kept on the hosts when a restore or recovery replaced it',
     options: {
       '--delete': "delete the old data from the cluster's current hosts; you can then no longer roll back to it",
@@ -148,7 +163,7 @@ need the backup file.`,
       if (!given.delete && given.flags.length > 0) throw new UsageError('--yes, --confirm and --why need --delete');
     },
     async run(given, client) {
-      const { clusterId, name } = await storedCluster(client, given.cluster);
+      const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
       checkConfirmedName(given, name);
       const setAside = await withWaitIndicator('querying the hosts', client.restores.setAside({ clusterId }));
       if (!given.delete) return printResult(given, setAside, () => describeSetAside(setAside, name));
@@ -158,10 +173,10 @@ need the backup file.`,
       await printPlannedSteps(given, client, { kind: 'deleteSetAside', clusterId });
       await requireConsent(given, { what, names: [name] });
       const order = { clusterId, generations, confirmName: name, why: given.why ?? null };
-      await followAndPrint(given, client, client.restores.deleteSetAside(order));
+      await followAndPrintOperation(given, client, client.restores.deleteSetAside(order));
     },
   }),
-  command('cluster recover <cluster>', {
+  defineCommand('cluster recover <cluster>', {
     about: 'recover a cluster that has permanently lost a majority of its nodes',
     options: {
       '--without <nodes>': commaListOption(
@@ -187,10 +202,10 @@ recovery, and the nodes return to their previous data. If the command is interru
 to continue, or run "cluster abandon" to cancel the recovery.
 Exit code 2 means that you did not confirm, so nothing was changed.`,
     async run(given, client) {
-      const cluster = await storedCluster(client, given.cluster);
+      const cluster = await fetchStoredCluster(client, given.cluster);
       const { clusterId, name } = cluster;
       checkConfirmedName(given, name);
-      const without = (given.without?.split(',') ?? []).map((node) => findNodeOrFormer(cluster, node).nodeId);
+      const without = (given.without?.split(',') ?? []).map((node) => findNodeOrFormerMember(cluster, node).nodeId);
       const preview = await withWaitIndicator('reading the disks', client.recoveries.preview({ clusterId, without }));
       if (preview.refusals.length === 0 && (hasConsent(given) || !given.json))
         print(describeLoss(preview), hasConsent(given) ? 'stderr' : 'stdout');
@@ -208,7 +223,7 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
         acceptLoss: given.acceptLoss === true || (preview.losesAll && !hasConsent(given)),
         why: given.why ?? null,
       });
-      await followAndPrint(given, client, started, { clusterId, preview });
+      await followAndPrintOperation(given, client, started, { clusterId, preview });
     },
   }),
 ];
@@ -237,7 +252,7 @@ async function restoreInPlace(
   client: EngineClient,
   { pinned = {}, ...wanted }: { source: RestoreSource; revisionBump?: number; pinned?: OptionOverrides | undefined },
 ): Promise<void> {
-  const { clusterId, name } = await storedCluster(client, given.cluster);
+  const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
   checkConfirmedName(given, name);
   const preview = await withWaitIndicator(
     'comparing with the cluster',
@@ -249,10 +264,13 @@ async function restoreInPlace(
   const order = { clusterId, ...wanted, consent: preview.consent, confirmName: name, why: given.why ?? null };
   const acceptDowngrade = await confirmDowngrade(given, preview, pinned);
   const { operationId } = await client.restores.run({ ...order, acceptDowngrade });
-  printOutcome(given, await followOperation(client, operationId, rerunCommand(pinned)), { clusterId, preview });
+  printOperationOutcome(given, await followOperation(client, operationId, formatRerunCommand(pinned)), {
+    clusterId,
+    preview,
+  });
 }
 
-function describeSetAside({ generations, unknownOn }: SetAsideData, cluster: string): string[] {
+function describeSetAside({ generations, unknownOn }: OldGenerationData, cluster: string): string[] {
   const lines = generations.flatMap(({ generation, untilUnixMs, hasServed, copies }) => [
     `generation ${generation}${untilUnixMs === null ? '' : `, until ${new Date(untilUnixMs).toISOString()}`}${hasServed ? '' : ' (its restore was interrupted)'}`,
     ...copies.map(
@@ -262,11 +280,11 @@ function describeSetAside({ generations, unknownOn }: SetAsideData, cluster: str
   ]);
   const unknown = unknownOn.length === 0 ? [] : [`Unknown for ${formatList(unknownOn)}: no response.`];
   const save = ['cluster', 'backup', cluster, '--generation', String(generations[0]?.generation), '--to', 'FILE'];
-  if (lines.length > 0) return [...lines, ...unknown, `To save it as a backup: ${commandLine(save)}`];
+  if (lines.length > 0) return [...lines, ...unknown, `To save it as a backup: ${formatSynodCommand(save)}`];
   return unknown.length === 0 ? ['No data is set aside.'] : [...unknown, 'No other host has data set aside.'];
 }
 
 function describeLoss({ nodes, account }: RecoveryPreview): OutputLines {
   const entries = (account?.entries ?? []).map(({ label, text, details }) => [`${label}: ${text}`, indented(details)]);
-  return [table(nodes, recoveredColumns) ?? [], '', entries.length === 0 ? [] : [entries, '']];
+  return [formatTable(nodes, recoveredNodeColumns) ?? [], '', entries.length === 0 ? [] : [entries, '']];
 }

@@ -1,17 +1,20 @@
 /** The log as it is on each node's disk, and which slots are chosen. */
 import { InvalidArgumentError } from 'commander';
 import { formatBallot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { DisplayOperation, DisplayValue } from '../../../cluster-node/shared/contract/cluster/stored-slots.ts';
+import type {
+  DisplayKvOperation,
+  DisplaySlotValue,
+} from '../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { SlotCell, SlotDetail, SlotRows } from '../../contract/slots.ts';
-import { command } from '../command.ts';
+import { defineCommand } from '../command.ts';
 import { printResult, UsageError } from '../context.ts';
 import type { OutputLines } from '../lines.ts';
-import { observedCluster } from '../observed.ts';
+import { awaitObservedCluster } from '../observed.ts';
 import { clusterOption, integerParser } from '../options.ts';
 import { formatGrid } from '../table.ts';
 
-export const slotsCommand = command('slots [slot]', {
+export const slotsCommand = defineCommand('slots [slot]', {
   about: "show the Paxos log on each node's disk, and which slots (log positions) are committed",
   args: { slot: { about: 'log slot to show with its value (default: list the latest slots)', parse: slotNumber } },
   options: {
@@ -24,7 +27,7 @@ export const slotsCommand = command('slots [slot]', {
       throw new UsageError('specify either one slot, or --from and --count');
   },
   async run({ slot, from = null, count, ...given }, client) {
-    const { clusterId } = await observedCluster(client, given.cluster);
+    const { clusterId } = await awaitObservedCluster(client, given.cluster);
     if (slot !== undefined) {
       const detail = await client.slots.get({ clusterId, slot });
       return printResult(given, detail, () => describeSlot(detail));
@@ -74,7 +77,7 @@ function describeSlot({ acceptors, row, value, valueFrom }: SlotDetail): OutputL
   ];
 }
 
-function describeValue(value: DisplayValue): string[] {
+function describeValue(value: DisplaySlotValue): string[] {
   switch (value.kind) {
     case 'noOp':
       return ['a no-op: it changes nothing'];
@@ -99,7 +102,7 @@ function describeValue(value: DisplayValue): string[] {
 }
 
 /** Keys and values are quoted, so that each operation stays on one line. */
-function inWords(operation: DisplayOperation): string {
+function inWords(operation: DisplayKvOperation): string {
   const quoted = JSON.stringify;
   switch (operation.kind) {
     case 'put':

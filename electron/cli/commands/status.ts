@@ -8,28 +8,28 @@ import { fromJsonDiffs } from '../../contract/json-diff.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import { labelKeysOf, labelOf } from '../../contract/labels.ts';
 import type { ClusterView, NodeView } from '../../contract/model.ts';
-import { withoutUndoRemedies } from '../../contract/remedies.ts';
+import { withoutStartOrHealRemedies } from '../../contract/remedies.ts';
 import {
   couldArchiveLog,
-  describeActiveSchedule,
+  describeActiveBackupSchedule,
   describeDataAtRisk,
-  describeSchedule,
+  describeBackupSchedule,
   takesBackups,
   ENABLE_ARCHIVING_ADVICE,
 } from '../../contract/scheduled-backups.ts';
 import { pendingSettingsOf } from '../../contract/settings.ts';
-import type { Columns } from '../../contract/tables.ts';
-import { commandLine } from '../rerun-command.ts';
-import { command } from '../command.ts';
-import { type GlobalOptions, printNote, printResult, withEngineToRead } from '../context.ts';
-import { hintsFor } from '../hints.ts';
-import { type OutputLines, paragraphs } from '../lines.ts';
-import { probedClusters } from '../observed.ts';
-import { isTerminal, stdoutClosed, print, printJson, printScreen } from '../output.ts';
+import type { TableColumns } from '../../contract/tables.ts';
+import { formatSynodCommand } from '../rerun-command.ts';
+import { defineCommand } from '../command.ts';
+import { type GlobalOptions, printNote, printResult, withReadOnlyEngine } from '../context.ts';
+import { remedyHintsFor } from '../hints.ts';
+import { type OutputLines, joinParagraphs } from '../lines.ts';
+import { awaitProbedClusters } from '../observed.ts';
+import { isTerminal, stdoutClosedSignal, print, printJson, redrawScreen } from '../output.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
 import { waitForInterrupt } from '../signals.ts';
 import { recoverCommandHint } from '../stopped.ts';
-import { formatGrid, table } from '../table.ts';
+import { formatGrid, formatTable } from '../table.ts';
 
 /** 1 and 2 are not used, because they mean that the command itself failed. */
 const exitCodes = { ok: 0, warn: 3, unknown: 5, bad: 4 } as const satisfies Record<
@@ -40,16 +40,16 @@ const exitCodes = { ok: 0, warn: 3, unknown: 5, bad: 4 } as const satisfies Reco
 const REDRAW_MS = 900;
 
 export const statusCommands = [
-  command('cluster list', {
+  defineCommand('cluster list', {
     about: 'list all clusters with their nodes, leader and health',
     engine: 'reading',
     async run(given, client) {
-      const clusters = await probedClusters(client, undefined);
-      printResult(given, { clusters }, () => table(clusters, clusterColumns) ?? 'No clusters yet.');
+      const clusters = await awaitProbedClusters(client, undefined);
+      printResult(given, { clusters }, () => formatTable(clusters, clusterColumns) ?? 'No clusters yet.');
     },
   }),
   ...(['cluster status [cluster]', 'status [cluster]'] as const).map((usage) =>
-    command(usage, {
+    defineCommand(usage, {
       about: "show a cluster's leader and health, and each node's replication progress",
       options: {
         '--exit-code': 'report the health in the exit code; if several clusters are shown, report the worst health',
@@ -64,18 +64,18 @@ no client is being served; 5 health is unknown, the cluster is starting, or ther
       engine: 'none',
       run(given) {
         const show = async (client: ReadOnlyClient): Promise<void> => {
-          const clusters = await probedClusters(client, given.cluster);
+          const clusters = await awaitProbedClusters(client, given.cluster);
           if (given.watch) return watch(client, given, given.cluster && clusters[0]?.clusterId);
           printResult(given, { clusters }, () => describeClusters(clusters));
           if (given.exitCode) process.exitCode = exitCodeOf(clusters);
         };
-        return withEngineToRead(given, show, { isRepeatable: !given.watch });
+        return withReadOnlyEngine(given, show, { isRepeatable: !given.watch });
       },
     }),
   ),
 ];
 
-const clusterColumns: Columns<ClusterView> = {
+const clusterColumns: TableColumns<ClusterView> = {
   cluster: (one) => one.name,
   nodes: (one) => one.nodes.length,
   leader: leaderOf,
@@ -105,9 +105,9 @@ function exitCodeOf(clusters: readonly ClusterView[]): number {
 async function watch(client: ReadOnlyClient, options: GlobalOptions, clusterId: string | undefined): Promise<void> {
   const ended = new AbortController();
   void waitForInterrupt().then(() => ended.abort());
-  const signal = AbortSignal.any([ended.signal, stdoutClosed]);
+  const signal = AbortSignal.any([ended.signal, stdoutClosedSignal]);
   const isScreen = isTerminal('stdout') && !options.json;
-  if (isScreen) printScreen([]);
+  if (isScreen) redrawScreen([]);
   const said = new Map<string, string>();
   let shown = { headlines: '', atMs: Number.NEGATIVE_INFINITY };
   try {
@@ -117,7 +117,7 @@ async function watch(client: ReadOnlyClient, options: GlobalOptions, clusterId: 
       const headlines = clusters.map(({ health }) => health.headline).join('\n');
       if (headlines === shown.headlines && performance.now() - shown.atMs < REDRAW_MS) continue;
       shown = { headlines, atMs: performance.now() };
-      if (isScreen) printScreen([new Date(fleet.atUnixMs).toTimeString().slice(0, 8), describeClusters(clusters)]);
+      if (isScreen) redrawScreen([new Date(fleet.atUnixMs).toTimeString().slice(0, 8), describeClusters(clusters)]);
       else if (options.json) printJson({ ok: true, clusters });
       else describeChanges(clusters, said);
       if (clusterId !== undefined && clusters.length === 0) return printNote('The cluster was destroyed.');
@@ -138,12 +138,14 @@ function describeChanges(clusters: readonly ClusterView[], said: Map<string, str
 }
 
 function describeClusters(clusters: readonly ClusterView[]): OutputLines {
-  return clusters.length === 0 ? 'No clusters yet.' : paragraphs(clusters.map(describeCluster));
+  return clusters.length === 0 ? 'No clusters yet.' : joinParagraphs(clusters.map(describeCluster));
 }
 
 function placementLines({ survival = [], leaderSite }: ClusterView): string[] {
   return [
-    ...(leaderSite ? [`leader site: ${leaderSite.text}`, ...hintsFor(leaderSite).map((hint) => `  ${hint}`)] : []),
+    ...(leaderSite
+      ? [`leader site: ${leaderSite.text}`, ...remedyHintsFor(leaderSite).map((hint) => `  ${hint}`)]
+      : []),
     ...survival.map(({ text }) => `survival: ${text}`),
   ];
 }
@@ -186,7 +188,7 @@ function stoppedLines({ nodes }: ClusterView): string[] {
 function keysLine({ keys, name }: ClusterView): string[] {
   if (keys?.authorityKey === 'missing') return ['keys: the CA key is not on this computer'];
   if (keys?.authorityKey !== 'onlyHere') return [];
-  const command = commandLine(['cluster', 'export-keys', name, '--out', `${name}.keys`]);
+  const command = formatSynodCommand(['cluster', 'export-keys', name, '--out', `${name}.keys`]);
   return [`keys: this computer has the only copy of the CA key; export it: ${command}`];
 }
 
@@ -194,24 +196,28 @@ function notAppliedLines(cluster: ClusterView): string[] {
   const schedule = cluster.backups?.notApplied;
   const settings = pendingSettingsOf(cluster);
   // Without a changed setting, a node may still have missed a change of its duties.
-  const wanted = settings.join(', ') || (schedule && `backups ${describeSchedule(schedule)}`);
+  const wanted = settings.join(', ') || (schedule && `backups ${describeBackupSchedule(schedule)}`);
   if (!wanted || cluster.isBehind) return [];
   return [
-    `not yet applied: ${wanted}. ${hintsFor({ remedies: [{ kind: 'applyPlan', cluster: cluster.name }] }).join()}`,
+    `not yet applied: ${wanted}. ${remedyHintsFor({ remedies: [{ kind: 'applyPlan', cluster: cluster.name }] }).join()}`,
   ];
 }
 
 function backupLines({ name, backups }: ClusterView): string[] {
   if (backups?.inEffect === undefined) return [];
   if (!takesBackups(backups)) {
-    const hints = backups.notApplied ? [] : hintsFor({ remedies: [{ kind: 'scheduleBackups', cluster: name }] });
+    const hints = backups.notApplied ? [] : remedyHintsFor({ remedies: [{ kind: 'scheduleBackups', cluster: name }] });
     return [['backups: off.', ...hints].join(' ')];
   }
   const { lastAtUnixMs: last, trouble } = backups;
   const age = last ? `${formatDuration(Math.max(1000, roundDuration(Date.now() - last)))} ago` : 'unknown';
-  const line = `backups: ${last === null ? 'none yet' : `last successful backup ${age}`}; ${describeActiveSchedule(backups)}`;
+  const line = `backups: ${last === null ? 'none yet' : `last successful backup ${age}`}; ${describeActiveBackupSchedule(backups)}`;
   if (!trouble) return backups.warning ? [line, `  Warning: ${backups.warning}`] : [line];
-  return [line, `  ${trouble.text} ${trouble.nextStep}`, `  To test them: ${commandLine(['backup', 'test', name])}`];
+  return [
+    line,
+    `  ${trouble.text} ${trouble.nextStep}`,
+    `  To test them: ${formatSynodCommand(['backup', 'test', name])}`,
+  ];
 }
 
 function lossLines(cluster: ClusterView): string[] {
@@ -222,7 +228,7 @@ function lossLines(cluster: ClusterView): string[] {
   if (!couldArchiveLog(cluster)) return [line];
   return [
     line,
-    `  ${ENABLE_ARCHIVING_ADVICE} To turn it on: ${commandLine(['cluster', 'configure', name, '--record-changes', 'on'])}`,
+    `  ${ENABLE_ARCHIVING_ADVICE} To turn it on: ${formatSynodCommand(['cluster', 'configure', name, '--record-changes', 'on'])}`,
   ];
 }
 
@@ -246,14 +252,14 @@ function verdictLines(cluster: ClusterView): string[] {
   // Unfinished changes and maintenance have lines of their own.
   const isReportedBelow = wayOut?.isOfChange && change?.state !== 'running' && change?.state !== 'unapplied';
   const first = isReportedBelow ? [] : (wayOut?.remedies ?? []);
-  const others = change?.state === 'blocking' ? [] : withoutUndoRemedies(health.remedies);
-  const below = hintsFor(cluster);
+  const others = change?.state === 'blocking' ? [] : withoutStartOrHealRemedies(health.remedies);
+  const below = remedyHintsFor(cluster);
   return [
     ...(level === 'ok' && points.length === 1
       ? [`${head} ${detail}`]
       : [head, ...points.map((point) => `  - ${point}`)]),
     ...(wayOut && !isReportedBelow ? [`next: ${wayOut.nextStep.replaceAll('\n', ' ')}`] : []),
-    ...hintsFor({ remedies: [...first, ...others] })
+    ...remedyHintsFor({ remedies: [...first, ...others] })
       .filter((hint) => !below.includes(hint))
       .map((hint) => `  ${hint}`),
     ...recoverCommandHint(cluster),
@@ -262,7 +268,7 @@ function verdictLines(cluster: ClusterView): string[] {
     ...(health.overload
       ? [
           `load: ${health.overload.text} ${health.overload.nextStep}`,
-          ...hintsFor({ remedies: [{ kind: 'showClients', cluster: name }] }).map((hint) => `  ${hint}`),
+          ...remedyHintsFor({ remedies: [{ kind: 'showClients', cluster: name }] }).map((hint) => `  ${hint}`),
         ]
       : []),
   ];
@@ -297,7 +303,7 @@ function describeCluster(cluster: ClusterView): OutputLines {
     ...alertsLine(cluster),
     ...(cluster.cautions ?? []).flatMap((caution) => [
       `caution: ${caution.cause} ${caution.nextStep}`,
-      ...hintsFor(caution).map((hint) => `  ${hint}`),
+      ...remedyHintsFor(caution).map((hint) => `  ${hint}`),
     ]),
     formatGrid(['node', 'clients', 'condition', 'promised', 'decided', 'applied', 'behind', 'probes', ...keys], rows),
   ];

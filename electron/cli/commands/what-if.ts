@@ -1,54 +1,57 @@
 /** Turns an incident into a drill, and simulates either on variants of its cluster. */
 import { writeFileSync } from 'node:fs';
-import { MAX_SEED } from '../../contract/drills.ts';
+import { MAX_DRILL_SEED } from '../../contract/drills.ts';
 import {
-  variantResultColumns,
-  caveatsOf,
+  whatIfResultColumns,
+  incidentDrillCaveats,
   simulationWarnings,
-  MAX_VARIANTS,
+  MAX_WHAT_IF_VARIANTS,
   parseVariantChange,
   type WhatIfVariant,
-  variantKeys,
+  whatIfVariantKeys,
   type WhatIfRequest,
 } from '../../contract/what-if.ts';
 import { FailureError, failureOf } from '../../engine/state/failures/failure.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { withActualCommandName, commandLine } from '../rerun-command.ts';
-import { command } from '../command.ts';
+import { withActualCommandName, formatSynodCommand } from '../rerun-command.ts';
+import { defineCommand } from '../command.ts';
 import { printResult, UsageError } from '../context.ts';
 import { withWaitIndicator } from '../follow.ts';
-import { localPath } from '../local-path.ts';
-import { observedCluster } from '../observed.ts';
+import { resolveLocalPath } from '../local-path.ts';
+import { awaitObservedCluster } from '../observed.ts';
 import { repeatedOption, integerParser } from '../options.ts';
-import { printData } from '../output.ts';
-import { table } from '../table.ts';
-import { drillArgument, drillOptions, seededDrill } from './drill-run.ts';
-import { findIncident, timeZone } from './incident.ts';
+import { printRawData } from '../output.ts';
+import { formatTable } from '../table.ts';
+import { drillArgument, drillOptions, findDrillWithSeed } from './drill-run.ts';
+import { findIncident, localTimeZone } from './incident.ts';
 
 const variantsOption = {
   '--with <changes>': repeatedOption(
-    `settings to change in the simulation, such as nodes=5,election-timeout=1s; the available settings are ${variantKeys.join(', ')} (by default, Synod simulates more nodes, other timeouts and other leaders)`,
+    `settings to change in the simulation, such as nodes=5,election-timeout=1s; the available settings are ${whatIfVariantKeys.join(', ')} (by default, Synod simulates more nodes, other timeouts and other leaders)`,
   ),
 };
 
 export const whatIfCommands = [
-  command('drill what-if <drill>', {
+  defineCommand('drill what-if <drill>', {
     about: 'simulate a drill with different settings and cluster layouts',
     args: drillArgument,
     options: { ...drillOptions, ...variantsOption },
     async run(given, client) {
-      const file = await seededDrill(client, given.drill, given);
-      const { clusterId } = await observedCluster(client, given.cluster);
+      const file = await findDrillWithSeed(client, given.drill, given);
+      const { clusterId } = await awaitObservedCluster(client, given.cluster);
       const { result, lines } = await askWhatIf(client, { ...file, clusterId }, given.with);
       printResult(given, result, () => lines);
     },
   }),
-  command('incident what-if <id>', {
+  defineCommand('incident what-if <id>', {
     about:
       'replay a past incident in a simulator, to see how other settings or another set of nodes would change the write downtime; the cluster is not affected',
     options: {
       ...variantsOption,
-      '--seed <number>': { about: 'random seed for the simulation (default: 1)', parse: integerParser(0, MAX_SEED) },
+      '--seed <number>': {
+        about: 'random seed for the simulation (default: 1)',
+        parse: integerParser(0, MAX_DRILL_SEED),
+      },
     },
     isOnDemand: true,
     async run({ seed = 1, ...given }, client) {
@@ -56,10 +59,16 @@ export const whatIfCommands = [
       const { name: source, text, clusterId, speed } = drill;
       const { result, lines } = await askWhatIf(client, { source, text, clusterId, speed, seed }, given.with);
       const doubts = simulationWarnings(drill, result.answers);
-      printResult(given, { ...result, doubts, drill }, () => [drill.sentence, caveatsOf(drill), doubts, '', lines]);
+      printResult(given, { ...result, doubts, drill }, () => [
+        drill.sentence,
+        incidentDrillCaveats(drill),
+        doubts,
+        '',
+        lines,
+      ]);
     },
   }),
-  command('incident drill <id>', {
+  defineCommand('incident drill <id>', {
     about: 'print a drill (chaos test) that imitates an incident, and list the aspects that the drill cannot reproduce',
     options: {
       '--out <file>': 'write the drill to this file instead of printing it',
@@ -72,11 +81,11 @@ export const whatIfCommands = [
       const { name, text } = drill;
       if (save) await client.drills.save({ text, source: name, replace });
       if (out) writeDrill(out, text, replace);
-      if (!out && !save && !given.json) return printData(text);
-      const check = commandLine(['drill', 'check', name, '--cluster', drill.cluster]);
+      if (!out && !save && !given.json) return printRawData(text);
+      const check = formatSynodCommand(['drill', 'check', name, '--cluster', drill.cluster]);
       printResult(given, drill, () => [
         drill.sentence,
-        caveatsOf(drill),
+        incidentDrillCaveats(drill),
         out ? `The drill is in ${out}.` : [],
         save ? `Saved as ${name}. To see what it would do: ${check}` : [],
       ]);
@@ -85,8 +94,8 @@ export const whatIfCommands = [
 ];
 
 async function askWhatIf(client: EngineClient, question: WhatIfRequest, changes: string[] | undefined) {
-  if (changes && changes.length > MAX_VARIANTS)
-    throw new UsageError(`--with can be specified at most ${MAX_VARIANTS} times`);
+  if (changes && changes.length > MAX_WHAT_IF_VARIANTS)
+    throw new UsageError(`--with can be specified at most ${MAX_WHAT_IF_VARIANTS} times`);
   const variants = changes?.map(readVariant);
   const { answers, limits } = await withWaitIndicator(
     'running the simulator',
@@ -95,7 +104,7 @@ async function askWhatIf(client: EngineClient, question: WhatIfRequest, changes:
   const problems = answers.flatMap(({ title, problem }) => (problem === null ? [] : `${title}: ${problem}`));
   return {
     result: { ok: answers.every(({ figures }) => figures !== null), seed: question.seed, answers, limits },
-    lines: [table(answers, variantResultColumns) ?? [], '', problems, limits],
+    lines: [formatTable(answers, whatIfResultColumns) ?? [], '', problems, limits],
   };
 }
 
@@ -127,16 +136,16 @@ async function imitate(client: EngineClient, id: string) {
     throw impossible('The incident does not belong to a cluster in the fleet, so there are no recordings.');
   if (!period) throw impossible('Certificate and backup problems cannot be injected as faults.');
   const imitation = await client.drills.imitate({
-    period: { ...period, timeZone: timeZone() },
+    period: { ...period, timeZone: localTimeZone() },
     incidentId: incident.incidentId,
   });
-  if (imitation.text === null) throw impossible(imitation.sentence, ...caveatsOf(imitation));
+  if (imitation.text === null) throw impossible(imitation.sentence, ...incidentDrillCaveats(imitation));
   return { ...imitation, text: imitation.text, clusterId: cluster.clusterId, cluster: cluster.name };
 }
 
 function writeDrill(out: string, text: string, replace: boolean): void {
   try {
-    writeFileSync(localPath(out), text, { flag: replace ? 'w' : 'wx' });
+    writeFileSync(resolveLocalPath(out), text, { flag: replace ? 'w' : 'wx' });
   } catch (error) {
     const exists = (error as NodeJS.ErrnoException).code === 'EEXIST';
     throw new UsageError(

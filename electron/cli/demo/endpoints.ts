@@ -3,12 +3,12 @@ import { readFileSync } from 'node:fs';
 import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { EtcdClient } from '../../engine/hosts/etcd/client.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { KEY_PREFIX, sleepMs } from './writer.ts';
+import { DEMO_KEY_PREFIX, sleepMs } from './writer.ts';
 
 const TIMEOUTS = { callMs: 2000, connectMs: 1000 };
 const POLL_MS = 10;
 
-export interface TlsFiles {
+export interface DemoTlsFiles {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
@@ -37,9 +37,9 @@ export interface DemoNodeStatus {
 export class DemoCluster {
   readonly clusterId: string;
   readonly nodes: readonly DemoNode[];
-  readonly tls: TlsFiles | null;
+  readonly tls: DemoTlsFiles | null;
 
-  private constructor(clusterId: string, nodes: readonly DemoNode[], tls: TlsFiles | null) {
+  private constructor(clusterId: string, nodes: readonly DemoNode[], tls: DemoTlsFiles | null) {
     this.clusterId = clusterId;
     this.nodes = nodes;
     this.tls = tls;
@@ -138,7 +138,7 @@ export class DemoCluster {
   async #written(node: DemoNode): Promise<Map<string, string>> {
     const found = new Map<string, string>();
     const text = new TextDecoder();
-    for await (const { key, value } of node.probe.listPrefix(KEY_PREFIX, { serializable: true }))
+    for await (const { key, value } of node.probe.listPrefix(DEMO_KEY_PREFIX, { serializable: true }))
       found.set(text.decode(key), text.decode(value));
     return found;
   }

@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
   identifyProcess,
-  isAlive,
+  isProcessAlive,
   type ProcessIdentity,
   processIdentitySchema,
 } from '../../engine/hosts/lab/process-identity.ts';
-import { ownUser } from '../../engine/state/computer/own-user.ts';
+import { currentOsUser } from '../../engine/state/computer/own-user.ts';
 
 const PREFIX = 'synod-demo-';
 const OWNER_FILE = 'owner.json';
@@ -54,7 +54,7 @@ function parentFolder(): string {
 /** Whether it is a folder as `createDemoFolder` creates it: no link, owned by this user, and closed to others. */
 function isOurs(root: string): boolean {
   const stat = lstatSync(root, { throwIfNoEntry: false });
-  return stat?.isDirectory() === true && stat.uid === ownUser().uid && (stat.mode & 0o077) === 0;
+  return stat?.isDirectory() === true && stat.uid === currentOsUser().uid && (stat.mode & 0o077) === 0;
 }
 
 /** A folder without a readable owner file counts as in use: another demo may be creating it right now. */
@@ -65,5 +65,5 @@ async function isAbandoned(root: string): Promise<boolean> {
   } catch {
     return false;
   }
-  return !(await isAlive(owner));
+  return !(await isProcessAlive(owner));
 }

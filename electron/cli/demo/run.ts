@@ -6,20 +6,20 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { labScope } from '../../engine/changes/trial/lab-scope.ts';
+import { labResidueScope } from '../../engine/changes/trial/lab-scope.ts';
 import { labDown } from '../../engine/hosts/lab/lab.ts';
 import { labRootFor } from '../../engine/hosts/lab/lab-place.ts';
-import { type ResidueScope, residueAfterSettling } from '../../engine/hosts/lab/residue.ts';
+import { type LabResidueScope, settledLabResidue } from '../../engine/hosts/lab/residue.ts';
 import { shellQuote } from '../../engine/hosts/ssh/basics/shell-command.ts';
 import { whyCannotHostNodes } from '../../engine/state/computer/system.ts';
 import { FailureError } from '../../engine/state/failures/failure.ts';
 import { FleetStore } from '../../engine/state/store/store.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { etcdctlCall } from '../../shared/client-call.ts';
+import { etcdctlStatusCommand } from '../../shared/client-call.ts';
 import { runDemoConsole } from '../console.ts';
 import { toCliFailure, printNote, printFailure, printResult } from '../context.ts';
 import { openElectronWindow } from '../electron-window.ts';
-import { distDir, localClient, openEngine } from '../engine.ts';
+import { distDir, inProcessEngineClient, openEngine } from '../engine.ts';
 import { followOperation } from '../follow.ts';
 import { splitLines } from '../lines.ts';
 import { openAppWindow } from '../open-window.ts';
@@ -117,7 +117,7 @@ async function describeFleet(client: EngineClient) {
 async function runOnce(place: DemoFolder, options: DemoOptions, opened: Opened): Promise<Outcome> {
   const engine = await openEngine(place.stateDir);
   opened.hold(() => engine.close());
-  const client = localClient(engine);
+  const client = inProcessEngineClient(engine);
   const provisionMs = await provision(client, options.nodes);
   const fleet = await describeFleet(client);
   const result = await runDemoScenario(client);
@@ -127,7 +127,7 @@ async function runOnce(place: DemoFolder, options: DemoOptions, opened: Opened):
 async function runUntilInterrupted(place: DemoFolder, options: DemoOptions, opened: Opened): Promise<Outcome> {
   const console = await runDemoConsole(place.stateDir);
   opened.hold(() => console.close());
-  const client = localClient(console.engine);
+  const client = inProcessEngineClient(console.engine);
   const provisionMs = await provision(client, options.nodes);
   const cluster = await DemoCluster.connect(client);
   const endpoints = cluster.nodes.map((node) => node.endpoint);
@@ -149,7 +149,7 @@ function describeHowToUse(
   printNote('To use the command line with this cluster, specify its state directory. For example:');
   printNote(`  SYNOD_STATE=${shellQuote(stateDir)} synod cluster status`);
   printNote(`Endpoints for etcd clients: ${endpoints.join(', ')}. For example:`);
-  printNote(`  ${etcdctlCall({ endpoints, tls })}`);
+  printNote(`  ${etcdctlStatusCommand({ endpoints, tls })}`);
 }
 
 const HOW_IT_ENDS = 'Ctrl-C stops the demo and removes everything it created.';
@@ -198,7 +198,7 @@ async function tearDown(place: DemoFolder): Promise<readonly unknown[]> {
     printFailure(toCliFailure(error));
   }
   removeDemoFolder(place);
-  const residue = await residueAfterSettling(labRoot, scope);
+  const residue = await settledLabResidue(labRoot, scope);
   const left = existsSync(place.root) ? [...residue, { kind: 'folder', what: place.root }] : residue;
   const reported = left.map(({ kind, what }) => `${kind} ${what}`).join('; ');
   printNote(left.length === 0 ? 'Stopped. Nothing is left behind.' : `Still on this computer: ${reported}`);
@@ -206,12 +206,12 @@ async function tearDown(place: DemoFolder): Promise<readonly unknown[]> {
 }
 
 /** Reads the demo's addresses and ports before its folder is deleted. A demo that was killed early may have none. */
-async function whereItListened(place: DemoFolder, labRoot: string): Promise<ResidueScope> {
+async function whereItListened(place: DemoFolder, labRoot: string): Promise<LabResidueScope> {
   const path = join(place.stateDir, 'fleet.db');
   if (!existsSync(path)) return { hosts: [], ports: [] };
   try {
     const store = new FleetStore({ path, clock: Date.now });
-    return await labScope(labRoot, store).finally(() => store.close());
+    return await labResidueScope(labRoot, store).finally(() => store.close());
   } catch (error) {
     printNote(`synod: cannot read the addresses of the demo: ${toCliFailure(error).message}`);
     return { hosts: [], ports: [] };

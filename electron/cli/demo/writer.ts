@@ -3,7 +3,7 @@
  * when. A write without an answer may or may not have happened, so it is not checked later.
  */
 
-export const KEY_PREFIX = 'demo/';
+export const DEMO_KEY_PREFIX = 'demo/';
 
 /** Pause between two writes of a worker, so that the demo does not overload the computer. */
 const PAUSE_MS = 5;
@@ -92,7 +92,7 @@ export class DemoWriter {
 }
 
 function uniqueEntry(worker: number, sequence: number): [string, string] {
-  return [`${KEY_PREFIX}${worker}/${String(sequence).padStart(8, '0')}`, `${worker}-${sequence}`];
+  return [`${DEMO_KEY_PREFIX}${worker}/${String(sequence).padStart(8, '0')}`, `${worker}-${sequence}`];
 }
 
 export function sleepMs(ms: number): Promise<void> {

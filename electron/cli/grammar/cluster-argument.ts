@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander';
 
 /** Afterwards, the command's action sees the cluster as its first argument, or undefined if none was named. */
-export function relaxClusterArgument(command: Command): void {
+export function makeClusterArgumentOptional(command: Command): void {
   const [cluster, ...others] = command.registeredArguments;
   const hasOption = (flag: string) => command.options.some(({ long }) => long === flag);
   if (cluster?.name() !== 'cluster' || hasOption('--cluster')) return;

@@ -79,7 +79,7 @@ export const equivalentCommands: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Requests that the nodes serve, but for which Synod has no command. */
-export const etcdctlCommands: Readonly<Record<string, readonly string[]>> = {
+export const etcdctlOnlyCommands: Readonly<Record<string, readonly string[]>> = {
   'lease grant TTL': ['lease grant|create|add'],
   'lease keep-alive LEASE': ['lease keep-alive|keepalive|renew'],
   'watch KEY': ['watch', 'kv watch'],
@@ -93,7 +93,7 @@ export const etcdctlCommands: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Other names for Synod's kinds of objects. */
-export const objectNames = new Map(
+export const objectKindSynonyms = new Map(
   Object.entries({
     member: 'node',
     pod: 'node',
@@ -149,18 +149,18 @@ export const similarOptions: readonly (readonly [typed: string, meant: string])[
   ['--user|--filter|--grep', '--search|--match'],
 ];
 
-export const useEtcdctlAdvice = (line: string) =>
+export const adviceToUseEtcdctl = (line: string) =>
   `Use "etcdctl ${line}" with the endpoints and certificates from: synod cluster access`;
 
 const outputAdvice = 'The output is text by default. For JSON, add --json.';
 const listAdvice = 'To list keys: synod kv list PREFIX --flat; to include their values: synod kv export PREFIX';
 
 /** Advice on an unknown option: its flags, and the commands that it applies to (by default, all). */
-export const optionAdvice: readonly (readonly [flags: string, advice: string, commands?: string])[] = [
+export const unknownOptionAdvice: readonly (readonly [flags: string, advice: string, commands?: string])[] = [
   ['--prefix|--keys-only|--from-key|--count-only', listAdvice, 'kv get|kv list'],
   ['--print-value-only', 'Omit it: only the value is printed on stdout.', 'kv get'],
-  ['--prefix|--recursive|-r', useEtcdctlAdvice('del PREFIX --prefix'), 'kv del'],
-  ['--lease', useEtcdctlAdvice('put KEY VALUE --lease LEASE'), 'kv put'],
+  ['--prefix|--recursive|-r', adviceToUseEtcdctl('del PREFIX --prefix'), 'kv del'],
+  ['--lease', adviceToUseEtcdctl('put KEY VALUE --lease LEASE'), 'kv put'],
   ['-f|--follow|--since', 'This command prints the last lines once. Use --lines N to see more.', 'node log'],
   ['-w', `${outputAdvice} For continuous updates, add --watch.`, 'status|cluster status'],
   ['-w|--write-out|-o|--output|--format', outputAdvice],

@@ -1,20 +1,20 @@
 import type { Command } from 'commander';
 import { expect, it } from 'vitest';
-import { createProgram } from '../program.ts';
+import { createCliProgram } from '../program.ts';
 import { equivalentCommands } from './counterparts.ts';
 import { commandExamples } from './overview.ts';
 import { commandPathOf, normalizeCommand } from './spellings.ts';
-import { suggestionFor } from './suggestions.ts';
+import { commandLineSuggestion } from './suggestions.ts';
 
 const allOf = (command: Command): Command[] => [command, ...command.commands.flatMap(allOf)];
-const program = createProgram('', {});
+const program = createCliProgram('', {});
 const nameOf = (command: Command) => commandPathOf(command).join(' ');
 const respelled = (line: string) => normalizeCommand(program, line.split(' ')).words.join(' ');
-const suggested = (line: string) => suggestionFor(program, normalizeCommand(program, line.split(' ')));
+const suggested = (line: string) => commandLineSuggestion(program, normalizeCommand(program, line.split(' ')));
 
 /** Parses the line without running it. Resolves with the command's arguments. */
 async function parse(line: string): Promise<unknown[]> {
-  const fresh = createProgram('', { writeErr: () => {} });
+  const fresh = createCliProgram('', { writeErr: () => {} });
   const { words, command } = normalizeCommand(fresh, line.trim().split(/ +/));
   command.action(() => {});
   await fresh.parseAsync(words, { from: 'user' });
@@ -172,7 +172,7 @@ it.each(['cluster delete-user a', 'cluster delete-logs', 'delete my-cluster-key'
 
 it('prints the options and an example below a usage error', async () => {
   let printed = '';
-  const fresh = createProgram('', { writeErr: (text) => (printed += text) });
+  const fresh = createCliProgram('', { writeErr: (text) => (printed += text) });
   await expect(fresh.parseAsync(['clients', 'limit'], { from: 'user' })).rejects.toThrow('missing required');
   expect(printed).toMatch(/options: .*--rate.*\n {2}example: synod clients limit billing/);
 });
@@ -187,5 +187,5 @@ it('lists every command under a job, and has examples that parse', async () => {
 it('checks a restore with --cluster like one with --into', async () => {
   // The invalid --bump-revision ends the command before it opens any state.
   const words = ['cluster', 'restore', 'f', '--cluster', 'c', '--bump-revision', 'x'];
-  await expect(createProgram('', {}).parseAsync(words, { from: 'user' })).rejects.toThrow(/whole number from [1-9]/);
+  await expect(createCliProgram('', {}).parseAsync(words, { from: 'user' })).rejects.toThrow(/whole number from [1-9]/);
 });

@@ -46,7 +46,7 @@ export const commandExamples: Readonly<Record<string, readonly string[]>> = {
   'drill run': ['my-drill.yaml --report report.html'],
 };
 
-export function addOverview(program: Command): void {
+export function addHelpOverview(program: Command): void {
   const order = Object.values(jobs).flat();
   // The help lists the groups in the order of their first commands.
   (program.commands as Command[]).sort((a, b) => order.indexOf(a.name()) - order.indexOf(b.name()));

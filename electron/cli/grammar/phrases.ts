@@ -1,8 +1,14 @@
 /** Finds the commands that some words describe, whatever their order, number and hyphens. */
 import type { Command } from 'commander';
-import { subcommand } from '../command.ts';
-import { equivalentCommands, etcdctlCommands, objectNames, similarVerbs, useEtcdctlAdvice } from './counterparts.ts';
-import { movedCommands, commandPathOf, wordVariants, normalizeCommand } from './spellings.ts';
+import { findSubcommand } from '../command.ts';
+import {
+  equivalentCommands,
+  etcdctlOnlyCommands,
+  objectKindSynonyms,
+  similarVerbs,
+  adviceToUseEtcdctl,
+} from './counterparts.ts';
+import { commandPathAliases, commandPathOf, wordVariants, normalizeCommand } from './spellings.ts';
 
 interface Phrase {
   /** Each word is a list of alternatives. */
@@ -15,14 +21,15 @@ const FILLERS = new Set(['set', 'all']);
 /** These commands are never suggested for a word that is only partly understood. */
 const REMOVAL = /\b(del|delete|remove|destroy|revoke|kill|abandon|down)\b/;
 const singular = (word: string) => word.replace(/s$/, '');
-const termOf = (word: string) => objectNames.get(word) ?? objectNames.get(singular(word)) ?? singular(word);
+const termOf = (word: string) =>
+  objectKindSynonyms.get(word) ?? objectKindSynonyms.get(singular(word)) ?? singular(word);
 const namesOf = (word: string) => [singular(word), termOf(word)];
 const termsOf = (text: string) => text.split(/[ _-]/).map(termOf);
 const below = (group: Command): Command[] => group.commands.flatMap((one) => [one, ...below(one)]);
 const didYouMean = (lines: string[]) => `Did you mean ${lines.map((line) => ['synod', line].join(' ')).join(', ')}?`;
 
 /** A command with its arguments and required options, such as "kv put KEY [VALUE]", or a group with its commands. */
-export function synopsisOf(command: Command): string {
+export function commandSynopsisOf(command: Command): string {
   if (command.commands.length > 0 && command.options.length === 0)
     return [...commandPathOf(command), `{${command.commands.map((one) => one.name()).join('|')}}`].join(' ');
   const args = command
@@ -36,7 +43,7 @@ export function synopsisOf(command: Command): string {
     .replace(/<(.*?)>/g, (_, name: string) => name.toUpperCase());
 }
 
-const listedPhrases: Phrase[] = Object.entries({ ...equivalentCommands, ...etcdctlCommands }).flatMap(
+const listedPhrases: Phrase[] = Object.entries({ ...equivalentCommands, ...etcdctlOnlyCommands }).flatMap(
   ([line, phrases]) =>
     phrases.map((phrase) => ({ line, words: phrase.split(' ').map((word) => word.split('|').map(singular)) })),
 );
@@ -46,7 +53,7 @@ const knownPhrases = new WeakMap<Command, Phrase[]>();
 /** The listed phrases, then the path of each command, also without its groups: "auth user add", "user add", "add". */
 function phrasesOf(program: Command): Phrase[] {
   const phrase = (text: string, command: Command): Phrase => ({
-    line: synopsisOf(command),
+    line: commandSynopsisOf(command),
     // These names stay whole, because their parts would name other objects: "export-keys" exports the CA key.
     words: (/-(keys|ca)\b/.test(text) ? text.split(' ').map(singular) : termsOf(text)).map((term) => [term]),
   });
@@ -55,11 +62,11 @@ function phrasesOf(program: Command): Phrase[] {
       ? [command.name()]
       : commandPathOf(command)
           .map((_, at, path) => path.slice(at).join(' '))
-          .filter((text) => subcommand(program, text) === undefined);
+          .filter((text) => findSubcommand(program, text) === undefined);
   const phrases = knownPhrases.get(program) ?? [
     ...listedPhrases,
     ...below(program).flatMap((one) => endingsOf(one).map((text) => phrase(text, one))),
-    ...[...movedCommands].map(([text, path]) =>
+    ...[...commandPathAliases].map(([text, path]) =>
       phrase(text.replace(/^auth /, ''), normalizeCommand(program, path.split(' ')).command),
     ),
   ];
@@ -94,7 +101,7 @@ export function unknownCommandAdvice(
   const [word = '', second = ''] = operands;
   const isTop = group === program;
   const isObject = (text: string) =>
-    namesOf(text).some((one) => listedObjects.has(one) || subcommand(program, one)?.commands.length);
+    namesOf(text).some((one) => listedObjects.has(one) || findSubcommand(program, one)?.commands.length);
   const parts = word.split('-').filter((one) => one === word || !FILLERS.has(one));
   // In etcdctl, these verbs are followed by a key, even if that key is named "cluster".
   const isKeyNext = ['put', 'del'].includes(word) || group.name() === 'kv';
@@ -129,7 +136,7 @@ export function unknownCommandAdvice(
   const best = byScore.get(Math.max(...byScore.keys())) ?? [];
   const listed = best.find((one) => listedPhrases.includes(one));
   if (listed !== undefined)
-    return listed.line in etcdctlCommands ? useEtcdctlAdvice(listed.line) : didYouMean([listed.line]);
+    return listed.line in etcdctlOnlyCommands ? adviceToUseEtcdctl(listed.line) : didYouMean([listed.line]);
   const lines = best.length > 0 ? best.map(({ line }) => line) : mentioning(group, parts);
   return lines.length > 0 ? didYouMean([...new Set(lines)]) : undefined;
 }
@@ -142,5 +149,5 @@ function mentioning(group: Command, words: readonly string[]): string[] {
   const commands = below(group).filter((one) => one.commands.length === 0 && !REMOVAL.test(one.name()));
   const byName = commands.filter((one) => mentions(one.name()));
   const found = byName.length > 0 ? byName : commands.filter((one) => mentions(one.description()));
-  return found.length <= 3 ? found.map(synopsisOf) : [];
+  return found.length <= 3 ? found.map(commandSynopsisOf) : [];
 }

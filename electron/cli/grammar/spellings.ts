@@ -3,7 +3,7 @@
  * completion and printed commands know only one spelling of each.
  */
 import type { Command } from 'commander';
-import { subcommand } from '../command.ts';
+import { findSubcommand } from '../command.ts';
 
 /** A typed verb on the left is replaced by the first verb on the right that exists in the command group. */
 const verbs: readonly (readonly [typed: string[], meant: string[]])[] = [
@@ -35,7 +35,7 @@ const synonymousOptions = [
 ];
 
 /** Commands that are in another place than people expect, and take the arguments that people expect. */
-export const movedCommands = new Map(
+export const commandPathAliases = new Map(
   Object.entries({
     log: 'node log',
     'node list': 'status',
@@ -76,13 +76,13 @@ export const commandPathOf = (command: Command): string[] =>
 /** The command that `word` means after `group`. */
 function commandMeant(program: Command, group: Command, word: string): Command | undefined {
   const elsewhere = (name: string) =>
-    movedCommands
+    commandPathAliases
       .get([...commandPathOf(group), name].join(' '))
       ?.split(' ')
-      .reduce<Command | undefined>((above, part) => above && subcommand(above, part), program);
+      .reduce<Command | undefined>((above, part) => above && findSubcommand(above, part), program);
   // Skip synonyms at the top level, where "get" and "show" are followed by an object and do not mean "status".
   const readings = wordVariants(word).slice(0, group === program ? 2 : undefined);
-  return readings.map((name) => subcommand(group, name) ?? elsewhere(name)).find(Boolean);
+  return readings.map((name) => findSubcommand(group, name) ?? elsewhere(name)).find(Boolean);
 }
 
 export interface NormalizedCommand {

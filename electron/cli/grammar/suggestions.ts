@@ -1,15 +1,15 @@
 /** Suggests what to type in place of an unknown command or option. A suggestion keeps to the job that was named. */
 import type { Command } from 'commander';
-import { optionAdvice, similarOptions } from './counterparts.ts';
-import { unknownCommandAdvice, synopsisOf } from './phrases.ts';
+import { unknownOptionAdvice, similarOptions } from './counterparts.ts';
+import { unknownCommandAdvice, commandSynopsisOf } from './phrases.ts';
 import { isUnknownOption, commandPathOf, type NormalizedCommand, normalizeCommand } from './spellings.ts';
 
 const isAmong = (alternatives: string, word: string) => alternatives.split('|').includes(word);
 const hasOption = ({ options }: Command, flag: string) => options.some(({ long }) => long === flag);
-const lineOf = (command: Command) => ['synod', synopsisOf(command)].join(' ');
+const lineOf = (command: Command) => ['synod', commandSynopsisOf(command)].join(' ');
 
 /** null: the line is valid, or the parser can say more about it, such as which word was mistyped. */
-export function suggestionFor(program: Command, { command, rest, words }: NormalizedCommand): string | null {
+export function commandLineSuggestion(program: Command, { command, rest, words }: NormalizedCommand): string | null {
   const [word] = rest;
   if (word === undefined || word === 'help') return null;
   const operands = rest.slice(
@@ -39,7 +39,7 @@ function adviceOnOptions(command: Command, words: readonly string[]) {
   const name = commandPathOf(command).join(' ');
   const unknown = words.filter((_, at) => isUnknownOption(command, words, at)).map((word) => word.replace(/=.*/s, ''));
   for (const flag of unknown) {
-    const rows = optionAdvice.filter(([flags]) => isAmong(flags, flag));
+    const rows = unknownOptionAdvice.filter(([flags]) => isAmong(flags, flag));
     const specific = rows.find(([, , commands]) => commands !== undefined && isAmong(commands, name));
     const general = rows.find(([, , commands]) => commands === undefined);
     const advice = specific?.[1] ?? otherFormOf(command, flag) ?? general?.[1];

@@ -3,14 +3,14 @@ import { implement } from '@orpc/server';
 import { drillCalls } from '../../contract/drills.ts';
 import { whatIfCalls } from '../../contract/what-if.ts';
 import type { HostContext } from '../hosts/registry/context.ts';
-import { type CausesParts, gatherFacts } from '../incidents/causes/causes.ts';
+import { type IncidentFactsDeps, gatherIncidentFacts } from '../incidents/causes/causes.ts';
 import { drillGrammar } from './file/grammar.ts';
 import { deleteDrill, listDrills, saveDrill } from './library/drill-library.ts';
 import type { DrillService } from './library/drills.ts';
 import { clusterModelOf } from './library/simulator.ts';
-import { reportPage } from './report/report-page.ts';
-import { getReport, listReports } from './report/reports.ts';
-import { compareVariants } from './what-if/compare.ts';
+import { drillReportPage } from './report/report-page.ts';
+import { getDrillReport, listDrillReports } from './report/reports.ts';
+import { compareWhatIfVariants } from './what-if/compare.ts';
 import { drillFromIncident } from './what-if/imitate.ts';
 
 export function drillHandlers({ store }: HostContext, drills: DrillService) {
@@ -25,25 +25,25 @@ export function drillHandlers({ store }: HostContext, drills: DrillService) {
     run: os.run.handler(({ input }) => drills.run(input)),
     simulate: os.simulate.handler(({ input, signal }) => drills.simulate(input, signal)),
     live: os.live.handler(({ input }) => drills.live(input.operationId)),
-    reports: os.reports.handler(({ input }) => listReports(store, input.clusterId)),
-    page: os.page.handler(({ input }) => reportPage(getReport(store, input.operationId))),
-    report: os.report.handler(({ input }) => getReport(store, input.operationId)),
+    reports: os.reports.handler(({ input }) => listDrillReports(store, input.clusterId)),
+    page: os.page.handler(({ input }) => drillReportPage(getDrillReport(store, input.operationId))),
+    report: os.report.handler(({ input }) => getDrillReport(store, input.operationId)),
   });
 }
 
-export function whatIfHandlers(parts: CausesParts, drills: Pick<DrillService, 'predictAll'>) {
+export function whatIfHandlers(deps: IncidentFactsDeps, drills: Pick<DrillService, 'predictAll'>) {
   const os = implement(whatIfCalls);
-  const { store, nodes } = parts;
+  const { store, nodes } = deps;
   return os.router({
     imitate: os.imitate.handler(async ({ input: { period, incidentId } }) =>
-      drillFromIncident(await gatherFacts(parts, period), {
+      drillFromIncident(await gatherIncidentFacts(deps, period), {
         name: incidentId === null ? 'incident' : `incident-${incidentId}`,
         place: store.cluster(period.clusterId).place,
         timeZone: period.timeZone,
       }),
     ),
     whatIf: os.whatIf.handler(({ input, signal }) =>
-      compareVariants(input, clusterModelOf(nodes.status(input.clusterId), store.listHosts()), (requests) =>
+      compareWhatIfVariants(input, clusterModelOf(nodes.status(input.clusterId), store.listHosts()), (requests) =>
         drills.predictAll(requests, signal),
       ),
     ),

@@ -4,26 +4,33 @@ import { hostCalls } from '../../contract/hosts.ts';
 import { inventoryCalls } from '../../contract/inventory.ts';
 import { promptCalls } from '../../contract/prompts.ts';
 import { terminalCalls } from '../../contract/terminal.ts';
-import { type InventoryParts, inventoryView } from './inventory/inventory-view.ts';
-import { addHost, type HostActionParts, labelHost, removeHost, setHostRoute, trustKey } from './registry/host-acts.ts';
+import { type InventoryDeps, inventoryView } from './inventory/inventory-view.ts';
+import {
+  addHost,
+  type HostActionDeps,
+  labelHost,
+  removeHost,
+  setHostRoute,
+  trustFleetHostKey,
+} from './registry/host-acts.ts';
 import type { PromptQueue } from './registry/prompts.ts';
 import type { Terminals } from './terminals/terminals.ts';
 
-export function hostHandlers(parts: HostActionParts) {
+export function hostHandlers(deps: HostActionDeps) {
   const os = implement(hostCalls);
-  const { hosts, privileges, hostView } = parts;
+  const { hosts, privileges, hostView } = deps;
   return os.router({
-    add: os.add.handler(async ({ input }) => hostView(await addHost(parts, input))),
+    add: os.add.handler(async ({ input }) => hostView(await addHost(deps, input))),
     trustKey: os.trustKey.handler(async ({ input: { hostId, fingerprint } }) => {
-      await trustKey(parts, hostId, fingerprint);
+      await trustFleetHostKey(deps, hostId, fingerprint);
       return hostView(hostId);
     }),
     setWay: os.setWay.handler(async ({ input: { hostId, ...route } }) => {
-      await setHostRoute(parts, hostId, route);
+      await setHostRoute(deps, hostId, route);
       return hostView(hostId);
     }),
     label: os.label.handler(async ({ input: { hostId, labels } }) => {
-      await labelHost(parts, hostId, labels);
+      await labelHost(deps, hostId, labels);
       return hostView(hostId);
     }),
     provideSecret: os.provideSecret.handler(async ({ input: { hostId, secret, purpose, isOnDemand } }) => {
@@ -37,17 +44,17 @@ export function hostHandlers(parts: HostActionParts) {
     resolve: os.resolve.handler(({ input }) => hosts.targets.resolve(input.alias)),
     listConfigured: os.listConfigured.handler(async () => (await hosts.targets.listConfigured()).readable),
     listUnreadable: os.listUnreadable.handler(async () => (await hosts.targets.listConfigured()).unreadable),
-    previewRemoval: os.previewRemoval.handler(({ input }) => parts.previewRemoval(input.hostId)),
+    previewRemoval: os.previewRemoval.handler(({ input }) => deps.previewRemoval(input.hostId)),
     remove: os.remove.handler(async ({ input }) => {
-      await removeHost(parts, input.hostId, input);
+      await removeHost(deps, input.hostId, input);
       return { removed: true };
     }),
   });
 }
 
-export function inventoryHandlers(parts: InventoryParts) {
+export function inventoryHandlers(deps: InventoryDeps) {
   const os = implement(inventoryCalls);
-  return os.router({ readInventory: os.readInventory.handler(({ input }) => inventoryView(input, parts)) });
+  return os.router({ readInventory: os.readInventory.handler(({ input }) => inventoryView(input, deps)) });
 }
 
 export function promptHandlers(prompts: PromptQueue) {

@@ -1,14 +1,19 @@
 /** Routes the calls about incidents and their causes. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { implement } from '@orpc/server';
-import { causeCalls, type IncidentExplanation, type IncidentFacts, type PostMortem } from '../../contract/causes.ts';
+import {
+  incidentCauseCalls,
+  type IncidentExplanation,
+  type IncidentFacts,
+  type PostMortem,
+} from '../../contract/causes.ts';
 import { toJsonDiffs } from '../../contract/json-diff.ts';
 import { incidentCalls } from '../../contract/incidents.ts';
 import type { HistoryGapFiller } from '../monitoring/recordings/gap-filler.ts';
-import { type CausesParts, gatherFacts } from './causes/causes.ts';
-import { readPeriodActivity, type IncidentParts } from './tracking/period-activity.ts';
+import { type IncidentFactsDeps, gatherIncidentFacts } from './causes/causes.ts';
+import { readPeriodActivity, type IncidentDeps } from './tracking/period-activity.ts';
 import type { IncidentMonitor } from './tracking/incident-monitor.ts';
-import { addNote, removeNote } from './tracking/notes.ts';
+import { addIncidentNote, removeIncidentNote } from './tracking/notes.ts';
 import { periodJournal } from './tracking/period-journal.ts';
 
 /** A hung host must not delay the incidents that are already in the fleet file. */
@@ -16,13 +21,13 @@ const FILL_PATIENCE_MS = 3000;
 /** A longer search continues in the background, and `unsearched` names what is left. */
 const SEARCH_PATIENCE_MS = 45_000;
 
-interface IncidentCallParts extends IncidentParts {
+interface IncidentCallDeps extends IncidentDeps {
   readonly watch: IncidentMonitor;
   readonly gaps: Pick<HistoryGapFiller, 'fill'>;
 }
 
-export function incidentHandlers(parts: IncidentCallParts) {
-  const { store, incidents, watch, gaps } = parts;
+export function incidentHandlers(deps: IncidentCallDeps) {
+  const { store, incidents, watch, gaps } = deps;
   const os = implement(incidentCalls);
   return os.router({
     list: os.list.handler(async ({ input }) => {
@@ -35,21 +40,21 @@ export function incidentHandlers(parts: IncidentCallParts) {
     takeNews: os.takeNews.handler(() => incidents.takeNews()),
     thresholds: os.thresholds.handler(() => incidents.thresholds),
     setThresholds: os.setThresholds.handler(({ input }) => incidents.setThresholds(input)),
-    addNote: os.addNote.handler(({ input }) => addNote(store, input)),
-    removeNote: os.removeNote.handler(({ input }) => removeNote(store, input.noteId)),
+    addNote: os.addNote.handler(({ input }) => addIncidentNote(store, input)),
+    removeNote: os.removeNote.handler(({ input }) => removeIncidentNote(store, input.noteId)),
     happenings: os.happenings.handler(async ({ input }) => {
       await Promise.race([gaps.fill(input.clusterId, input), pause(FILL_PATIENCE_MS, undefined, { ref: false })]);
-      await parts.audit.refresh(input.clusterId);
-      return readPeriodActivity(parts, input);
+      await deps.audit.refresh(input.clusterId);
+      return readPeriodActivity(deps, input);
     }),
     journal: os.journal.handler(({ input }) => {
       store.cluster(input.clusterId);
-      return periodJournal(parts, input);
+      return periodJournal(deps, input);
     }),
   });
 }
 
-interface CauseCallParts extends CausesParts {
+interface CauseCallDeps extends IncidentFactsDeps {
   readonly postMortems: {
     get(incidentId: number, timeZone?: string): Promise<PostMortem | null>;
     explainPeriod(facts: IncidentFacts, timeZone?: string): IncidentExplanation;
@@ -57,13 +62,13 @@ interface CauseCallParts extends CausesParts {
 }
 
 /** `settled` resolves when the console's probes have a result. */
-export function causeHandlers(parts: CauseCallParts, settled: (clusterId: string) => Promise<void>) {
-  const os = implement(causeCalls);
+export function causeHandlers(deps: CauseCallDeps, settled: (clusterId: string) => Promise<void>) {
+  const os = implement(incidentCauseCalls);
   return os.router({
-    postMortem: os.postMortem.handler(({ input }) => parts.postMortems.get(input.incidentId, input.timeZone)),
+    postMortem: os.postMortem.handler(({ input }) => deps.postMortems.get(input.incidentId, input.timeZone)),
     explain: os.explain.handler(async ({ input }) => {
       await settled(input.clusterId);
-      return parts.postMortems.explainPeriod(await gatherFacts(parts, input), input.timeZone);
+      return deps.postMortems.explainPeriod(await gatherIncidentFacts(deps, input), input.timeZone);
     }),
   });
 }

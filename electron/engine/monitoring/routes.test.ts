@@ -1,12 +1,12 @@
 import { createRouterClient } from '@orpc/server';
 import { expect, it, vi } from 'vitest';
-import { type HistoryCallParts, historyHandlers } from './routes.ts';
+import { type HistoryCallDeps, historyHandlers } from './routes.ts';
 import { MetricHistory } from './telemetry/history.ts';
 
 const member = { clusterId: 'c-00000001', nodeId: 'n-00000001', hostId: 'h-00000001', name: 'node-1' };
 const period = { fromUnixMs: 1_000_000, toUnixMs: 1_060_000 };
 
-function clientWith(fill: HistoryCallParts['gaps']['fill']) {
+function clientWith(fill: HistoryCallDeps['gaps']['fill']) {
   const parts = {
     history: new MetricHistory(),
     clock: () => period.toUnixMs,
@@ -14,7 +14,7 @@ function clientWith(fill: HistoryCallParts['gaps']['fill']) {
     agents: { stateOf: () => ({ kind: 'ready' }) },
     gaps: { fill },
   };
-  return createRouterClient(historyHandlers(parts as unknown as HistoryCallParts));
+  return createRouterClient(historyHandlers(parts as unknown as HistoryCallDeps));
 }
 
 it('names a record that cannot be read although its host answers', async () => {

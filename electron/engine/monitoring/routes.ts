@@ -1,27 +1,27 @@
 /** Routes the calls about health, history, logs, slots and clients. */
 import { implement } from '@orpc/server';
 import { toJsonDiffs } from '../../contract/json-diff.ts';
-import { clientCalls } from '../../contract/clients.ts';
+import { clientUsageCalls } from '../../contract/clients.ts';
 import { type FaultPeriod, type FaultPeriodsQuery, historyCalls } from '../../contract/history.ts';
-import { healthCalls } from '../../contract/host-health.ts';
-import { type JournalScope, journalCalls, nodeCalls } from '../../contract/journal.ts';
+import { hostHealthCalls } from '../../contract/host-health.ts';
+import { type JournalScope, journalCalls, nodeLogCalls } from '../../contract/journal.ts';
 import { slotCalls } from '../../contract/slots.ts';
 import type { HostContext } from '../hosts/registry/context.ts';
 import type { HostRegistry } from '../hosts/registry/hosts.ts';
 import { FailureError } from '../state/failures/failure.ts';
-import { type AcceptorsParts, fetchSlotDetail, fetchSlotRows } from './acceptors/acceptors.ts';
-import { clientParts, clientTraffic, prefixSizes } from './clients/client-lists.ts';
+import { type AcceptorsDeps, fetchSlotDetail, fetchSlotRows } from './acceptors/acceptors.ts';
+import { clientListsDependenciesOf, fetchClientTraffic, fetchPrefixSizes } from './clients/client-lists.ts';
 import type { HostHealthMonitor } from './health/host-health.ts';
 import { journalPage, watchJournal } from './journal/journal.ts';
-import type { LiveContext } from './live/context.ts';
+import type { LiveFleetContext } from './live/context.ts';
 import {
   answerHistoryQuery,
   exportHistory,
-  type BackfillParts,
+  type BackfillDeps,
   queryWithBackfill,
   historyCatalogue,
   historyStatus,
-  setPrometheus,
+  setPrometheusUrl,
 } from './telemetry/history-answers.ts';
 import type { ChartMarkStore } from './telemetry/marks.ts';
 import { membershipsOf } from './telemetry/memberships.ts';
@@ -34,7 +34,7 @@ export function healthHandlers({
   readonly health: HostHealthMonitor;
   readonly hosts: HostRegistry;
 }) {
-  const os = implement(healthCalls);
+  const os = implement(hostHealthCalls);
   return os.router({
     list: os.list.handler(() => health.list()),
     changes: os.changes.handler(({ signal }) => toJsonDiffs(health.watch(signal))),
@@ -44,57 +44,57 @@ export function healthHandlers({
   });
 }
 
-export interface HistoryCallParts extends BackfillParts {
+export interface HistoryCallDeps extends BackfillDeps {
   readonly marks: ChartMarkStore;
   readonly historyPath: string;
   readonly recordedFaults: (question: FaultPeriodsQuery) => FaultPeriod[];
 }
 
-export function historyHandlers(parts: HistoryCallParts) {
+export function historyHandlers(deps: HistoryCallDeps) {
   const os = implement(historyCalls);
-  const { history, historyPath, recordedFaults } = parts;
+  const { history, historyPath, recordedFaults } = deps;
   return os.router({
-    catalogue: os.catalogue.handler(() => historyCatalogue(parts)),
+    catalogue: os.catalogue.handler(() => historyCatalogue(deps)),
     coverage: os.coverage.handler(() =>
-      parts.store.listClusters().map(({ clusterId }) => ({
+      deps.store.listClusters().map(({ clusterId }) => ({
         clusterId,
-        members: membershipsOf(parts, clusterId),
-        loading: parts.gaps.loading(clusterId),
+        members: membershipsOf(deps, clusterId),
+        loading: deps.gaps.loading(clusterId),
       })),
     ),
     query: os.query.handler(({ input }) =>
-      input.fillsGaps && input.source === 'own' ? queryWithBackfill(parts, input) : answerHistoryQuery(parts, input),
+      input.fillsGaps && input.source === 'own' ? queryWithBackfill(deps, input) : answerHistoryQuery(deps, input),
     ),
     faults: os.faults.handler(({ input }) => recordedFaults(input)),
-    marks: os.marks.handler(({ input }) => parts.marks.list(input.clusterId)),
+    marks: os.marks.handler(({ input }) => deps.marks.list(input.clusterId)),
     live: os.live.handler(({ input, signal }) => liveSeries({ history, ...input, signal })),
     export: os.export.handler(async ({ input }) => {
-      for (const { clusterId } of parts.store.listClusters()) await parts.gaps.fill(clusterId, input);
-      return exportHistory(parts, input);
+      for (const { clusterId } of deps.store.listClusters()) await deps.gaps.fill(clusterId, input);
+      return exportHistory(deps, input);
     }),
-    status: os.status.handler(() => historyStatus(parts, historyPath)),
-    setPrometheus: os.setPrometheus.handler(({ input }) => setPrometheus(parts, input.url)),
+    status: os.status.handler(() => historyStatus(deps, historyPath)),
+    setPrometheus: os.setPrometheus.handler(({ input }) => setPrometheusUrl(deps, input.url)),
   });
 }
 
-export function journalHandlers(parts: HostContext) {
+export function journalHandlers(deps: HostContext) {
   const os = implement(journalCalls);
-  const { hosts, store } = parts;
+  const { hosts, store } = deps;
   const refuseUnknown = (of: JournalScope) => (of.kind === 'host' ? hosts.get(of.hostId) : store.cluster(of.clusterId));
   return os.router({
     watch: os.watch.handler(({ input, signal }) => {
       refuseUnknown(input.of);
-      return watchJournal(parts, input, signal);
+      return watchJournal(deps, input, signal);
     }),
     page: os.page.handler(({ input }) => {
       refuseUnknown(input.of);
-      return journalPage(parts, input);
+      return journalPage(deps, input);
     }),
   });
 }
 
 export function nodeHandlers({ store, agents }: HostContext) {
-  const os = implement(nodeCalls);
+  const os = implement(nodeLogCalls);
   return os.router({
     log: os.log.handler(({ input }) => {
       const member = store.getMember(input.nodeId);
@@ -108,10 +108,10 @@ export function nodeHandlers({ store, agents }: HostContext) {
   });
 }
 
-export function slotHandlers(parts: LiveContext) {
+export function slotHandlers(deps: LiveFleetContext) {
   const os = implement(slotCalls);
-  const acceptors: AcceptorsParts = { ...parts, history: { query: (question) => answerHistoryQuery(parts, question) } };
-  const refuseUnknown = (clusterId: string) => parts.store.cluster(clusterId);
+  const acceptors: AcceptorsDeps = { ...deps, history: { query: (question) => answerHistoryQuery(deps, question) } };
+  const refuseUnknown = (clusterId: string) => deps.store.cluster(clusterId);
   return os.router({
     window: os.window.handler(({ input }) => {
       refuseUnknown(input.clusterId);
@@ -124,11 +124,11 @@ export function slotHandlers(parts: LiveContext) {
   });
 }
 
-export function clientHandlers(parts: LiveContext) {
-  const os = implement(clientCalls);
-  const lists = clientParts(parts);
+export function clientHandlers(deps: LiveFleetContext) {
+  const os = implement(clientUsageCalls);
+  const lists = clientListsDependenciesOf(deps);
   return os.router({
-    traffic: os.traffic.handler(({ input }) => clientTraffic(lists, input)),
-    sizes: os.sizes.handler(({ input }) => prefixSizes(lists, input)),
+    traffic: os.traffic.handler(({ input }) => fetchClientTraffic(lists, input)),
+    sizes: os.sizes.handler(({ input }) => fetchPrefixSizes(lists, input)),
   });
 }

@@ -12,7 +12,7 @@ import { randomBytes } from 'node:crypto';
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { S3_SECRET, DEFAULT_REGION } from '../../../cluster-node/shared/contract/services/backups.ts';
+import { S3_KEY_SECRET_NAME, DEFAULT_S3_REGION } from '../../../cluster-node/shared/contract/services/backups.ts';
 import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
 import { root } from '../../fixtures/cli/synod.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
@@ -55,8 +55,8 @@ async function measure(cluster: TestCluster, keys: number, weed: string) {
   }
   // Backups are switched on only now, so that none falls due while the node is filled.
   await node.kill();
-  const store = { kind: 's3', url, accessKey, region: DEFAULT_REGION, ca: readFileSync(caPath, 'utf8') } as const;
-  const duties = { duties: { revision: 1, backups: { store } }, secrets: { [S3_SECRET]: secretKey } };
+  const store = { kind: 's3', url, accessKey, region: DEFAULT_S3_REGION, ca: readFileSync(caPath, 'utf8') } as const;
+  const duties = { duties: { revision: 1, backups: { store } }, secrets: { [S3_KEY_SECRET_NAME]: secretKey } };
   writeFileSync(join(node.dir, 'duties.json'), serializeDuties(duties));
   node.editConfig((config) => (config['backupEveryMs'] = 7 * 86_400_000));
   node.start();

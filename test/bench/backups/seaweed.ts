@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import aws4 from 'aws4';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
@@ -18,7 +18,7 @@ export async function startSeaweed(program: string, folder: string, address = '1
   const at = (name: string) => join(folder, name);
   mkdirSync(folder);
   const login = { accessKey: 'synod', secretKey: randomBytes(20).toString('hex') };
-  const authority = await createAuthority('c-seaweed1', Date.now());
+  const authority = await createCertificateAuthority('c-seaweed1', Date.now());
   const leaf = await issueCertificate(authority, clientApiLeafRequest('n-seaweed1', address), Date.now());
   const identities = [{ name: 'synod', credentials: [login], actions: ['Admin', 'Read', 'Write', 'List'] }];
   const files = {

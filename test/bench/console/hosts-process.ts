@@ -8,7 +8,7 @@ import ssh2, { type Connection, type ServerChannel } from 'ssh2';
 import { AGENT_PROTOCOL_VERSION, type AgentMessage } from '../../../cluster-node/shared/contract/calls/agent.ts';
 import { LineReader } from '../../../electron/engine/hosts/agents/line-reader.ts';
 import { OUTPUT_MARKER } from '../../../electron/engine/hosts/ssh/basics/own-output.ts';
-import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
+import { generateSshKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
 import { type GeneratedHost, generateHosts, sampleAt } from './generated-fleet.ts';
 
 /** Said once, when all of them listen. */
@@ -36,7 +36,7 @@ const MAX_REQUEST_BYTES = 1 << 20;
 const APART_MS = 618;
 
 const say = (report: HostsReport) => process.send?.(report);
-const hostKey = newKeyPair();
+const hostKey = generateSshKeyPair();
 
 async function listen(host: GeneratedHost, at: number): Promise<number> {
   const server = new ssh2.Server({ hostKeys: [hostKey.private] }, (client) => serve(client, host, at));

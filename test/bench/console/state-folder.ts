@@ -2,7 +2,7 @@
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { knownHostName } from '../../../electron/engine/hosts/ssh/basics/known-hosts.ts';
-import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
+import { generateSshKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
 import { foundingMemberFields, type StoredMember } from '../../../electron/engine/state/store/records.ts';
 import { FleetStore } from '../../../electron/engine/state/store/store.ts';
 import type { GeneratedHost } from './generated-fleet.ts';
@@ -18,7 +18,7 @@ export function fillStateFolder(
   fleet: { readonly hosts: readonly GeneratedHost[]; readonly hostKey: string; readonly ports: readonly number[] },
 ): void {
   const keyPath = join(folder, 'login-key');
-  writeFileSync(keyPath, newKeyPair().private, { mode: 0o600 });
+  writeFileSync(keyPath, generateSshKeyPair().private, { mode: 0o600 });
   const store = new FleetStore({ path: join(folder, 'fleet.db'), clock: Date.now });
   store.transaction(() => {
     for (const [at, host] of fleet.hosts.entries()) {

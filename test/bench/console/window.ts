@@ -12,8 +12,8 @@ import { globSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { readProc } from '../../../cluster-node/monitoring/metrics/read-proc.ts';
-import { STARTED_BY_COMMAND_SWITCH } from '../../../electron/cli/electron-line.ts';
+import { readProcFile } from '../../../cluster-node/monitoring/metrics/read-proc.ts';
+import { STARTED_BY_CLI_SWITCH } from '../../../electron/cli/electron-line.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { APP_ORIGIN } from '../../../electron/desktop/origin.ts';
 import { builtCommand, root } from '../../fixtures/built.ts';
@@ -64,7 +64,7 @@ async function measure(checkout: string, seconds: number) {
   const link = `${APP_ORIGIN}/#/cluster/${clusters[0]?.clusterId}/overview`;
   const app = desk.start(join(linkedInto(desk.home, electron, 'electron'), 'electron'), [
     appDir,
-    `--${STARTED_BY_COMMAND_SWITCH}`,
+    `--${STARTED_BY_CLI_SWITCH}`,
     ...graphics,
     link,
   ]);
@@ -90,7 +90,7 @@ async function usage(mainPid: number, seconds: number): Promise<Record<string, n
   await sleep(seconds * 1000);
   const percent: Record<string, number> = {};
   for (const { pid, cpuMs } of before) {
-    const type = /--type=([\w-]+)/.exec(readProc(`${pid}/cmdline`))?.[1] ?? 'main';
+    const type = /--type=([\w-]+)/.exec(readProcFile(`${pid}/cmdline`))?.[1] ?? 'main';
     const used = (cpuMsOf(pid) - cpuMs) / seconds / 10;
     for (const name of ['total', type]) percent[name] = Number(((percent[name] ?? 0) + used).toFixed(2));
   }
@@ -99,7 +99,7 @@ async function usage(mainPid: number, seconds: number): Promise<Record<string, n
 
 function processTree(pid: number): number[] {
   const children = globSync(`${pid}/task/*/children`, { cwd: '/proc' }).flatMap(
-    (path) => readProc(path).match(/\d+/g) ?? [],
+    (path) => readProcFile(path).match(/\d+/g) ?? [],
   );
   return [pid, ...children.flatMap((child) => processTree(Number(child)))];
 }

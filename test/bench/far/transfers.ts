@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { sh } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import type { HostConnection } from '../../../electron/engine/hosts/ssh/connection.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
-import { upload } from '../../../electron/engine/hosts/ssh/upload.ts';
+import { uploadOverSsh } from '../../../electron/engine/hosts/ssh/upload.ts';
 import { run } from '../../lab/command.ts';
 import { nobody } from '../../fixtures/ssh/places.ts';
 import type { Site } from './jobs.ts';
@@ -28,7 +28,7 @@ export async function compareTransfers({ lab, folder, job }: Pick<Site, 'lab' | 
     up: {
       plain: () => ssh('<', 'cat > plain'),
       own: (connection: HostConnection, remotePath: string) =>
-        upload(connection, { localPath: path, remotePath, mode: 0o600 }),
+        uploadOverSsh(connection, { localPath: path, remotePath, mode: 0o600 }),
     },
     down: {
       plain: () => ssh('>', 'cat plain'),

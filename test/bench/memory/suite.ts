@@ -15,7 +15,7 @@ import { hasEtcd } from '../../fixtures/etcd/real-etcd.ts';
 import * as z from 'zod';
 import { TxnRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { until } from '../../fixtures/until.ts';
-import { DEFAULT_TIMEOUTS } from '../../../electron/engine/hosts/etcd/client.ts';
+import { DEFAULT_ETCD_TIMEOUTS } from '../../../electron/engine/hosts/etcd/client.ts';
 import { GrpcChannel } from '../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import {
   type BenchCluster,
@@ -129,7 +129,7 @@ async function fill(node: BenchNode, { from, end, keys }: { from: number; end: n
   const random = Buffer.alloc(PUTS * VALUE_BYTES);
   const connection = new GrpcChannel(
     { endpoint: endpointOf(node), tls: null },
-    { ...DEFAULT_TIMEOUTS, callMs: 60_000 },
+    { ...DEFAULT_ETCD_TIMEOUTS, callMs: 60_000 },
   );
   let next = from;
   const caller = async () => {

@@ -12,7 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusResponse } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   type KeyPair,
   operatorLeafRequest,
@@ -130,7 +130,7 @@ export async function startEtcdCluster(size = SIZE, { hasClientTls }: ClusterOpt
   const root = mkdtempSync(join(tmpdir(), 'synod-bench-etcd-'));
   refuseMemory(root);
   const ports = await freePorts(size * 2);
-  const authority = await createAuthority('c-bench001', Date.now());
+  const authority = await createCertificateAuthority('c-bench001', Date.now());
   writeFileSync(join(root, 'ca.pem'), authority.certificate);
   const clientFiles = hasClientTls ? await writeClientFiles(root, authority) : null;
   const peerUrl = (index: number) => `https://127.0.0.1:${ports[index * 2]}`;

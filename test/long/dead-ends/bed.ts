@@ -8,7 +8,11 @@ import * as z from 'zod';
 import { AlarmRequest, AlarmResponse, AlarmType } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { type ClusterView, type Failure, failureSchema } from '../../../electron/contract/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
-import { connectToEngine, type EngineClient, type JoinedEngine } from '../../../electron/serve/engine-socket.ts';
+import {
+  connectToEngine,
+  type EngineClient,
+  type EngineSocketConnection,
+} from '../../../electron/serve/engine-socket.ts';
 import { buildResources, makeStateDir, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
 import { trusted } from '../../fixtures/engine/two-consoles.ts';
 import { dist, testProgram } from '../../fixtures/built.ts';
@@ -33,7 +37,7 @@ export class Bed {
   readonly #folder: string;
   readonly #resources: EngineResources;
   readonly #synod: Synod;
-  #engine: { readonly process: ChildProcess; readonly joined: JoinedEngine } | null = null;
+  #engine: { readonly process: ChildProcess; readonly joined: EngineSocketConnection } | null = null;
   #clients: KvClient[] = [];
   #files: readonly string[] = [];
   /** The cluster's settings and key when it was saved. */

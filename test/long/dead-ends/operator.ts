@@ -1,15 +1,15 @@
 /** An operator who knows nothing but what the program advises, and types its commands as they are printed. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Command } from 'commander';
-import { hintsFor } from '../../../electron/cli/hints.ts';
-import { createProgram } from '../../../electron/cli/program.ts';
+import { remedyHintsFor } from '../../../electron/cli/hints.ts';
+import { createCliProgram } from '../../../electron/cli/program.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { Remedy } from '../../../electron/contract/remedies.ts';
 import { until } from '../../fixtures/until.ts';
 import type { Bed } from './bed.ts';
 
 const MOST_REMEDIES = 10;
-const program = createProgram('', {});
+const program = createCliProgram('', {});
 /** Remedies that only show something, give up the cluster or its data, or need another console. */
 const NO_WAY_BACK: ReadonlySet<Remedy['kind']> = new Set([
   'showStatus',
@@ -89,7 +89,7 @@ function leadsBack({ kind, host }: Remedy, bed: Bed, { lifecycle }: ClusterView)
 }
 
 function commandOf(remedy: Remedy): string[] {
-  const command = hintsFor({ remedies: [remedy] }, [])[0]?.split(': synod ')[1];
+  const command = remedyHintsFor({ remedies: [remedy] }, [])[0]?.split(': synod ')[1];
   return command === undefined ? [] : [asksForConsent(command) ? `${command} --yes` : command];
 }
 

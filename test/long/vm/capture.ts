@@ -1,7 +1,10 @@
 /** With SYNOD_CAPTURE=1, keeps what the guest's kernel and tools print, for the unit tests. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { END_OF_ANSWER, STORAGE_TOOLS_SCRIPT } from '../../../cluster-node/shared/contract/host/storage-tools.ts';
+import {
+  STORAGE_TOOL_END_MARKER,
+  STORAGE_TOOLS_SCRIPT,
+} from '../../../cluster-node/shared/contract/host/storage-tools.ts';
 import { shellQuote } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import { root } from '../../fixtures/built.ts';
 import type { Machine } from './machine.ts';
@@ -24,7 +27,7 @@ export async function capture(machine: Machine, name: string): Promise<void> {
     grep -HE 'ID_FS_(TYPE|LABEL)=' /run/udev/data/b*
     grep -sHE '^(size|c_min) ' /proc/spl/kstat/zfs/arcstats
     for tool in dmsetup zpool btrfs; do
-      echo $tool | sh -c ${shellQuote(STORAGE_TOOLS_SCRIPT)} | grep -Hv --label=/$tool ${END_OF_ANSWER}
+      echo $tool | sh -c ${shellQuote(STORAGE_TOOLS_SCRIPT)} | grep -Hv --label=/$tool ${STORAGE_TOOL_END_MARKER}
     done; true`);
   writeFileSync(join(root, 'cluster-node/monitoring/hardware/devices/captures', `${name}.txt`), text);
 }

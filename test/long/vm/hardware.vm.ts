@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import type { Devices } from '../../../cluster-node/shared/contract/host/devices.ts';
+import type { HostDevices } from '../../../cluster-node/shared/contract/host/devices.ts';
 import { capture } from './capture.ts';
 import { diskPath } from './machine.ts';
 import { serverOfFile } from './server.ts';
@@ -38,7 +38,7 @@ beforeEach(() => void (alerts = []));
 
 /** What the node has read, in one line. */
 async function chain(): Promise<string> {
-  const { devices } = JSON.parse(await server.sh('cat /var/lib/synod/n-*/devices.json')) as { devices: Devices };
+  const { devices } = JSON.parse(await server.sh('cat /var/lib/synod/n-*/devices.json')) as { devices: HostDevices };
   const layers = devices.layers.map(
     ({ serial, kind, state, progressRatio }) => `${serial ?? kind}:${state}${progressRatio === undefined ? '' : '%'}`,
   );

@@ -9,8 +9,12 @@ import { alertNameOf } from '../../../cluster-node/services/alerts/message.ts';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { DEFAULT_ALERT_AFTER_MS } from '../../../cluster-node/shared/contract/services/alerts.ts';
 import { causeCatalog } from '../../../cluster-node/shared/judgement/causes/catalog.ts';
-import { type ConditionName, conditionNames, healthConditions } from '../../../cluster-node/shared/judgement/judge.ts';
-import { reportAfterMs } from '../../../cluster-node/shared/judgement/recurrence.ts';
+import {
+  type HealthConditionName,
+  healthConditionNames,
+  healthConditions,
+} from '../../../cluster-node/shared/judgement/judge.ts';
+import { problemReportDelayMs } from '../../../cluster-node/shared/judgement/recurrence.ts';
 import { describeCondition, sendsAlert } from '../../../electron/engine/changes/alerts/rules.ts';
 
 const PAGE = join(import.meta.dirname, '../../../docs/reference/conditions.md');
@@ -22,9 +26,9 @@ function table(header: string[], rows: string[][]): string {
   return [line(header), `|${'---|'.repeat(header.length)}`, ...rows.map(line)].join('\n');
 }
 
-function conditionRow(condition: ConditionName): string[] {
+function conditionRow(condition: HealthConditionName): string[] {
   const { health, incident } = healthConditions[condition];
-  const delayMs = reportAfterMs({ condition }, DEFAULT_ALERT_AFTER_MS);
+  const delayMs = problemReportDelayMs({ condition }, DEFAULT_ALERT_AFTER_MS);
   const delay = delayMs === 0 ? 'at once' : `after ${formatDuration(delayMs)}`;
   return [
     `${describeCondition(condition)} (\`${condition}\`).`,
@@ -37,7 +41,7 @@ function conditionRow(condition: ConditionName): string[] {
 it('docs/reference/conditions.md has every condition and cause', async () => {
   const causeRows = Object.entries(causeCatalog).map(([name, { title }]) => [title, `\`${name}\``]);
   const generated = [
-    table(['condition', 'health', 'incident kind', 'alert'], conditionNames.map(conditionRow)),
+    table(['condition', 'health', 'incident kind', 'alert'], healthConditionNames.map(conditionRow)),
     '## Causes',
     'A [post-mortem](../operating/health.md#post-mortems) shows each cause with its evidence and a next step.',
     table(['cause', 'name in `--json`'], causeRows),

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { expect, it } from 'vitest';
-import { createProgram } from '../../../electron/cli/program.ts';
+import { createCliProgram } from '../../../electron/cli/program.ts';
 
 const engine = join(import.meta.dirname, '../../../electron/engine');
 const COMMENT = /^\s*(?:\/\*\*?[^]*?\*\/|\/\/.*$)/gm;
@@ -15,7 +15,7 @@ const OTHER_PROGRAM =
   /\b(?:systemctl|firewall-cmd|journalctl)\b|'inspect'|agent --place|--label=Synod|\/\(--user\[|!== '--all'/;
 
 const withSubcommands = (command: Command): Command[] => [command, ...command.commands.flatMap(withSubcommands)];
-const program = createProgram('', {});
+const program = createCliProgram('', {});
 const commands = withSubcommands(program);
 const groups = program.commands.map((command) => command.name());
 /** Subcommands that cannot be taken for English words. */

@@ -1,23 +1,27 @@
 /** The manual's table of limits has the figures of the code. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { defaultClientBounds } from '../../../cluster-node/server/api/client-server.ts';
-import { MAX_STREAMS } from '../../../cluster-node/server/api/http2/connection.ts';
-import { MAX_JSON_OBJECTS } from '../../../cluster-node/server/api/plain/gateway-json.ts';
+import { defaultClientServerLimits } from '../../../cluster-node/server/api/client-server.ts';
+import { MAX_HTTP2_STREAMS } from '../../../cluster-node/server/api/http2/connection.ts';
+import { MAX_JSON_OBJECTS_PER_BODY } from '../../../cluster-node/server/api/plain/gateway-json.ts';
 import { MAX_MEMBER_SLOT } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { clusterSettingsSchema, MAX_TLS_SANS } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { MAX_TXN_LEVELS } from '../../../cluster-node/kv/check.ts';
 import { passphraseSchema } from '../../../electron/contract/adoption.ts';
-import { MAX_BUNDLE_MS, MAX_PACKED_BYTES, MAX_UNPACKED_BYTES } from '../../../electron/contract/bundle.ts';
+import {
+  MAX_BUNDLE_PERIOD_MS,
+  MAX_PACKED_BUNDLE_BYTES,
+  MAX_UNPACKED_BUNDLE_BYTES,
+} from '../../../electron/contract/bundle.ts';
 import { MAX_SIMULATED_NODES } from '../../../electron/contract/drills.ts';
 import { keySchema } from '../../../electron/contract/kv.ts';
-import { MAX_LABELS } from '../../../electron/contract/labels.ts';
+import { MAX_HOST_LABELS } from '../../../electron/contract/labels.ts';
 import { folderSchema } from '../../../electron/contract/model.ts';
-import { MAX_PROBES } from '../../../electron/engine/drills/file/app-probes.ts';
+import { MAX_APP_PROBES } from '../../../electron/engine/drills/file/app-probes.ts';
 import { MAX_LOAD_RATE } from '../../../electron/engine/drills/file/load.ts';
 import { MAX_INVENTORY_BYTES } from '../../../electron/engine/hosts/inventory/files.ts';
-import { MAX_HOSTS } from '../../../electron/engine/hosts/inventory/inventory.ts';
-import { MAX_LOG_BYTES } from '../../../electron/engine/state/audit/pure/cluster-log.ts';
+import { MAX_INVENTORY_HOSTS } from '../../../electron/engine/hosts/inventory/inventory.ts';
+import { MAX_AUDIT_LOG_BYTES } from '../../../electron/engine/state/audit/pure/cluster-log.ts';
 
 const page = readFileSync(new URL('../../../docs/reference/limits.md', import.meta.url), 'utf8');
 const units: Readonly<Record<string, number>> = {
@@ -44,9 +48,9 @@ function rangeOf(setting: 'maxTxnOps' | 'maxRequestBytes' | 'maxConnections'): (
 
 it.for([
   ['names', 'the path of a data directory', folderSchema.maxLength],
-  ['audit log', "a cluster's log", MAX_LOG_BYTES],
-  ['hosts', 'labels', MAX_LABELS],
-  ['inventories', 'hosts', MAX_HOSTS],
+  ['audit log', "a cluster's log", MAX_AUDIT_LOG_BYTES],
+  ['hosts', 'labels', MAX_HOST_LABELS],
+  ['inventories', 'hosts', MAX_INVENTORY_HOSTS],
   ['inventories', 'all files', MAX_INVENTORY_BYTES],
   ['nodes', 'nodes added', MAX_MEMBER_SLOT],
   ['nodes', 'nodes in the simulator', MAX_SIMULATED_NODES],
@@ -56,20 +60,20 @@ it.for([
   ['settings', '`--max-request-bytes`', ...rangeOf('maxRequestBytes')],
   ['settings', '`--max-connections`', ...rangeOf('maxConnections')],
   ['settings', '`--tls-san`', MAX_TLS_SANS],
-  ['requests', 'requests', MAX_JSON_OBJECTS],
-  ['connections', 'streams', MAX_STREAMS],
-  ['drills', 'probes', MAX_PROBES],
+  ['requests', 'requests', MAX_JSON_OBJECTS_PER_BODY],
+  ['connections', 'streams', MAX_HTTP2_STREAMS],
+  ['drills', 'probes', MAX_APP_PROBES],
   ['drills', '`rate`', MAX_LOAD_RATE],
-  ['bundles', 'the period', MAX_BUNDLE_MS],
-  ['bundles', 'the file', MAX_PACKED_BYTES],
-  ['bundles', 'the uncompressed content', MAX_UNPACKED_BYTES],
+  ['bundles', 'the period', MAX_BUNDLE_PERIOD_MS],
+  ['bundles', 'the file', MAX_PACKED_BUNDLE_BYTES],
+  ['bundles', 'the uncompressed content', MAX_UNPACKED_BUNDLE_BYTES],
   ['certificates', 'the passphrase', passphraseSchema.minLength, passphraseSchema.maxLength],
 ] as const)('%s: %s', ([group, what, ...figures]) => expect(figuresOf(group, what)).toEqual(figures));
 
 it.for([
-  ['--max-txn-ops', defaultClientBounds.maxTxnOps],
-  ['--max-request-bytes', `${defaultClientBounds.maxRequestBytes / 1024}KiB`],
-  ['--max-connections', defaultClientBounds.connections],
+  ['--max-txn-ops', defaultClientServerLimits.maxTxnOps],
+  ['--max-request-bytes', `${defaultClientServerLimits.maxRequestBytes / 1024}KiB`],
+  ['--max-connections', defaultClientServerLimits.connections],
 ])('the default of %s', ([option, value]) => {
   const rows = readFileSync(new URL('../../../docs/operating/settings.md', import.meta.url), 'utf8').split('\n');
   expect(rows.find((row) => row.startsWith(`| \`${option}\``))).toContain(`| \`${value}\` |`);

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { checkBackupChain } from '../../../cluster-node/services/backups/check-chain.ts';
-import { FolderStore } from '../../../cluster-node/services/backups/folder-store.ts';
-import { keyIdOf } from '../../../cluster-node/services/backups/receipts.ts';
+import { FolderBackupStorage } from '../../../cluster-node/services/backups/folder-store.ts';
+import { encryptionKeyIdOf } from '../../../cluster-node/services/backups/receipts.ts';
 
 const SEGMENT = 'c-pidob5v1.log/20270102T121414.110Z.g1.s72-71.r1000000048.piece.age';
-const keyId = keyIdOf(['age1j53hh73g8km6tejsmsjut2l8ym527xn4xlpu7yv89ruy9l3lfgnqxmtans']);
+const keyId = encryptionKeyIdOf(['age1j53hh73g8km6tejsmsjut2l8ym527xn4xlpu7yv89ruy9l3lfgnqxmtans']);
 /** The content of each file, in base64. */
 const stored = JSON.parse(
   readFileSync(new URL('../../fixtures/released/stored/5a75b3c8-destination.json', import.meta.url), 'utf8'),
@@ -21,7 +21,7 @@ function check(files: Record<string, string>) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), content, 'base64');
   }
-  return checkBackupChain(new FolderStore(folder), { generationId: 'c-pidob5v1', keyId, known: null });
+  return checkBackupChain(new FolderBackupStorage(folder), { generationId: 'c-pidob5v1', keyId, known: null });
 }
 
 test('its chain is intact up to the end of the segment', async () => {

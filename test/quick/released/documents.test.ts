@@ -8,7 +8,7 @@ import type { PostMortem } from '../../../electron/contract/causes.ts';
 import { lastRehearsals } from '../../../electron/engine/changes/restore/point-in-time/last-rehearsals.ts';
 import { IncidentStore } from '../../../electron/engine/incidents/tracking/incident-store.ts';
 import { PostMortems } from '../../../electron/engine/incidents/tracking/post-mortems.ts';
-import { SearchProgress } from '../../../electron/engine/incidents/tracking/search-progress.ts';
+import { IncidentSearchProgress } from '../../../electron/engine/incidents/tracking/search-progress.ts';
 import type { StoredCluster } from '../../../electron/engine/state/store/records.ts';
 import { FleetStore } from '../../../electron/engine/state/store/store.ts';
 
@@ -48,7 +48,7 @@ test("an incident's post-mortem is read whole, without the flight records", asyn
 });
 
 test('the search for incidents continues where it was', () => {
-  expect(new SearchProgress(store, CLUSTER_ID).read()).toMatchObject(written('incidentsSearched'));
+  expect(new IncidentSearchProgress(store, CLUSTER_ID).read()).toMatchObject(written('incidentsSearched'));
 });
 
 test('a rehearsal still counts for the settings that it has proved', () => {

@@ -11,26 +11,26 @@ import { backupMetadataSchema } from '../../../cluster-node/shared/contract/serv
 import { readSavedDevices } from '../../../cluster-node/monitoring/hardware/devices/read-devices.ts';
 import { savedDrivesSchema } from '../../../cluster-node/monitoring/hardware/known-drives.ts';
 import { MaintenanceLockFile } from '../../../cluster-node/programs/maintenance/lock-file.ts';
-import { readDiskExits } from '../../../cluster-node/monitoring/recorder/disk-exits.ts';
+import { readDiskErrorExits } from '../../../cluster-node/monitoring/recorder/disk-exits.ts';
 import { CrashHistory } from '../../../cluster-node/monitoring/recorder/crash-history.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
 import { ClientLimits } from '../../../cluster-node/server/api/client-limits.ts';
-import { revisionAgesFile } from '../../../cluster-node/server/clients/revision-ages.ts';
+import { openRevisionAgeStore } from '../../../cluster-node/server/clients/revision-ages.ts';
 import {
-  type FairSharingExchangeParts,
+  type FairSharingExchangeDeps,
   FairSharingExchange,
 } from '../../../cluster-node/server/clients/sharing-exchange.ts';
-import { KnownDisks } from '../../../cluster-node/server/members/known-disks.ts';
+import { KnownPeerDisks } from '../../../cluster-node/server/members/known-disks.ts';
 import { LogChecksums } from '../../../cluster-node/server/state/checksums.ts';
 import { LeaseGrantorFile } from '../../../cluster-node/server/state/grantor-file.ts';
 import { LogComparisonFiles } from '../../../cluster-node/server/state/log-notes.ts';
 import { parseAuthor } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
-import { readFirstStart } from '../../../cluster-node/storage/first-start.ts';
-import { parseKnownDisks, parseQuarantine } from '../../../cluster-node/storage/notes.ts';
-import { refuseSuperseded, SupersededError } from '../../../cluster-node/storage/superseded.ts';
-import { readDowntime } from '../../../cluster-node/programs/supervisor/downtime-note.ts';
-import { parseLockOwner } from '../../../electron/engine/changes/cluster-record/lock-file.ts';
+import { readFirstStartRecord } from '../../../cluster-node/storage/first-start.ts';
+import { parsePeerDisks, parseQuarantine } from '../../../cluster-node/storage/notes.ts';
+import { checkDataNotSuperseded, SupersededError } from '../../../cluster-node/storage/superseded.ts';
+import { readDowntimeFault } from '../../../cluster-node/programs/supervisor/downtime-note.ts';
+import { parseOperationLockOwner } from '../../../electron/engine/changes/cluster-record/lock-file.ts';
 
 const AT = 1_798_442_248_377;
 const folder = mkdtempSync(join(tmpdir(), 'sy-notes-'));
@@ -48,13 +48,13 @@ const fromFile = (read: (path: string) => Promise<unknown>) => (text: string) =>
 const notes: Record<string, { note: object; read: (text: string) => unknown }> = {
   'born.json': {
     note: { nodeId: 'n-hwtmxjes', incarnation: '0613a22d98812115', bornAtUnixMs: AT },
-    read: fromFile(readFirstStart),
+    read: fromFile(readFirstStartRecord),
   },
   'quarantine.json': {
     note: { trustedUpTo: 1024, reason: 'its state differs', atUnixMs: AT, count: 1, isOver: false },
     read: parseQuarantine,
   },
-  'disk-exits.json': { note: [{ exitReason: 'diskFailed', atUnixMs: AT }], read: fromFile(readDiskExits) },
+  'disk-exits.json': { note: [{ exitReason: 'diskFailed', atUnixMs: AT }], read: fromFile(readDiskErrorExits) },
   'downtime.json': {
     note: {
       faultId: 'f-00000001',
@@ -63,7 +63,7 @@ const notes: Record<string, { note: object; read: (text: string) => unknown }> =
       fromMs: 0,
       untilMs: Number.MAX_SAFE_INTEGER,
     },
-    read: fromFile(readDowntime),
+    read: fromFile(readDowntimeFault),
   },
   'an entry of alerts.json': {
     note: {
@@ -139,7 +139,7 @@ test('peers.json passes its checksum', () => {
     2: { incarnation: 'ce80f344d82599c2', syncedUpTo: 28 },
     3: { incarnation: '7835cd65e5d17542', syncedUpTo: 28 },
   };
-  expect(parseKnownDisks(JSON.stringify({ disks, crc: 3_019_544_973 }))).toMatchObject(disks);
+  expect(parsePeerDisks(JSON.stringify({ disks, crc: 3_019_544_973 }))).toMatchObject(disks);
 });
 
 test.for([
@@ -174,7 +174,7 @@ test('the lock of an operation names its owner', () => {
     holder: 'h',
     token: 't',
   };
-  expect(parseLockOwner(JSON.stringify({ ...lock, owner }))).toMatchObject(owner);
+  expect(parseOperationLockOwner(JSON.stringify({ ...lock, owner }))).toMatchObject(owner);
 });
 
 describe('0.3.0', () => {
@@ -205,14 +205,14 @@ describe('0.3.0', () => {
       'known-disks.latest',
       '{"disks":{"2":{"incarnation":"ce80f344d82599c2","syncedUpTo":40}},"crc":3784273737}\n',
     );
-    const disks = await KnownDisks.open(folder, (error) => expect.unreachable(String(error)));
+    const disks = await KnownPeerDisks.open(folder, (error) => expect.unreachable(String(error)));
     expect(disks.follow(2, 39)).not.toBeNull();
     expect(disks.follow(2, 40)).toBeNull();
   });
 
   test('superseded keeps the node from starting', async () => {
     write('superseded', `c-ywgtld73/2/${AT}\n`);
-    await expect(refuseSuperseded(folder, 'c-ywgtld73')).rejects.toThrow(SupersededError);
+    await expect(checkDataNotSuperseded(folder, 'c-ywgtld73')).rejects.toThrow(SupersededError);
   });
 });
 
@@ -250,7 +250,7 @@ describe('0.5.0', () => {
       () => 0,
       () => {},
     );
-    void new FairSharingExchange({ sharing: { limits }, stored, unixMs: () => AT + 1000 } as FairSharingExchangeParts);
+    void new FairSharingExchange({ sharing: { limits }, stored, unixMs: () => AT + 1000 } as FairSharingExchangeDeps);
     expect(nodeLayout.clientLimits).toBe('client-limits.json');
     expect(limits.active()).toMatchObject([
       { client: 'billing', rate: 100, remainingMs: 3_594_000 },
@@ -265,7 +265,7 @@ describe('0.5.0', () => {
       '{"formatVersion":1,"generationId":"c-ywgtld73","savedAtUnixMs":1798442248377,"ages":[{"revision":4,"ageMs":60000},{"revision":9,"ageMs":0}]}',
     );
     const path = join(folder, nodeLayout.compaction);
-    const ages = revisionAgesFile({ path, generationId: 'c-ywgtld73', nowUnixMs: () => AT + 1000, logger });
+    const ages = openRevisionAgeStore({ path, generationId: 'c-ywgtld73', nowUnixMs: () => AT + 1000, logger });
     expect(ages.load(Infinity)).toEqual([
       { revision: 4, ageMs: 61_000 },
       { revision: 9, ageMs: 1000 },

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
-import { createProgram } from '../../../electron/cli/program.ts';
+import { createCliProgram } from '../../../electron/cli/program.ts';
 import { contract } from '../../../electron/contract/contract.ts';
 import { COMMIT_OF, RELEASES } from '../../fixtures/released-bundle.ts';
 import { type Call, readCalls } from '../../fixtures/released/calls.ts';
@@ -17,7 +17,7 @@ function commandsOf(command: Command, path = 'synod', above: readonly string[] =
   return [path, ...options.map((option) => `${path} ${option}`), ...below];
 }
 
-const today = new Set([...commandsOf(createProgram('0', {})), ...callsIn(contract)]);
+const today = new Set([...commandsOf(createCliProgram('0', {})), ...callsIn(contract)]);
 
 describe.for(RELEASES)('%s', (release) => {
   const { surface, outcomes } = readRecording(release);

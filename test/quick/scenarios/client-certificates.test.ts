@@ -6,12 +6,12 @@ import { connect, type TLSSocket } from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
 import { PresentedCertificates } from '../../../cluster-node/monitoring/metrics/clients/presented-certificates.ts';
 import { trackCertificateExpiry } from '../../../cluster-node/server/api/certificate-expiry.ts';
-import { CurrentTls, createTlsServer } from '../../../cluster-node/server/net/current-tls.ts';
+import { ReloadableTlsPems, createTlsServer } from '../../../cluster-node/server/net/current-tls.ts';
 import { CONSOLE_USER } from '../../../cluster-node/shared/contract/clients/console-user.ts';
-import { NO_TRUST } from '../../../cluster-node/shared/contract/cluster/trust.ts';
+import { EMPTY_TRUST_STORE } from '../../../cluster-node/shared/contract/cluster/trust.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   type KeyPair,
   userLeafRequest,
@@ -19,7 +19,7 @@ import {
 
 const DAY_MS = 86_400_000;
 const inDays = (days: number) => Date.now() + days * DAY_MS;
-const authority = await createAuthority('c-aaaaaaaa', inDays(-1000));
+const authority = await createCertificateAuthority('c-aaaaaaaa', inDays(-1000));
 const own = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa'), inDays(0));
 const certificateFor = (daysLeft: number, { name = 'app', ageDays = 400, issuer = authority } = {}) =>
   issueCertificate(issuer, { ...userLeafRequest(name), untilUnixMs: inDays(daysLeft) }, inDays(-ageDays));
@@ -28,7 +28,7 @@ async function startPort() {
   let day = 0;
   const certificates = new PresentedCertificates(() => inDays(day));
   const files = { ca: authority.certificate, cert: own.certificate, key: own.key };
-  const texts = new CurrentTls(files);
+  const texts = new ReloadableTlsPems(files);
   const server = createTlsServer(texts, { requestCert: true }, trackCertificateExpiry(texts, certificates));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
@@ -49,7 +49,7 @@ async function startPort() {
     certificates,
     open,
     visit: async (pair: KeyPair) => void (await once((await open(pair)).destroy(), 'close')),
-    trust: (trust: object) => texts.replace({ ...files, trust: { ...NO_TRUST, ...trust } }),
+    trust: (trust: object) => texts.replace({ ...files, trust: { ...EMPTY_TRUST_STORE, ...trust } }),
     dueOn(later: number) {
       day = later;
       return certificates
@@ -104,7 +104,7 @@ it('warns about a short-lived certificate only if it is presented at the end of 
 
 it('warns about a client CA that expires first, until it is removed', async () => {
   const port = await startPort();
-  const issuer = await createAuthority('c-bbbbbbbb', inDays(-3640));
+  const issuer = await createCertificateAuthority('c-bbbbbbbb', inDays(-3640));
   port.trust({ clientCas: [issuer.certificate] });
   await port.visit(await certificateFor(2, { issuer, ageDays: 0 }));
   expect(port.dueOn(0)).toEqual(['CA of app']);

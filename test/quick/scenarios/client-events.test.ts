@@ -1,6 +1,6 @@
 /** What a node counts for each client, with requests as client libraries send them. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { createClientServer, defaultClientBounds } from '../../../cluster-node/server/api/client-server.ts';
+import { createClientServer, defaultClientServerLimits } from '../../../cluster-node/server/api/client-server.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 import { until } from '../../fixtures/until.ts';
 
@@ -23,7 +23,7 @@ function create(key: string, put: object, ...more: object[]) {
 
 beforeEach(async () => {
   node = new SingleMachinePort();
-  server = createClientServer(node, null, defaultClientBounds);
+  server = createClientServer(node, null, defaultClientServerLimits);
   port = await server.listen({ host: '127.0.0.1', port: 0 });
   for (const ID of [1, 2]) await ask('lease/grant', { ID, TTL: 60 });
 });

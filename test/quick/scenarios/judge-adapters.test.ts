@@ -3,7 +3,7 @@
  * send alerts. All three get the same trouble, as the nodes' samples. Each gap has its reason.
  */
 import { expect, it } from 'vitest';
-import { reportedEvidence } from '../../../cluster-node/services/alerts/findings.ts';
+import { healthEvidenceFromVitals } from '../../../cluster-node/services/alerts/findings.ts';
 import { nodeVitalsOf } from '../../../cluster-node/services/alerts/report.ts';
 import type { LinkProblem } from '../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import { type AlarmKind, isStoppedByAlarm } from '../../../cluster-node/shared/contract/common/alarms.ts';
@@ -11,19 +11,19 @@ import { recordedSampleSchema } from '../../../cluster-node/shared/contract/call
 import type { NodeSample } from '../../../cluster-node/shared/contract/calls/sample.ts';
 import {
   probeMetricValue,
-  type ServingReport,
-  servingMetrics,
+  type ClientServiceReport,
+  clientServiceMetrics,
 } from '../../../cluster-node/shared/contract/clients/serving.ts';
 import {
-  type ConditionName,
-  conditionNames,
+  type HealthConditionName,
+  healthConditionNames,
   healthConditions,
   judgeHealth,
 } from '../../../cluster-node/shared/judgement/judge.ts';
 import { sendsAlert } from '../../../electron/engine/changes/alerts/rules.ts';
 import { node as recordingOf } from '../../../electron/engine/incidents/causes/records-under-test.ts';
 import type { ReplayedNodeState } from '../../../electron/engine/incidents/tracking/pure/node-player.ts';
-import { recordedEvidence } from '../../../electron/engine/incidents/tracking/pure/recorded-evidence.ts';
+import { recordedHealthEvidence } from '../../../electron/engine/incidents/tracking/pure/recorded-evidence.ts';
 import { clusterStatusOf } from '../../../electron/engine/monitoring/status/cluster-status.ts';
 import type { NodeObservation, ObservedCluster } from '../../../electron/engine/monitoring/status/observed-cluster.ts';
 import {
@@ -43,12 +43,12 @@ interface Example {
   readonly gaps?: Partial<Record<keyof typeof observers, string>>;
 }
 
-const quiet: ServingReport = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0 };
+const quiet: ClientServiceReport = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0 };
 const smart = { readAtUnixMs: null, drives: 0, unknown: null, isOverdue: false };
 const all = (change: Change) => [change, change, change];
 const third = (change: Change) => [{}, {}, change];
 const says = (sample: Partial<NodeSample>): Change => ({ sample });
-const serving = (changes: Partial<ServingReport>) => says({ serving: { ...quiet, ...changes } });
+const serving = (changes: Partial<ClientServiceReport>) => says({ serving: { ...quiet, ...changes } });
 const probing = (states: Record<number, 'ok' | 'dropped'>) =>
   serving({ probes: Object.entries(states).map(([to, state]) => ({ memberSlot: Number(to), state })) });
 const under = (kind: AlarmKind): Example => {
@@ -109,7 +109,7 @@ const backup = (condition: 'backupFailed' | 'backupOverdue'): Example => ({
 
 const filling = { bytesPerDay: 5, limitBytes: 100, fullInMs: 9e8, observedMs: 9e8 };
 
-const examples: Record<ConditionName, Example> = {
+const examples: Record<HealthConditionName, Example> = {
   noQuorum: { nodes: [alone, stopped, stopped] },
   noLeader: { nodes: all(electing) },
   notCommitting: { nodes: [serving({ stalledMs: 9000 })] },
@@ -269,7 +269,7 @@ function recorded(sample: NodeSample) {
     longestSyncMs: sample.writePendingMs,
     longestPauseMs: sample.eventLoopLagMs,
     cpuWaitMs: sample.host?.isBusy ? 900 : 0,
-    ...servingMetrics(report, memberSlot),
+    ...clientServiceMetrics(report, memberSlot),
     peers: sample.peers.map((peer) => ({
       ...peer,
       silentMs: peer.heardMsAgo,
@@ -303,12 +303,12 @@ const observers = {
     judgeHealth({
       cluster,
       atUnixMs: NOW,
-      ...recordedEvidence([...observations.values()].map(momentOf), { facts: cluster, cluster: { nodes: [] } }),
+      ...recordedHealthEvidence([...observations.values()].map(momentOf), { facts: cluster, cluster: { nodes: [] } }),
     }),
   nodes({ cluster, members, observations }: ObservedCluster, { hasStoodStill }: Example) {
     const samples = [...observations.values()].flatMap((one) => currentSample(one) ?? []);
     return judgeHealth(
-      reportedEvidence({
+      healthEvidenceFromVitals({
         cluster,
         self: 1,
         members: members.map((one) => ({ ...one, role: 'voter' })),
@@ -320,7 +320,7 @@ const observers = {
   },
 };
 
-it.each(conditionNames)('%s', (name) => {
+it.each(healthConditionNames)('%s', (name) => {
   const example = examples[name];
   const { nodes = [], known, gaps = {} } = example;
   const plain = observedExample({ voters: 3, change: Object.fromEntries(nodes.map((change, at) => [at + 1, change])) });

@@ -3,23 +3,23 @@ import { once } from 'node:events';
 import net from 'node:net';
 import tls from 'node:tls';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { createClientServer, defaultClientBounds } from '../../../cluster-node/server/api/client-server.ts';
+import { createClientServer, defaultClientServerLimits } from '../../../cluster-node/server/api/client-server.ts';
 import { HTTP2_PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   userLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 
 const host = '127.0.0.1';
-const authority = await createAuthority('c-aaaaaaaa', Date.now());
+const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
 const own = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', host), Date.now());
 const user = await issueCertificate(authority, userLeafRequest('app'), Date.now());
 const ca = authority.certificate;
 
-async function serve(bounds = defaultClientBounds) {
+async function serve(bounds = defaultClientServerLimits) {
   const node = new SingleMachinePort();
   const server = createClientServer(node, { ca, cert: own.certificate, key: own.key }, bounds);
   onTestFinished(() => server.close(0));
@@ -58,7 +58,7 @@ it('accepts a whole crowd before the second handshake, and then serves all', asy
 });
 
 it('reports an overload when it refuses a connection for lack of room', async () => {
-  const { node, port, connect } = await serve({ ...defaultClientBounds, connections: 2 });
+  const { node, port, connect } = await serve({ ...defaultClientServerLimits, connections: 2 });
   const onOverload = vi.spyOn(node, 'onOverload');
   await connect();
   expect(onOverload).not.toHaveBeenCalled();

@@ -12,7 +12,12 @@ import type {
   PeerMessage,
   PromiseMessage,
 } from '../../../cluster-node/shared/contract/cluster/peer.ts';
-import type { CoreEvent, CoreStatus, DurableRecord, RecoveredState } from '../../../cluster-node/paxos/interface.ts';
+import type {
+  PaxosCoreEvent,
+  PaxosCoreStatus,
+  DurablePaxosRecord,
+  RecoveredPaxosState,
+} from '../../../cluster-node/paxos/interface.ts';
 
 const decoder = new TextDecoder();
 
@@ -49,7 +54,7 @@ function faultyWords(faulty: readonly FaultySlot[]): string[] {
   );
 }
 
-export function recordWords(record: DurableRecord): string {
+export function recordWords(record: DurablePaxosRecord): string {
   switch (record.kind) {
     case 'promised':
       return `promise ${formatBallot(record.ballot)}`;
@@ -60,7 +65,7 @@ export function recordWords(record: DurableRecord): string {
   }
 }
 
-export function recoveredWords({ promised, decidedUpTo, accepted, faulty }: RecoveredState): string {
+export function recoveredWords({ promised, decidedUpTo, accepted, faulty }: RecoveredPaxosState): string {
   const parts = [`promised ${formatBallot(promised)}`, `decided ${decidedUpTo}`];
   return [...parts, ...accepted.map(acceptedWords), ...faultyWords(faulty)].join(', ');
 }
@@ -135,7 +140,7 @@ const ELECTION = {
 } as const;
 const HAND_OVER = { slowDisk: 'its disk is slow', slowLoop: 'its loop is slow', diskFull: 'its disk is full' } as const;
 
-export function eventWords(event: CoreEvent): string {
+export function eventWords(event: PaxosCoreEvent): string {
   switch (event.kind) {
     case 'electionStarted':
       return `stands for election with ${formatBallot(event.ballot)}: ${ELECTION[event.reason]}`;
@@ -162,7 +167,7 @@ export function eventWords(event: CoreEvent): string {
   }
 }
 
-export function statusWords(status: CoreStatus): string {
+export function statusWords(status: PaxosCoreStatus): string {
   const { role, believedLeader, promised, decidedUpTo, acceptedUpTo, configuration, faultySlots, behind } = status;
   const leader = role === 'follower' ? (believedLeader === 0 ? 'follows nobody' : `follows ${believedLeader}`) : role;
   const parts = [leader, `promised ${formatBallot(promised)}`, `decided ${decidedUpTo}`];

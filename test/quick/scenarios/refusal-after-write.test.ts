@@ -4,7 +4,7 @@ import type { GrpcCall } from '../../../cluster-node/server/api/grpc-server.ts';
 import { LockQueue } from '../../../cluster-node/server/api/lock-queue.ts';
 import { NodeUnavailableError } from '../../../cluster-node/server/api/port.ts';
 import { revokeClientLeasesMethod } from '../../../cluster-node/server/api/revoke-granted.ts';
-import { authorText } from '../../../cluster-node/shared/contract/clients/stamp.ts';
+import { encodeAuthor } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 
 const caller = { isPatient: true, user: () => undefined, author: () => '' };
@@ -37,7 +37,7 @@ test.for([
 test("revoking a client's leases is not reported as refused once some are revoked", async () => {
   const port = new SingleMachinePort();
   const propose = port.propose.bind(port);
-  const grantor = authorText({ address: '10.0.0.7', certificate: 'batch', user: null });
+  const grantor = encodeAuthor({ address: '10.0.0.7', certificate: 'batch', user: null });
   for (const ID of [1n, 2n]) await propose({ kind: 'leaseGrant', request: { ID, TTL: 60n }, grantor });
   vi.spyOn(port, 'propose')
     .mockRejectedValue(slowDisk)

@@ -4,13 +4,13 @@ import tls from 'node:tls';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { linkProblemOfRefusal } from '../../../cluster-node/server/peer/certificate-refusal.ts';
-import { decodeFrame, FRAME_LENGTH_BYTES, createHelloFrame } from '../../../cluster-node/server/peer/codec.ts';
+import { decodePeerFrame, FRAME_LENGTH_BYTES, createHelloFrame } from '../../../cluster-node/server/peer/codec.ts';
 import type { PeerTls } from '../../../cluster-node/server/peer/identity.ts';
-import { LinkFilter } from '../../../cluster-node/server/peer/link-filter.ts';
+import { LinkFaultFilter } from '../../../cluster-node/server/peer/link-filter.ts';
 import { PeerTransport } from '../../../cluster-node/server/peer/transport.ts';
 import { Site } from '../../../cluster-node/services/alerts/site.under-test.ts';
 import {
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
@@ -19,7 +19,7 @@ import { until } from '../../fixtures/until.ts';
 
 const address = '127.0.0.1';
 const clusterId = 'c-test0001';
-const newCa = () => createAuthority(clusterId, Date.now());
+const newCa = () => createCertificateAuthority(clusterId, Date.now());
 const cas = { a: await newCa(), b: await newCa(), c: await newCa() };
 type Ca = keyof typeof cas;
 
@@ -54,7 +54,7 @@ async function startNodes(keys: readonly PeerTls[]) {
       self,
       peers,
       tls: keys[at]!,
-      filter: new LinkFilter(self.memberSlot),
+      filter: new LinkFaultFilter(self.memberSlot),
       logger: pino({ enabled: false }),
       flawOf: nothing,
       flawOfLog: nothing,
@@ -119,7 +119,7 @@ test.for([
   });
   const [bytes] = (await once(socket, 'data')) as [Buffer];
   socket.destroy();
-  expect(decodeFrame(bytes.subarray(FRAME_LENGTH_BYTES))).toEqual(expected);
+  expect(decodePeerFrame(bytes.subarray(FRAME_LENGTH_BYTES))).toEqual(expected);
 });
 
 test('the text of a refusal is read only if an earlier release sent it', () => {

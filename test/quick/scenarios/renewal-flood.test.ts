@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { BidiStream } from '../../../cluster-node/server/api/grpc-bidi.ts';
 import { keepAliveMethods } from '../../../cluster-node/server/api/lease-service.ts';
-import { RenewalPace } from '../../../cluster-node/server/api/renewal-pace.ts';
-import { encodeMessage } from '../../../cluster-node/shared/basics/encode-message.ts';
+import { LeaseRenewalPacer } from '../../../cluster-node/server/api/renewal-pace.ts';
+import { encodeProtobufMessage } from '../../../cluster-node/shared/basics/encode-message.ts';
 import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 import { until } from '../../fixtures/until.ts';
@@ -27,7 +27,7 @@ function openStream(isOverLimit: boolean, paceOf?: NonNullable<Parameters<typeof
     responses,
     failures,
     grant: (ID: bigint) => port.propose({ kind: 'leaseGrant', request: { ID, TTL: 2n } }),
-    renew: (ID: bigint) => stream.onMessage(encodeMessage(pb.LeaseKeepAliveRequest, { ID })),
+    renew: (ID: bigint) => stream.onMessage(encodeProtobufMessage(pb.LeaseKeepAliveRequest, { ID })),
     answered: () => until('the responses', () => heldBytes === 0),
   };
 }
@@ -60,7 +60,7 @@ test.each([
   { isOverLimit: false, expected: 2049 + 1024 },
   { isOverLimit: true, expected: 16 + 1024 },
 ])('a flood of unknown lease IDs is paced, and spares leases that exist: %j', async ({ isOverLimit, expected }) => {
-  const pace = new RenewalPace();
+  const pace = new LeaseRenewalPacer();
   const { port, responses, grant, renew, answered } = openStream(isOverLimit, (_, ID) => pace.next('registry', ID, 0));
   await grant(1n);
   for (let ID = 5000n; ID > 0n; ID--) renew(ID);

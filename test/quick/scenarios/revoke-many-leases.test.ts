@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest';
 import type { GrpcCall } from '../../../cluster-node/server/api/grpc-server.ts';
 import { revokeClientLeasesMethod } from '../../../cluster-node/server/api/revoke-granted.ts';
-import { authorText } from '../../../cluster-node/shared/contract/clients/stamp.ts';
+import { encodeAuthor } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 
 const LEASES = 6000;
@@ -14,7 +14,7 @@ test.for([
   { when: 'more grantors are known', grantedUpTo: LEASES, total: 5995, unattributed: 5, revoked: 0, visits: LEASES },
 ])('a batch visits $visits leases if $when', async ({ grantedUpTo, total, unattributed, revoked, visits }) => {
   const port = new SingleMachinePort();
-  const grantor = authorText({ address: '10.0.0.7', certificate: 'batch', user: null });
+  const grantor = encodeAuthor({ address: '10.0.0.7', certificate: 'batch', user: null });
   for (let ID = 1n; ID <= LEASES; ID++) await port.propose({ kind: 'leaseGrant', request: { ID, TTL: 60n }, grantor });
   const leases = [...port.machine.leases.all()];
   const visit = vi.fn((lease: (typeof leases)[number]) => lease);

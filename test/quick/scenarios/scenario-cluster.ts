@@ -4,7 +4,7 @@
  */
 import type { MemberSlot, Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
-import type { CoreEffect, CoreInput } from '../../../cluster-node/paxos/interface.ts';
+import type { PaxosCoreEffect, PaxosCoreInput } from '../../../cluster-node/paxos/interface.ts';
 import type { PaxosRules } from '../../../cluster-node/paxos/rules.ts';
 import {
   type Parcel,
@@ -96,13 +96,13 @@ export class ScenarioCluster extends SteppedCluster {
     return this.node(member).disk;
   }
 
-  override enqueue(member: MemberSlot, input: CoreInput): void {
+  override enqueue(member: MemberSlot, input: PaxosCoreInput): void {
     const { frozen } = this.node(member);
     if (frozen === null) super.enqueue(member, input);
     else frozen.push(input);
   }
 
-  protected override step(member: MemberSlot, input: CoreInput): void {
+  protected override step(member: MemberSlot, input: PaxosCoreInput): void {
     super.step(member, input);
     this.node(member).answerReads();
   }
@@ -111,7 +111,7 @@ export class ScenarioCluster extends SteppedCluster {
     return this.node(member).isDiskHeld;
   }
 
-  protected carryOut(member: MemberSlot, effects: readonly CoreEffect[]): void {
+  protected carryOut(member: MemberSlot, effects: readonly PaxosCoreEffect[]): void {
     this.node(member).carryOut(effects);
   }
 

@@ -7,9 +7,14 @@ import {
   isConfigurationValue,
 } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { PaxosEntry } from '../../../cluster-node/shared/contract/cluster/peer.ts';
-import type { CoreEvent, CoreStatus, CoreEffect, CoreInput } from '../../../cluster-node/paxos/interface.ts';
+import type {
+  PaxosCoreEvent,
+  PaxosCoreStatus,
+  PaxosCoreEffect,
+  PaxosCoreInput,
+} from '../../../cluster-node/paxos/interface.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
-import { checkFirstStart } from '../../../cluster-node/storage/first-start.ts';
+import { checkFirstStartRecord } from '../../../cluster-node/storage/first-start.ts';
 import { LogDisk } from '../../simulation/log-disk.ts';
 import { readLog } from '../../simulation/simulated-disk.ts';
 import { ScenarioClients } from './clients.ts';
@@ -40,7 +45,7 @@ export class ScenarioNode {
   #isHeld = false;
   #isFull = false;
   /** What came since its process stands still; null while it runs. */
-  frozen: CoreInput[] | null = null;
+  frozen: PaxosCoreInput[] | null = null;
   #machine = EMPTY_MACHINE;
   #snapshot: Snapshot | null = null;
   #clients: ScenarioClients;
@@ -60,7 +65,7 @@ export class ScenarioNode {
   }
 
   /** null while it is down. */
-  status(): CoreStatus | null {
+  status(): PaxosCoreStatus | null {
     return this.#cluster.processes.get(this.member)?.core.status(this.#cluster.nowMs) ?? null;
   }
 
@@ -124,7 +129,7 @@ export class ScenarioNode {
   }
 
   addLearner(): void {
-    const { nextMemberSlot } = (this.status() as CoreStatus).configuration;
+    const { nextMemberSlot } = (this.status() as PaxosCoreStatus).configuration;
     const { memberSlot: _, ...member } = exampleMember(nextMemberSlot);
     this.give({ kind: 'reconfigure', change: { kind: 'addLearner', member } });
   }
@@ -144,7 +149,7 @@ export class ScenarioNode {
   }
 
   takeSnapshot(): void {
-    this.#snapshot = { machine: this.#machine, configuration: (this.status() as CoreStatus).configuration };
+    this.#snapshot = { machine: this.#machine, configuration: (this.status() as PaxosCoreStatus).configuration };
     this.#say(`has a snapshot of everything up to slot ${this.#machine.appliedUpTo}, and a log that begins after it`);
   }
 
@@ -165,11 +170,11 @@ export class ScenarioNode {
     for (const input of missed) this.give(input);
   }
 
-  give(input: CoreInput): void {
+  give(input: PaxosCoreInput): void {
     this.#cluster.enqueue(this.member, input);
   }
 
-  carryOut(effects: readonly CoreEffect[]): void {
+  carryOut(effects: readonly PaxosCoreEffect[]): void {
     this.#tell(effects);
     for (const effect of effects) this.#obey(effect);
   }
@@ -179,7 +184,7 @@ export class ScenarioNode {
   }
 
   /** In the order in which it happens, but everything written, and everything decided, in one line. */
-  #tell(effects: readonly CoreEffect[]): void {
+  #tell(effects: readonly PaxosCoreEffect[]): void {
     const lines = new Map<string, string[]>();
     const add = (verb: string, words: string) => lines.set(verb, [...(lines.get(verb) ?? []), words]);
     for (const effect of effects) {
@@ -194,11 +199,11 @@ export class ScenarioNode {
   }
 
   /** A leader follows itself. */
-  #isSelfEvident(event: CoreEvent): boolean {
+  #isSelfEvident(event: PaxosCoreEvent): boolean {
     return event.kind === 'leaderChanged' && event.leader === this.member;
   }
 
-  #obey(effect: CoreEffect): void {
+  #obey(effect: PaxosCoreEffect): void {
     switch (effect.kind) {
       case 'deliver':
         return this.#apply(effect.entry);
@@ -225,7 +230,7 @@ export class ScenarioNode {
   }
 
   /** A log that cannot be read ends the process: the next start tells what is damaged. */
-  #readLog({ to, fromSlot, maxBytes }: Extract<CoreEffect, { kind: 'readLog' }>): void {
+  #readLog({ to, fromSlot, maxBytes }: Extract<PaxosCoreEffect, { kind: 'readLog' }>): void {
     const upTo = this.#snapshot?.machine.appliedUpTo ?? 0;
     const snapshotSlot = fromSlot <= upTo ? upTo : 0;
     const entries = snapshotSlot > 0 ? [] : readLog(this.disk, fromSlot, maxBytes);
@@ -263,7 +268,7 @@ export class ScenarioNode {
   #refuseToStart(): void {
     const birth = { nodeId: `n-${this.member}`, incarnation: 'first', bornAtUnixMs: 0 };
     try {
-      checkFirstStart(birth, 'data', null);
+      checkFirstStartRecord(birth, 'data', null);
     } catch (error) {
       this.#say(`REFUSES TO START: ${(error as Error).message}`);
     }

@@ -146,7 +146,7 @@ export class Checks {
     if (before.has(newest) && !this.#withQuorum.has(newest) && hasClients && !isExcused && !isSameOutage)
       story.fail('no outage without consent', 'too few voters run for a quorum, and no preview said so');
     const { isWhole, hasLostDisk, hasOutgrownQuota, clients } = this.#world;
-    if (!hasOutgrownQuota && this.#seen.running.some(({ parts }) => parts.memory.isShort))
+    if (!hasOutgrownQuota && this.#seen.running.some(({ deps }) => deps.memory.isShort))
       story.fail('no outage without consent', 'a node has got a quota below its data');
     if (
       isExcused ||
@@ -228,10 +228,10 @@ export class Checks {
   #noteServed(): void {
     const { nodes, scheduler } = this.#world;
     for (const { node } of nodes.running()) this.#started.add(node.generationId);
-    for (const { node, parts, generation } of [...this.#seen.running, ...nodes.running()])
+    for (const { node, deps, generation } of [...this.#seen.running, ...nodes.running()])
       if (
         !this.#servedAtMs.has(node.generationId) &&
-        generationHasServed(parts.loop.status().decidedUpTo, node.config.seed)
+        generationHasServed(deps.loop.status().decidedUpTo, node.config.seed)
       )
         this.#servedAtMs.set(node.generationId, { generation, atMs: scheduler.nowMs });
   }

@@ -6,17 +6,17 @@ import { pino } from 'pino';
 import { VERSION } from '../../../cluster-node/shared/basics/version.ts';
 import type { Operation } from '../../../electron/contract/model.ts';
 import { caHandlers } from '../../../electron/engine/changes/access/ca-calls.ts';
-import { LOCK_TTL_SECONDS } from '../../../electron/engine/changes/cluster-record/lock-file.ts';
+import { OPERATION_LOCK_TTL_SECONDS } from '../../../electron/engine/changes/cluster-record/lock-file.ts';
 import { clusterFileHandlers } from '../../../electron/engine/changes/routes.ts';
 import { composeControlPlane } from '../../../electron/engine/control.ts';
 import type { OpenAgentChannel } from '../../../electron/engine/hosts/agents/agent-session.ts';
 import { AgentPool } from '../../../electron/engine/hosts/agents/agents.ts';
-import { hostPort } from '../../../electron/engine/hosts/port/host-port.ts';
+import { createHostAccess } from '../../../electron/engine/hosts/port/host-port.ts';
 import { HostRegistry } from '../../../electron/engine/hosts/registry/hosts.ts';
 import { HostPrivileges } from '../../../electron/engine/hosts/registry/privileges.ts';
 import { PromptQueue } from '../../../electron/engine/hosts/registry/prompts.ts';
 import { memorySecretStore } from '../../../electron/engine/hosts/registry/secrets.ts';
-import { realWorld } from '../../../electron/engine/hosts/ssh/config/world.ts';
+import { localSshConfigEnvironment } from '../../../electron/engine/hosts/ssh/config/world.ts';
 import { MetricHistory } from '../../../electron/engine/monitoring/telemetry/history.ts';
 import type { EngineResources } from '../../../electron/engine/state/computer/resources.ts';
 import { failureMiddleware } from '../../../electron/engine/state/failures/failed-calls.ts';
@@ -36,7 +36,7 @@ export interface Watcher {
   readonly onError: (error: unknown) => void;
 }
 
-interface ConsoleParts {
+interface ConsoleDeps {
   readonly name: string;
   readonly world: World;
   readonly watcher: Watcher;
@@ -53,10 +53,10 @@ export class SimulatedConsole {
   readonly #engine: ReturnType<typeof startEngine>;
   readonly #death = Promise.withResolvers<never>();
 
-  constructor(parts: ConsoleParts) {
-    this.name = parts.name;
+  constructor(deps: ConsoleDeps) {
+    this.name = deps.name;
     this.#death.promise.catch(() => undefined);
-    this.#engine = this.#process.run(() => startEngine(parts, this.#process));
+    this.#engine = this.#process.run(() => startEngine(deps, this.#process));
   }
 
   get fleet() {
@@ -100,7 +100,7 @@ export class SimulatedConsole {
   }
 }
 
-function startEngine({ name, world, watcher, release }: ConsoleParts, process: VirtualProcess) {
+function startEngine({ name, world, watcher, release }: ConsoleDeps, process: VirtualProcess) {
   const path = join(world.folder, name);
   mkdirSync(path, { recursive: true });
   const folder = { file: (...names: string[]) => join(path, ...names) };
@@ -109,7 +109,7 @@ function startEngine({ name, world, watcher, release }: ConsoleParts, process: V
   const store = new FleetStore({ path: folder.file('fleet.db'), clock });
   const asking = { secrets: memorySecretStore(), prompts: new PromptQueue() };
   const link = world.transportFor(process, watcher.onScript);
-  const sshConfig = realWorld({ home: path, files: [], addresses: [] });
+  const sshConfig = localSshConfigEnvironment({ home: path, files: [], addresses: [] });
   const hosts = new HostRegistry({
     ...asking,
     store,
@@ -129,14 +129,14 @@ function startEngine({ name, world, watcher, release }: ConsoleParts, process: V
     folder,
     store,
     hosts,
-    port: hostPort(hosts, link),
+    port: createHostAccess(hosts, link),
     privileges: new HostPrivileges({ ...asking, hosts: { get: (id) => hosts.get(id), connection: noSsh } }),
     agents: new AgentPool({ open, log, clock }),
     history: new Unrecorded(),
     prompts: asking.prompts,
     probes: { paths: () => [] },
     resources: resourcesIn(world.folder, release),
-    lockSeconds: LOCK_TTL_SECONDS,
+    lockSeconds: OPERATION_LOCK_TTL_SECONDS,
     log,
     clock,
   });

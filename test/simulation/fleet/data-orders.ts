@@ -1,6 +1,10 @@
 /** The commands that save or replace a cluster's data, each with the loss that its preview names. */
 import type { BackupManifest } from '../../../electron/contract/backup.ts';
-import { type ReplayRequest, type RestoreSource, awaitReplayResult } from '../../../electron/contract/restore.ts';
+import {
+  type ArchiveReplayRequest,
+  type RestoreSource,
+  awaitReplayResult,
+} from '../../../electron/contract/restore.ts';
 import { atCluster, differsBy, type Loss, type Order, type Preview, type SeatAtCluster } from './order.ts';
 import { BEGIN_UNIX_MS } from './virtual/timers.ts';
 import { CLUSTER } from './world.ts';
@@ -34,7 +38,7 @@ export function restore({ path, orderedAtMs }: Backup): Order {
 export function restoreMoment({
   onReplayed,
   ...request
-}: Pick<ReplayRequest, 'from' | 'target'> & { onReplayed?: (manifest: BackupManifest) => void }): Order {
+}: Pick<ArchiveReplayRequest, 'from' | 'target'> & { onReplayed?: (manifest: BackupManifest) => void }): Order {
   return {
     title: `restore a moment by its ${request.target.kind}`,
     replacesDataOnce: true,

@@ -35,7 +35,7 @@ export async function holdingsOf(
     )
     // Such a node ends at its next write, perhaps before anybody can ask it.
     .filter((process) => !world.doomed.has(process))
-    .map(({ node, machine: { name: host }, parts: { state } }) => ({
+    .map(({ node, machine: { name: host }, deps: { state } }) => ({
       host,
       generationId: node.generationId,
       chosenUpTo: 0,

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Alerter } from '../../../cluster-node/services/alerts/alerter.ts';
-import { sendFailure } from '../../../cluster-node/services/alerts/dispatcher.ts';
+import { alertSendFailure } from '../../../cluster-node/services/alerts/dispatcher.ts';
 import { alertItemOf } from '../../../cluster-node/services/alerts/message.ts';
 import { nodeVitalsOf } from '../../../cluster-node/services/alerts/report.ts';
 import { isOutage } from '../../../cluster-node/shared/contract/common/conditions.ts';
@@ -113,14 +113,14 @@ export class Incident {
 
   #gossip(running: readonly NodeProcess[]): void {
     for (const process of running) {
-      const { node, machine, parts } = process;
+      const { node, machine, deps } = process;
       const vitals = nodeVitalsOf(process.glance(), node.config.electionTimeoutMs);
       const gossip = this.#alerterOf(process).poll({
         // Sums of fractions may fall just short of a limit, which would delay an alert by a look.
         monotonicMs: Math.round(performance.now()),
         unixMs: Date.now(),
         vitals,
-        members: parts.membership.members,
+        members: deps.membership.members,
       });
       for (const other of running)
         if (gossip !== null && other !== process && reaches(machine, other.machine))
@@ -139,7 +139,7 @@ export class Incident {
       kept: known?.alerter.kept.text() ?? null,
       send: async (_, notices) => {
         const isCutOff = !isConnected(process) || !this.#connected.includes(process);
-        if (isCutOff && !this.#isReachedByAll) return sendFailure('refused', 'no route');
+        if (isCutOff && !this.#isReachedByAll) return alertSendFailure('refused', 'no route');
         for (const { labels, isFiring, summary } of notices.map((notice) => alertItemOf(notice, SENDER))) {
           this.#world.story.tell(`${self.name} sends: ${isFiring ? labels['severity'] : 'resolved'} ${summary}`);
           if (labels['severity'] !== 'critical') continue;

@@ -47,8 +47,8 @@ export class LogStore {
     const { nodes, clients } = this.#world;
     for (const generationId of this.#world.generationsWithQuorum()) {
       const own = nodes.running().filter(({ node }) => node.generationId === generationId);
-      const [sender] = own.sort((a, b) => b.parts.state.machine.appliedUpTo - a.parts.state.machine.appliedUpTo);
-      const { machine } = sender?.parts.state ?? {};
+      const [sender] = own.sort((a, b) => b.deps.state.machine.appliedUpTo - a.deps.state.machine.appliedUpTo);
+      const { machine } = sender?.deps.state ?? {};
       const sentUpTo = this.#sentUpTo.get(generationId);
       if (!sender || !machine?.isSettled || machine.appliedUpTo < (sentUpTo ?? 0)) continue;
       if (clients.acknowledged.some((one) => one.generationId === generationId && one.revision > machine.revision))
@@ -82,9 +82,9 @@ export class LogStore {
 }
 
 /** null: its log does not have them all. */
-function valuesAfter({ node, parts }: NodeProcess, slot: number): Uint8Array[] | null {
+function valuesAfter({ node, deps }: NodeProcess, slot: number): Uint8Array[] | null {
   const log = new LogContent(textAt(node.files, `${node.dataDir}/${LOG_FILE}`) ?? '');
-  const length = parts.state.machine.appliedUpTo - slot;
+  const length = deps.state.machine.appliedUpTo - slot;
   const values = Array.from({ length }, (_, at) => log.entry(slot + 1 + at)?.value);
   return values.every((value) => value !== undefined) ? values : null;
 }

@@ -1,8 +1,8 @@
 /** The operator's commands, each as the command line gives it: the preview's calls, then the call that says yes. */
 import type { Action, AvailableAction } from '../../../electron/contract/actions.ts';
-import type { RotationRequest } from '../../../electron/contract/certificates.ts';
+import type { CertificateRotationRequest } from '../../../electron/contract/certificates.ts';
 import { consentToRestarts } from '../../../electron/contract/consent.ts';
-import type { MembersChange } from '../../../electron/contract/members.ts';
+import type { MembershipChange } from '../../../electron/contract/members.ts';
 import type { NodeView } from '../../../electron/contract/model.ts';
 import { atCluster, differsBy, hostIdOf, type Order, type Preview, type Seat, type SeatAtCluster } from './order.ts';
 import { CLUSTER } from './world.ts';
@@ -105,7 +105,7 @@ export const restart: Order = {
 const waitsForClients: NonNullable<Order['hasEnded']> = (now) =>
   now?.unfinished.length === 1 && now.quorum.working === now.quorum.voters;
 
-export function rotate(order: Partial<RotationRequest>): Order {
+export function rotate(order: Partial<CertificateRotationRequest>): Order {
   return {
     title: `rotate certificates ${Object.keys(order).join(', ')}`.trim(),
     renewsClients: true,
@@ -180,7 +180,7 @@ export const destroy: Order = {
   }),
 };
 
-async function previewMembers({ calls }: SeatAtCluster, change: MembersChange, confirmName: string | null) {
+async function previewMembers({ calls }: SeatAtCluster, change: MembershipChange, confirmName: string | null) {
   const { refusals, remedies, consent, stopsWrites } = await calls.clusters.previewMembers(change);
   const run = () => calls.clusters.changeMembers({ change, confirmName, acceptOutage: stopsWrites, consent, why });
   return { refusals, remedies, outage: stopsWrites, run };

@@ -1,14 +1,14 @@
 /** The commands that change a host, or what running nodes are told. */
 import { parse, stringify } from 'yaml';
-import type { HostEntry } from '../../../electron/contract/cluster-file-format.ts';
-import { createAuthority } from '../../../electron/engine/state/certificates/certificates.ts';
+import type { ClusterFileHostEntry } from '../../../electron/contract/cluster-file-format.ts';
+import { createCertificateAuthority } from '../../../electron/engine/state/certificates/certificates.ts';
 import { atCluster, differsBy, hostIdOf, type Order, type SeatAtCluster } from './order.ts';
 import { rotate } from './orders.ts';
 import { inWorld, ofEachSeed } from './virtual/virtual-time.ts';
 
 const why = null;
 const COMPANY = 'company';
-const companyCa = ofEachSeed(() => inWorld(() => createAuthority(COMPANY, Date.now())));
+const companyCa = ofEachSeed(() => inWorld(() => createCertificateAuthority(COMPANY, Date.now())));
 
 /** `slowness`: that of the hosts, for which the operator allows in the limit of each wait. */
 export function reboot(host: string, slowness: number): Order {
@@ -64,7 +64,9 @@ export function changeHost(host: string, to: { readonly address: string } | { re
 export function applyFile({ from, to, maxTxnOps }: { from: string; to: string; maxTxnOps: number }): Order {
   let text: string | undefined;
   const edited = async ({ calls, clusterId, hosts }: SeatAtCluster) => {
-    const file: { hosts: HostEntry[]; settings: object } = parse((await calls.clusterFiles.write({ clusterId })).text);
+    const file: { hosts: ClusterFileHostEntry[]; settings: object } = parse(
+      (await calls.clusterFiles.write({ clusterId })).text,
+    );
     const address = hosts.find(({ name }) => name === to)?.address;
     return stringify({
       ...file,

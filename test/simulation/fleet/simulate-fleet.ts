@@ -44,7 +44,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { Checks } from './checks.ts';
 import { type Theme, themeOf } from './commands.ts';
 import { FLEET_CONTROLS } from './controls.ts';
@@ -83,7 +83,7 @@ async function play({ seed, control, action, hasTrace }: FleetJob, makeDay: Make
   Error.stackTraceLimit = hasTrace ? 10 : 0;
   const undo = control === null ? [] : (FLEET_CONTROLS[control]?.() ?? []);
   const folder = mkdtempSync(join(PARENT, 'synod-fleet-'));
-  const scheduler = new Scheduler(seed);
+  const scheduler = new VirtualTimeScheduler(seed);
   const story = new Story(scheduler);
   const fail = (error: unknown) => story.fail('no internal error', stackOf(error));
   const failUnlessKilled = (error: unknown) => currentProcess()?.isAlive === false || fail(error);

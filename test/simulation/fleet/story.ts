@@ -1,5 +1,5 @@
 /** What happens in one seed, in words and in figures, and the first promise that is broken. */
-import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import type { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 
 export type Invariant =
   | 'acknowledged writes are kept'
@@ -30,10 +30,10 @@ export class Story {
   /** How often each thing happened. */
   readonly seen: Record<string, number> = {};
   violation: Broken | null = null;
-  readonly #scheduler: Scheduler;
+  readonly #scheduler: VirtualTimeScheduler;
   readonly #fingerprints = new Set<string>();
 
-  constructor(scheduler: Scheduler) {
+  constructor(scheduler: VirtualTimeScheduler) {
     this.#scheduler = scheduler;
   }
 

@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import { type Configuration, votersOf } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import type { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import type { NewHost } from '../../../electron/contract/model.ts';
-import { type AgentChannel, mutatingCalls } from '../../../electron/engine/hosts/agents/agent-link.ts';
+import { type AgentChannel, mutatingAgentCalls } from '../../../electron/engine/hosts/agents/agent-link.ts';
 import type { AgentTarget } from '../../../electron/engine/hosts/agents/agent-session.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import type { Caller, Fate } from './host/connection.ts';
@@ -30,7 +30,7 @@ const SERVED_WITHIN_MS = 2500;
 export type OnCall = (call: Pick<SimulatedCall, 'host' | 'effect'> & { readonly name: string }) => void;
 
 export class World {
-  readonly scheduler: Scheduler;
+  readonly scheduler: VirtualTimeScheduler;
   readonly story: Story;
   /** For the consoles' files. */
   readonly folder: string;
@@ -106,9 +106,9 @@ export class World {
         isAlive: () => process.isAlive,
         carries: () => reaches({ isReachable: true }, machine),
         asConsole: (receive) => process.run(receive),
-        onCall: (name) => mutatingCalls.has(name) && inWorld(() => onCall({ name, host, effect: 'changes' })),
+        onCall: (name) => mutatingAgentCalls.has(name) && inWorld(() => onCall({ name, host, effect: 'changes' })),
         delayMs: (name) =>
-          (name !== null && mutatingCalls.has(name) ? this.#agentDelayMs() : 1) *
+          (name !== null && mutatingAgentCalls.has(name) ? this.#agentDelayMs() : 1) *
           this.nodes.world.network.slowness.line,
       }),
     );
@@ -137,10 +137,10 @@ export class World {
   }
 
   /** The node's host goes away, or its disk hangs. */
-  strike({ machine: { name }, parts }: NodeProcess, forMs: number): void {
+  strike({ machine: { name }, deps }: NodeProcess, forMs: number): void {
     if (this.random.chance(0.6)) return this.#leave(name, this.random.pick(ABSENCES), forMs);
     this.#happen(`the disk of ${name} hangs`, 'has a disk that hangs');
-    parts.log.hangsUntilMs = this.scheduler.nowMs + forMs;
+    deps.log.hangsUntilMs = this.scheduler.nowMs + forMs;
   }
 
   loseLog(process: NodeProcess): void {
@@ -158,7 +158,7 @@ export class World {
 
   /** A node refuses puts, and it was the clients that filled it. */
   get hasOutgrownQuota(): boolean {
-    return this.#hasGrown && this.nodes.running().some(({ parts }) => parts.memory.isShort);
+    return this.#hasGrown && this.nodes.running().some(({ deps }) => deps.memory.isShort);
   }
 
   takeAway(name: string, forMs: number): void {
@@ -216,8 +216,8 @@ export class World {
 
   /** The ids of the generations of which a majority of the voters runs, and is connected. */
   generationsWithQuorum(running: readonly NodeProcess[] = this.nodes.running()): Set<string> {
-    for (const { node, parts } of running) {
-      const { configuration } = parts.loop.status();
+    for (const { node, deps } of running) {
+      const { configuration } = deps.loop.status();
       if (configuration.configId >= (this.#configurations.get(node.generationId)?.configId ?? 0))
         this.#configurations.set(node.generationId, configuration);
     }

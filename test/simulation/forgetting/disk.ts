@@ -1,9 +1,9 @@
 /** A disk in memory that can forget records which it has confirmed. */
-import type { DurableRecord } from '../../../cluster-node/paxos/interface.ts';
+import type { DurablePaxosRecord } from '../../../cluster-node/paxos/interface.ts';
 import { MemoryDisk } from '../../../cluster-node/programs/simulator/memory-disk.ts';
 
 export class ForgetfulDisk extends MemoryDisk {
-  readonly #records: DurableRecord[] = [];
+  readonly #records: DurablePaxosRecord[] = [];
 
   get syncedUpTo(): number {
     return this.#records.length;
@@ -20,7 +20,7 @@ export class ForgetfulDisk extends MemoryDisk {
     return disk;
   }
 
-  protected override keep(record: DurableRecord): void {
+  protected override keep(record: DurablePaxosRecord): void {
     super.keep(record);
     this.#records.push(record);
   }

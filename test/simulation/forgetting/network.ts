@@ -7,7 +7,7 @@ import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/b
 import type { LogChecksumReport } from '../../../cluster-node/shared/contract/cluster/log-report.ts';
 import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import { ReportedLogLength } from '../../../cluster-node/server/peer/reported-log-length.ts';
-import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import type { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import type { ForgettingControl } from './controls.ts';
 import type { ComparedNode } from './node.ts';
 
@@ -43,12 +43,12 @@ export class Network {
   links: Link[] = [];
   /** These hear only each other. */
   cutOff: readonly ComparedNode[] = [];
-  readonly #time: Scheduler;
+  readonly #time: VirtualTimeScheduler;
   readonly #random: Random;
   readonly #control: ForgettingControl;
   readonly #delayMs: number;
 
-  constructor(time: Scheduler, control: ForgettingControl) {
+  constructor(time: VirtualTimeScheduler, control: ForgettingControl) {
     this.#time = time;
     this.#random = time.stream(1);
     this.#control = control;

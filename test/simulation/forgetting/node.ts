@@ -7,13 +7,13 @@ import { PutRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { encodeCommand } from '../../../cluster-node/kv/command.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
 import { PaxosCore } from '../../../cluster-node/paxos/core.ts';
-import type { CoreEffect } from '../../../cluster-node/paxos/interface.ts';
-import { CORE_LIMITS } from '../../../cluster-node/server/startup/create-core.ts';
+import type { PaxosCoreEffect } from '../../../cluster-node/paxos/interface.ts';
+import { PAXOS_CORE_LIMITS } from '../../../cluster-node/server/startup/create-core.ts';
 import { ServingGate } from '../../../cluster-node/server/clients/serving-gate.ts';
 import { LogChecksums } from '../../../cluster-node/server/state/checksums.ts';
 import { LogComparison } from '../../../cluster-node/server/state/log-comparison.ts';
-import { APPLY_MS, SimulatedRuntime } from '../../../cluster-node/programs/simulator/runtime.ts';
-import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import { SIMULATED_APPLY_MS, SimulatedRuntime } from '../../../cluster-node/programs/simulator/runtime.ts';
+import type { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { SimulatedSlowdown } from '../../../cluster-node/programs/simulator/strain.ts';
 import type { ForgettingControl } from './controls.ts';
 import { ForgetfulDisk } from './disk.ts';
@@ -24,7 +24,7 @@ const SYNC_MS = 4;
 const SNAPSHOT_SLOTS = 8;
 
 export interface NodeWorld {
-  readonly time: Scheduler;
+  readonly time: VirtualTimeScheduler;
   readonly control: ForgettingControl;
   readonly configuration: Configuration;
   readonly send: (from: MemberSlot, to: MemberSlot, message: PeerMessage | LogChecksumReport) => void;
@@ -88,7 +88,7 @@ export class ComparedNode extends SimulatedRuntime {
       barrier: this.#machine.barrier,
       seed: this.random.integer(0, 0x7fffffff),
     };
-    const core = new PaxosCore({ ...CORE_LIMITS, ...TIMEOUTS, ...own }, recovered);
+    const core = new PaxosCore({ ...PAXOS_CORE_LIMITS, ...TIMEOUTS, ...own }, recovered);
     this.comparison = new LogComparison({
       ...TIMEOUTS,
       self: this.member,
@@ -157,10 +157,10 @@ export class ComparedNode extends SimulatedRuntime {
     return this.disk.sync(count).at(-1)?.sequence ?? 0;
   }
 
-  protected carryOut(effect: CoreEffect): void {
+  protected carryOut(effect: PaxosCoreEffect): void {
     if (effect.kind === 'persist') this.disk.write(effect.sequence, effect.record);
     if (effect.kind === 'deliver' && this.#delivered.push(effect.entry) === 1)
-      this.backlog.later(APPLY_MS, () => this.#apply());
+      this.backlog.later(SIMULATED_APPLY_MS, () => this.#apply());
     if (effect.kind === 'readReady') {
       this.#calls.push(effect.readSlot);
       if (this.gate.mayAnswer()) this.#answer();

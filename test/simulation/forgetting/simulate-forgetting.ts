@@ -6,7 +6,7 @@
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import { firstConfiguration, majorityOf } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
-import { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
 import type { StoryOutcome } from '../stories.ts';
 import { Checker } from './checker.ts';
@@ -39,7 +39,7 @@ class Story {
     split: 0,
     contradicted: 0,
   };
-  readonly #time: Scheduler;
+  readonly #time: VirtualTimeScheduler;
   readonly #random: Random;
   readonly #network: Network;
   readonly #nodes: ComparedNode[];
@@ -50,7 +50,7 @@ class Story {
   readonly #contradicted = new Set<ComparedNode>();
 
   constructor(seed: number, control: ForgettingControl) {
-    const time = new Scheduler(seed);
+    const time = new VirtualTimeScheduler(seed);
     this.#time = time;
     this.#random = time.stream(0);
     const network = new Network(time, control);

@@ -2,7 +2,7 @@
  * Locks under leaders that never last as long as a lease: they hand over, or are killed and restart. A lease must last its
  * time, and must end soon after it.
  */
-import { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
 import { CORRECT, type Control } from '../controls.ts';
 import { LEASE_TIMES } from '../locks.ts';
@@ -29,7 +29,7 @@ export const LEASE_CONTROLS: Record<string, Control> = {
 };
 
 export function simulateLeases(seed: number, control = CORRECT): StoryOutcome {
-  const mix = { ...drawMix(new Scheduler(seed).stream(0)), ...QUIET, lockTtlMs: TTL_MS };
+  const mix = { ...drawMix(new VirtualTimeScheduler(seed).stream(0)), ...QUIET, lockTtlMs: TTL_MS };
   const world = new SeededWorld(seed, mix, control);
   try {
     play(world);

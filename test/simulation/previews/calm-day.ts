@@ -1,10 +1,10 @@
 /** Previews and runs one change after the other on a simulated fleet in which nothing goes wrong. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
-import type { MembersChange } from '../../../electron/contract/members.ts';
-import type { ChangeStep, AnyStepContext } from '../../../electron/engine/changes/runner/change.ts';
-import { runSteps } from '../../../electron/engine/changes/runner/run-steps.ts';
+import { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import type { MembershipChange } from '../../../electron/contract/members.ts';
+import type { ChangeStep, AnyChangeStepContext } from '../../../electron/engine/changes/runner/change.ts';
+import { runChangeSteps } from '../../../electron/engine/changes/runner/run-steps.ts';
 import { type Calls, SimulatedConsole } from '../fleet/console.ts';
 import { installStandIns } from '../fleet/stand-ins.ts';
 import { Story } from '../fleet/story.ts';
@@ -36,8 +36,8 @@ export async function calmDay(folder: string): Promise<Compared[]> {
   await installStandIns();
   const ran: string[] = [];
   const silent: string[] = [];
-  swap(runSteps, (real) => (work, { name, plan }, onDone) => {
-    const run = (step: ChangeStep<AnyStepContext>) => {
+  swap(runChangeSteps, (real) => (work, { name, plan }, onDone) => {
+    const run = (step: ChangeStep<AnyChangeStepContext>) => {
       const lines = NESTING.has(step.title) ? [] : [step.says ?? []].flat();
       ran.push(...lines.map((line) => (name === 'followHost' ? `${CLUSTER}: ${line}` : line)));
       ran.push(...(step.saysOnHosts ?? []).map(({ what }) => what));
@@ -48,7 +48,7 @@ export async function calmDay(folder: string): Promise<Compared[]> {
     const steps = plan.steps.map((step) => ({ ...step, run: () => run(step) }));
     return real(work, { name, plan: { ...plan, steps } }, onDone);
   });
-  const scheduler = new Scheduler(1);
+  const scheduler = new VirtualTimeScheduler(1);
   const time = new VirtualTime(scheduler);
   const world = new World({ scheduler, story: new Story(scheduler), folder });
   const watcher = { onPlanned() {}, onStep() {}, onScript() {}, onError() {} };
@@ -107,7 +107,7 @@ async function play(calls: Calls, world: World, compare: Compare): Promise<void>
   for (const change of [
     { kind: 'move', clusterId, nodeId, dataFolder: '/srv/data' },
     { kind: 'replace', clusterId, nodeId, hostId: spare, dataFolder: null, ...ports },
-  ] satisfies MembersChange[])
+  ] satisfies MembershipChange[])
     await compare(
       await clusters.previewMembers(change),
       clusters.changeMembers({ change, confirmName: name, acceptOutage: false, why }),

@@ -1,7 +1,7 @@
 /** Three simulated nodes without faults or clients of their own. A story moves them, and the usual checkers watch. */
 import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
-import { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import type { Control } from '../controls.ts';
 import { SeededNode } from '../node.ts';
 import { drawMix, type Mix } from '../swarm.ts';
@@ -46,7 +46,7 @@ export class Stage {
 
   /** Node 1 leads, and has acknowledged a write. */
   constructor(seed: number, control: Control) {
-    this.world = new SeededWorld(seed, { ...drawMix(new Scheduler(seed).stream(0)), ...QUIET }, control);
+    this.world = new SeededWorld(seed, { ...drawMix(new VirtualTimeScheduler(seed).stream(0)), ...QUIET }, control);
     this.nodes = [this.#start(1), this.#start(2), this.#start(3)];
     this.elect(this.nodes[0]);
     this.write(this.nodes[0]);

@@ -5,7 +5,7 @@ import {
   firstConfiguration,
   majorityOf,
 } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { kindOfValue } from '../../../cluster-node/shared/contract/cluster/stored-slots.ts';
+import { slotValueKindOf } from '../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import type { PaxosEntry } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
 import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
@@ -46,7 +46,7 @@ export class SimulatedGeneration {
     if (!isSame(this.#decided.get(slot) ?? value, value))
       throw new Violation('one chosen value per slot', `slot ${slot}`);
     this.#decided.set(slot, value);
-    if (kindOfValue(value) === 'command' && !this.submitted.has(Buffer.from(value).readUInt32BE(2)))
+    if (slotValueKindOf(value) === 'command' && !this.submitted.has(Buffer.from(value).readUInt32BE(2)))
       throw new Violation('generations stay apart', `${this.id} decided a write of another generation in slot ${slot}`);
   }
 }

@@ -1,16 +1,16 @@
 /** A node of one generation: the real core on a disk in memory, which a recovery can read. */
 import type { MemberSlot, Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { decodeBarrier } from '../../../cluster-node/shared/contract/cluster/barrier.ts';
-import { kindOfValue } from '../../../cluster-node/shared/contract/cluster/stored-slots.ts';
+import { slotValueKindOf } from '../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import type { PaxosEntry, PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
-import { addSlot } from '../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { addSlotToRanges } from '../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { PaxosCore } from '../../../cluster-node/paxos/core.ts';
-import type { DurableRecord, CoreEffect } from '../../../cluster-node/paxos/interface.ts';
-import { CORE_LIMITS } from '../../../cluster-node/server/startup/create-core.ts';
-import { encodeWrite } from '../../../cluster-node/programs/simulator/decided-log.ts';
+import type { DurablePaxosRecord, PaxosCoreEffect } from '../../../cluster-node/paxos/interface.ts';
+import { PAXOS_CORE_LIMITS } from '../../../cluster-node/server/startup/create-core.ts';
+import { encodeSimulatedWrite } from '../../../cluster-node/programs/simulator/decided-log.ts';
 import { MemoryDisk } from '../../../cluster-node/programs/simulator/memory-disk.ts';
-import { APPLY_MS, SimulatedRuntime } from '../../../cluster-node/programs/simulator/runtime.ts';
-import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import { SIMULATED_APPLY_MS, SimulatedRuntime } from '../../../cluster-node/programs/simulator/runtime.ts';
+import type { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { SimulatedSlowdown } from '../../../cluster-node/programs/simulator/strain.ts';
 import type { SalvagedDisk } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
 import type { SimulatedGeneration } from './generation.ts';
@@ -19,7 +19,7 @@ const TIMEOUTS = { heartbeatMs: 50, electionTimeoutMs: 300 };
 const SYNC_MS = 4;
 
 export interface NodeWorld {
-  readonly time: Scheduler;
+  readonly time: VirtualTimeScheduler;
   readonly send: (from: GenerationNode, to: MemberSlot, message: PeerMessage) => void;
   /** A client has got the answer to a write. */
   readonly onAcknowledged: (node: GenerationNode) => void;
@@ -34,7 +34,7 @@ class WatchedDisk extends MemoryDisk {
     this.#onDurable = onDurable;
   }
 
-  protected override keep(record: DurableRecord): void {
+  protected override keep(record: DurablePaxosRecord): void {
     super.keep(record);
     if (record.kind === 'accepted') this.#onDurable(record.entry);
   }
@@ -65,7 +65,7 @@ export class GenerationNode extends SimulatedRuntime {
     const recovered = this.disk.recover();
     const barrier = this.#barriers().findLast(({ slot }) => slot <= recovered.decidedUpTo) ?? null;
     const own = { self: this.member, configuration, seedSlot, barrier, seed: this.random.integer(0, 0x7fffffff) };
-    this.run(new PaxosCore({ ...CORE_LIMITS, ...TIMEOUTS, ...own }, recovered));
+    this.run(new PaxosCore({ ...PAXOS_CORE_LIMITS, ...TIMEOUTS, ...own }, recovered));
   }
 
   override crash(): void {
@@ -80,14 +80,14 @@ export class GenerationNode extends SimulatedRuntime {
     this.generation.submitted.add(number);
     this.#waiting.add(number);
     const request = { origin: this.member, boot: this.life, sequence: number };
-    this.give({ kind: 'propose', request, value: encodeWrite(1, number) });
+    this.give({ kind: 'propose', request, value: encodeSimulatedWrite(1, number) });
   }
 
   /** What `synod-node salvage survey` would say of its disk. */
   survey(): SalvagedDisk['survey'] {
     const { decidedUpTo, accepted: entries } = this.disk.recover();
     const accepted: SalvagedDisk['survey']['accepted'] = [];
-    for (const { slot, ballot } of entries) addSlot(accepted, slot, { ballot });
+    for (const { slot, ballot } of entries) addSlotToRanges(accepted, slot, { ballot });
     const chosen = decidedUpTo === 0 ? [] : [{ from: 1, upTo: decidedUpTo }];
     return {
       snapshot: null,
@@ -113,7 +113,7 @@ export class GenerationNode extends SimulatedRuntime {
     return this.disk.sync(count).at(-1)?.sequence ?? 0;
   }
 
-  protected carryOut(effect: CoreEffect): void {
+  protected carryOut(effect: PaxosCoreEffect): void {
     if (effect.kind === 'persist') this.disk.write(effect.sequence, effect.record);
     if (effect.kind === 'deliver') this.#deliver(effect.entry);
     if (effect.kind !== 'readLog') return;
@@ -133,8 +133,8 @@ export class GenerationNode extends SimulatedRuntime {
   #deliver(entry: PaxosEntry): void {
     const { slot, value } = entry;
     this.generation.onDecided(entry);
-    this.backlog.later(APPLY_MS, () => this.give({ kind: 'applied', upTo: slot }));
-    if (kindOfValue(value) === 'noOp' || !this.#waiting.delete(Buffer.from(value).readUInt32BE(2))) return;
+    this.backlog.later(SIMULATED_APPLY_MS, () => this.give({ kind: 'applied', upTo: slot }));
+    if (slotValueKindOf(value) === 'noOp' || !this.#waiting.delete(Buffer.from(value).readUInt32BE(2))) return;
     this.generation.acknowledged.push({ slot, value });
     this.#world.onAcknowledged(this);
   }

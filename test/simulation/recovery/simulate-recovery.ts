@@ -7,7 +7,7 @@ import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { generationIdOf, nextGeneration } from '../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
-import { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
 import { planSalvage } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
 import { CORRECT_RECOVERY, type RecoveryControl } from './controls.ts';
@@ -46,7 +46,7 @@ export function simulateRecovery(seed: number, control = CORRECT_RECOVERY): Reco
 
 class RecoverySimulation implements NodeWorld {
   readonly seen = { complete: 0, acceptedKept: 0, servedBeside: 0, stoodDown: 0, stoppedByConsole: 0 };
-  readonly time: Scheduler;
+  readonly time: VirtualTimeScheduler;
   readonly #control: RecoveryControl;
   readonly #random: Random;
   readonly #first: SimulatedGeneration;
@@ -61,7 +61,7 @@ class RecoverySimulation implements NodeWorld {
   #writes = 0;
 
   constructor(seed: number, control: RecoveryControl) {
-    this.time = new Scheduler(seed);
+    this.time = new VirtualTimeScheduler(seed);
     this.#control = control;
     this.#random = this.time.stream(0);
     const members = Array.from({ length: this.#random.pick([3, 3, 5]) }, (_, at) => at + 1);

@@ -1,10 +1,10 @@
 /** Compares what clients are told with what the nodes apply. */
 import type { Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
-import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import type { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
-import type { ClientOperation } from '../../../cluster-node/programs/simulator/world.ts';
-import { checkHistory } from '../../../electron/simulator/history.ts';
+import type { SimulatedClientOperation } from '../../../cluster-node/programs/simulator/world.ts';
+import { assertLinearizableHistory } from '../../../electron/simulator/history.ts';
 import { writeIn } from './writes.ts';
 
 export class ClientChecker {
@@ -13,15 +13,15 @@ export class ClientChecker {
   /** The highest revision that some client has seen. */
   visibleRevision = 1;
   /** The puts and reads of the keys that no undo writes. */
-  readonly history: ClientOperation[] = [];
-  readonly #time: Scheduler;
+  readonly history: SimulatedClientOperation[] = [];
+  readonly #time: VirtualTimeScheduler;
   /** The revision that each write made, by the number of its call. */
   readonly #revisions = new Map<number, number>();
   readonly #refused = new Set<number>();
   /** Until when the holder of each lease may count on it. */
   readonly #heldUntilMs = new Map<bigint, number>();
 
-  constructor(time: Scheduler) {
+  constructor(time: VirtualTimeScheduler) {
     this.#time = time;
   }
 
@@ -82,6 +82,6 @@ export class ClientChecker {
   atEnd(): void {
     for (const call of this.#refused)
       if (this.#revisions.has(call)) throw new Violation('refused is never applied', `call ${call}`);
-    checkHistory(this.history);
+    assertLinearizableHistory(this.history);
   }
 }

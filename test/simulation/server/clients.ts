@@ -2,9 +2,9 @@
 import { writeIfUnchangedCall } from '../../../cluster-node/shared/contract/clients/console-writes.ts';
 import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { bytes, op, txnOf } from '../../../cluster-node/kv/machine-under-test.ts';
-import { CountedCall } from '../../../cluster-node/monitoring/metrics/clients/counted-call.ts';
-import { MethodMeter } from '../../../cluster-node/monitoring/metrics/clients/method-meter.ts';
-import type { ClientOperation } from '../../../cluster-node/programs/simulator/world.ts';
+import { MeteredCall } from '../../../cluster-node/monitoring/metrics/clients/counted-call.ts';
+import { GrpcMethodMeter } from '../../../cluster-node/monitoring/metrics/clients/method-meter.ts';
+import type { SimulatedClientOperation } from '../../../cluster-node/programs/simulator/world.ts';
 import type { ApiCaller } from '../../../cluster-node/server/api/caller.ts';
 import { NO_CLIENT } from '../../../cluster-node/server/api/fair-queue.ts';
 import { GrpcError } from '../../../cluster-node/server/api/grpc-frame.ts';
@@ -40,7 +40,7 @@ interface Message {
 export class ServerClients {
   readonly #world: ServerWorld;
   readonly #hosts: readonly ServerHost[];
-  readonly #meter = new MethodMeter(PUT, { type: 'unary', isTimed: true });
+  readonly #meter = new GrpcMethodMeter(PUT, { type: 'unary', isTimed: true });
   #calls = 0;
   /** The lease that is being renewed. */
   #lease = 0n;
@@ -137,7 +137,7 @@ export class ServerClients {
     return { call: { origin: member, boot: 0, sequence: ++this.#calls } };
   }
 
-  #record(key: number, writes: number | null): ClientOperation {
+  #record(key: number, writes: number | null): SimulatedClientOperation {
     const { checker, nowMs: calledAtMs } = this.#world;
     const operation = { client: ++this.#calls, key, writes, calledAtMs, returned: null, isRefused: false };
     if (key !== UNDONE_KEY) checker.history.push(operation);
@@ -173,15 +173,15 @@ export class ServerClients {
     }
   }
 
-  #begin(): CountedCall {
-    return new CountedCall(
+  #begin(): MeteredCall {
+    return new MeteredCall(
       { nowMs: () => this.#world.nowMs, onEvent: () => undefined, count: () => undefined },
       this.#meter,
       NO_CLIENT,
     );
   }
 
-  async #call({ methods }: ServerProcess, { path, request }: Message, counted: CountedCall): Promise<Uint8Array> {
+  async #call({ methods }: ServerProcess, { path, request }: Message, counted: MeteredCall): Promise<Uint8Array> {
     const call = { caller: caller as unknown as ApiCaller, counted, timeoutMs: TIMEOUT_MS, keepAnswer: () => true };
     return (await (methods.get(path) as UnaryMethod)(request, call)) as Uint8Array;
   }

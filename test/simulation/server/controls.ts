@@ -1,10 +1,10 @@
 /** Negative controls of the server. Each replaces a method of the product while a seed runs, and returns what undoes that. */
-import { CountedCall } from '../../../cluster-node/monitoring/metrics/clients/counted-call.ts';
-import { ClientRequests } from '../../../cluster-node/paxos/requests.ts';
-import { LeaseRenewals, type LeaseRenewal } from '../../../cluster-node/server/api/lease-renewals.ts';
-import { ClientPort } from '../../../cluster-node/server/clients/client-port.ts';
+import { MeteredCall } from '../../../cluster-node/monitoring/metrics/clients/counted-call.ts';
+import { PendingClientRequests } from '../../../cluster-node/paxos/requests.ts';
+import { LeaseRenewalBatcher, type LeaseRenewal } from '../../../cluster-node/server/api/lease-renewals.ts';
+import { NodeClientApiBackend } from '../../../cluster-node/server/clients/client-port.ts';
 import { LeaseExpirer } from '../../../cluster-node/server/clients/lease-expirer.ts';
-import { PendingCalls } from '../../../cluster-node/server/clients/pending.ts';
+import { PendingClientCalls } from '../../../cluster-node/server/clients/pending.ts';
 import { CoreLoop } from '../../../cluster-node/server/loop/core-loop.ts';
 import { swapProperty } from '../fleet/virtual/swap.ts';
 
@@ -36,8 +36,8 @@ export const SERVER_CONTROLS: Readonly<Record<string, ServerControl>> = {
     plant: () => {
       let isAnswered = false;
       return [
-        wrap(PendingCalls, 'readTaken', (close) => () => void (isAnswered && close())),
-        wrap(PendingCalls, 'readReady', (readReady, pending) => (...given) => {
+        wrap(PendingClientCalls, 'readTaken', (close) => () => void (isAnswered && close())),
+        wrap(PendingClientCalls, 'readReady', (readReady, pending) => (...given) => {
           isAnswered = true;
           pending.readTaken();
           isAnswered = false;
@@ -49,9 +49,9 @@ export const SERVER_CONTROLS: Readonly<Record<string, ServerControl>> = {
   'answers a renewal by an earlier proposal': {
     invariant: 'a renewal counts from after its call',
     plant: () => {
-      const inFlight = new Map<LeaseRenewals, { id: bigint; renewal: Promise<LeaseRenewal> }>();
+      const inFlight = new Map<LeaseRenewalBatcher, { id: bigint; renewal: Promise<LeaseRenewal> }>();
       return [
-        wrap(LeaseRenewals, 'renew', (renew, renewals) => (id) => {
+        wrap(LeaseRenewalBatcher, 'renew', (renew, renewals) => (id) => {
           const earlier = inFlight.get(renewals);
           if (earlier?.id === id) return earlier.renewal;
           const renewal = renew(id).finally(() => inFlight.delete(renewals));
@@ -77,7 +77,7 @@ export const SERVER_CONTROLS: Readonly<Record<string, ServerControl>> = {
   'checks an undo and proposes it like any write': {
     invariant: 'an undo keeps later writes',
     plant: () => [
-      wrap(ClientPort, 'propose', (propose) => (operation, timeoutMs, by) => {
+      wrap(NodeClientApiBackend, 'propose', (propose) => (operation, timeoutMs, by) => {
         const { narrow, ...plain } = by ?? { isPatient: false };
         return propose(narrow?.() ?? operation, timeoutMs, plain);
       }),
@@ -86,7 +86,7 @@ export const SERVER_CONTROLS: Readonly<Record<string, ServerControl>> = {
   'reports a write as refused that it may have sent': {
     invariant: 'refused is never applied',
     plant: () => [
-      wrap(PendingCalls, 'expire', (expire, pending) => () => {
+      wrap(PendingClientCalls, 'expire', (expire, pending) => () => {
         pending.refused(pending.next().acknowledgedBelow, 'busy');
         expire();
       }),
@@ -94,10 +94,10 @@ export const SERVER_CONTROLS: Readonly<Record<string, ServerControl>> = {
   },
   'does not notice that a client has closed its call': {
     invariant: GONE,
-    plant: () => [wrap(CountedCall, 'closed', () => () => undefined)],
+    plant: () => [wrap(MeteredCall, 'closed', () => () => undefined)],
   },
   'keeps an abandoned write in its core': {
     invariant: GONE,
-    plant: () => [wrap(ClientRequests, 'abandon', () => () => undefined)],
+    plant: () => [wrap(PendingClientRequests, 'abandon', () => () => undefined)],
   },
 };

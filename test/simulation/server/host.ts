@@ -1,13 +1,13 @@
 /** The disk and the network of one node, and its process, which may crash and start again. */
 import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { SlotAges } from '../../../cluster-node/shared/contract/calls/member-call.ts';
+import type { LeaseRenewalAges } from '../../../cluster-node/shared/contract/calls/member-call.ts';
 import type { PaxosEntry, PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
-import type { CoreInput } from '../../../cluster-node/paxos/interface.ts';
+import type { PaxosCoreInput } from '../../../cluster-node/paxos/interface.ts';
 import { MemoryDisk } from '../../../cluster-node/programs/simulator/memory-disk.ts';
 import { SimulatedSlowdown } from '../../../cluster-node/programs/simulator/strain.ts';
-import { createCore } from '../../../cluster-node/server/startup/create-core.ts';
-import type { LoadedConfig } from '../../../cluster-node/server/startup/load-config.ts';
+import { createPaxosCore } from '../../../cluster-node/server/startup/create-core.ts';
+import type { LoadedNodeConfig } from '../../../cluster-node/server/startup/load-config.ts';
 import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from '../node.ts';
 import { ServerProcess } from './process.ts';
 import type { ServerWorld } from './world.ts';
@@ -33,7 +33,7 @@ export class ServerHost {
     return this.process?.loop.status().role === 'leader';
   }
 
-  submit(input: CoreInput): void {
+  submit(input: PaxosCoreInput): void {
     const { process } = this;
     process?.run(() => process.loop.submit(input));
   }
@@ -42,7 +42,7 @@ export class ServerHost {
     this.submit({ kind: 'message', from, message });
   }
 
-  hearAges(ages: SlotAges): void {
+  hearAges(ages: LeaseRenewalAges): void {
     this.process?.port.leases.clock.hear(ages);
   }
 
@@ -66,8 +66,8 @@ export class ServerHost {
       machine.apply(slot, (disk.entry(slot) as PaxosEntry).value);
     const boot = world.random.integer(1, 0x7fffffff);
     const config = { clusterId: 'c-aaaaaaaa', heartbeatMs: HEARTBEAT_MS, electionTimeoutMs: ELECTION_TIMEOUT_MS };
-    const loaded = { config, self: { memberSlot: member } } as LoadedConfig;
-    const core = createCore(loaded, recovered, boot);
+    const loaded = { config, self: { memberSlot: member } } as LoadedNodeConfig;
+    const core = createPaxosCore(loaded, recovered, boot);
     const step = core.step.bind(core);
     core.step = (input, ...rest) => {
       if (input.kind === 'propose' || input.kind === 'fill') departures.onSubmit(input.value);

@@ -4,20 +4,20 @@
  */
 import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { NodeConfig } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { OWN_RELEASE } from '../../../cluster-node/shared/contract/cluster/peer-release.ts';
+import { OWN_PEER_RELEASE } from '../../../cluster-node/shared/contract/cluster/peer-release.ts';
 import type { MemberCall } from '../../../cluster-node/shared/contract/calls/member-call.ts';
 import type { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
-import { createLoop, type LoopParts } from '../../../cluster-node/main/node-loop.ts';
+import { createCoreLoop, type NodeLoopDeps } from '../../../cluster-node/main/node-loop.ts';
 import type { PaxosCore } from '../../../cluster-node/paxos/core.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
 import type { UnaryMethod } from '../../../cluster-node/server/api/grpc-server.ts';
 import { kvMethods } from '../../../cluster-node/server/api/kv-service.ts';
-import { LeaseRenewals } from '../../../cluster-node/server/api/lease-renewals.ts';
+import { LeaseRenewalBatcher } from '../../../cluster-node/server/api/lease-renewals.ts';
 import { writeIfUnchangedMethod } from '../../../cluster-node/server/api/write-unchanged.ts';
-import { ClientPort, type ClientPortParts } from '../../../cluster-node/server/clients/client-port.ts';
-import { PendingCalls } from '../../../cluster-node/server/clients/pending.ts';
-import type { CoreLoop, CoreParts } from '../../../cluster-node/server/loop/core-loop.ts';
-import { Ticker } from '../../../cluster-node/server/loop/ticker.ts';
+import { NodeClientApiBackend, type NodeApiBackendDeps } from '../../../cluster-node/server/clients/client-port.ts';
+import { PendingClientCalls } from '../../../cluster-node/server/clients/pending.ts';
+import type { CoreLoop, CoreLoopDeps } from '../../../cluster-node/server/loop/core-loop.ts';
+import { CoreTicker } from '../../../cluster-node/server/loop/ticker.ts';
 import { NodeMeters } from '../../../cluster-node/server/telemetry/sample.ts';
 import { VirtualProcess } from '../fleet/virtual/virtual-time.ts';
 import type { ServerWorld } from './world.ts';
@@ -25,7 +25,7 @@ import type { ServerWorld } from './world.ts';
 const LIMITS = { maxTxnOps: 128, maxRequestBytes: 65_536 };
 const nothing = () => undefined;
 
-interface ProcessParts extends Pick<CoreParts, 'log' | 'peers'> {
+interface ProcessDeps extends Pick<CoreLoopDeps, 'log' | 'peers'> {
   readonly member: MemberSlot;
   readonly boot: number;
   readonly config: Pick<NodeConfig, 'clusterId' | 'heartbeatMs' | 'electionTimeoutMs'>;
@@ -37,32 +37,32 @@ interface ProcessParts extends Pick<CoreParts, 'log' | 'peers'> {
 export class ServerProcess extends VirtualProcess {
   readonly machine: KeyValueMachine;
   readonly loop: CoreLoop;
-  readonly port: ClientPort;
-  readonly renewals: LeaseRenewals;
+  readonly port: NodeClientApiBackend;
+  readonly renewals: LeaseRenewalBatcher;
   /** The keys are gRPC paths. */
   readonly methods: ReadonlyMap<string, UnaryMethod>;
 
-  constructor({ configuration, checker }: ServerWorld, parts: ProcessParts) {
+  constructor({ configuration, checker }: ServerWorld, deps: ProcessDeps) {
     super();
-    const { member, boot, config, core, machine, log, peers, onMemberCall } = parts;
+    const { member, boot, config, core, machine, log, peers, onMemberCall } = deps;
     this.machine = machine;
     const nowMs = () => performance.now();
     const self = exampleMember(member);
     const { members } = configuration;
     const membership = { configuration, members, slots: members.map(({ memberSlot }) => memberSlot) };
-    const apply: CoreParts['apply'] = (slot, value) =>
+    const apply: CoreLoopDeps['apply'] = (slot, value) =>
       checker.around(machine, { slot, value }, () => machine.apply(slot, value));
-    const pending = new PendingCalls({
+    const pending = new PendingClientCalls({
       nowMs,
       abandon: (sequence) => this.loop.submit({ kind: 'abandon', request: this.port.requestId(sequence) }),
       startRead: (sequence) => this.loop.submit({ kind: 'read', request: this.port.requestId(sequence) }),
       onWriteFailed: nothing,
       mayAnswer: () => true,
     });
-    const ticker = new Ticker({ ...config, nowMs, onTick: (atMs) => this.#onTick(atMs) });
+    const ticker = new CoreTicker({ ...config, nowMs, onTick: (atMs) => this.#onTick(atMs) });
     const alarms = { raise: nothing, clear: nothing };
     const shared = { boot, membership, pending, alarms, state: { machine, apply } };
-    this.loop = createLoop(core, {
+    this.loop = createCoreLoop(core, {
       ...shared,
       loaded: { self },
       storage: log,
@@ -73,8 +73,8 @@ export class ServerProcess extends VirtualProcess {
       onApplied: (slot: number) => this.port.onApplied(slot),
       onLagging: nothing,
       onTicked: nothing,
-    } as unknown as LoopParts);
-    this.port = new ClientPort({
+    } as unknown as NodeLoopDeps);
+    this.port = new NodeClientApiBackend({
       ...shared,
       self,
       config,
@@ -83,9 +83,9 @@ export class ServerProcess extends VirtualProcess {
       loop: this.loop,
       logDisk: {},
       memory: {},
-      links: { releaseOf: () => OWN_RELEASE, isConnected: () => true, expectAt: nothing, sendCall: onMemberCall },
-    } as unknown as ClientPortParts);
-    this.renewals = new LeaseRenewals(this.port);
+      links: { releaseOf: () => OWN_PEER_RELEASE, isConnected: () => true, expectAt: nothing, sendCall: onMemberCall },
+    } as unknown as NodeApiBackendDeps);
+    this.renewals = new LeaseRenewalBatcher(this.port);
     this.methods = new Map([...kvMethods(this.port, LIMITS), writeIfUnchangedMethod(this.port, LIMITS)]);
     this.run(() => ticker.start());
   }

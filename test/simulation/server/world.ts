@@ -2,9 +2,9 @@
 import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { firstConfiguration } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
-import type { SlotAges } from '../../../cluster-node/shared/contract/calls/member-call.ts';
+import type { LeaseRenewalAges } from '../../../cluster-node/shared/contract/calls/member-call.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
-import { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import { VirtualTimeScheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { Departures } from '../departures.ts';
 import { Network } from '../network.ts';
 import { Votes } from '../votes.ts';
@@ -13,10 +13,10 @@ import { writeIn } from './writes.ts';
 
 interface Receiver {
   receive(from: MemberSlot, message: PeerMessage): void;
-  hearAges(ages: SlotAges): void;
+  hearAges(ages: LeaseRenewalAges): void;
 }
 
-export class ServerWorld extends Scheduler {
+export class ServerWorld extends VirtualTimeScheduler {
   readonly random = this.stream(0);
   readonly configuration = firstConfiguration([1, 2, 3].map(exampleMember));
   readonly syncMsMean = this.random.pick([1, 5, 20]);

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
-import { isStopped } from '../../../cluster-node/programs/supervisor/process-identity.ts';
+import { isProcessSuspended } from '../../../cluster-node/programs/supervisor/process-identity.ts';
 import { until } from '../../fixtures/until.ts';
 import type { AgentClient } from '../../fixtures/agent/agent-client.ts';
 import { HostHome } from './host-home.ts';
@@ -27,11 +27,11 @@ const killHolder = () => process.kill(home.processes('pause')[0] as number, 'SIG
 
 it('is ended by the supervisor when its holder and the agent are killed', async () => {
   await agent.call('injectFault', { nodeId, lease });
-  expect(isStopped(node())).toBe(true);
+  expect(isProcessSuspended(node())).toBe(true);
   agent.process.kill('SIGKILL');
   await agent.exited;
   killHolder();
-  await until('the node goes on', () => !isStopped(node()));
+  await until('the node goes on', () => !isProcessSuspended(node()));
   const log = join(home.nodeDir(nodeId), nodeLayout.logFile);
   await until('a line in its log', () => readFileSync(log, 'utf8').includes('resumed the node'));
 });
@@ -41,12 +41,12 @@ it('can be healed, and begun anew, when holder and supervisor are gone', async (
   await agent.call('injectFault', { nodeId, lease });
   killHolder();
   await until('the end of the holder', () => home.processes('pause').length === 0);
-  expect(isStopped(node())).toBe(true);
+  expect(isProcessSuspended(node())).toBe(true);
   expect(await agent.call('injectFault', { nodeId, lease })).toMatchObject({ faultId });
   killHolder();
   await until('the end of the holder', () => home.processes('pause').length === 0);
   expect(await agent.call('healFault', { nodeId, faultId })).toEqual({ healed: true });
-  expect(isStopped(node())).toBe(false);
+  expect(isProcessSuspended(node())).toBe(false);
 });
 
 it('is healed although it has not begun yet', async () => {
@@ -54,7 +54,7 @@ it('is healed although it has not begun yet', async () => {
   expect(await agent.call('healFault', { nodeId, faultId })).toEqual({ healed: true });
   await begun;
   expect(home.processes('pause')).toEqual([]);
-  expect(isStopped(node())).toBe(false);
+  expect(isProcessSuspended(node())).toBe(false);
 });
 
 it('is healed by another agent while its holder starts', async () => {
@@ -62,9 +62,9 @@ it('is healed by another agent while its holder starts', async () => {
   const begun = agent.request('injectFault', { nodeId, lease });
   await until('the holder', () => home.processes('pause').length === 1);
   expect(await other.call('healFault', { nodeId, faultId })).toEqual({ healed: true });
-  expect(isStopped(node())).toBe(false);
+  expect(isProcessSuspended(node())).toBe(false);
   await begun;
-  expect(isStopped(node())).toBe(false);
+  expect(isProcessSuspended(node())).toBe(false);
 });
 
 it('begins and ends although the supervisor answers nothing', async () => {
@@ -73,7 +73,7 @@ it('begins and ends although the supervisor answers nothing', async () => {
   try {
     expect(await agent.call('injectFault', { nodeId, lease })).toMatchObject({ faultId });
     expect(await agent.call('healFault', { nodeId, faultId })).toEqual({ healed: true });
-    expect(isStopped(node())).toBe(false);
+    expect(isProcessSuspended(node())).toBe(false);
   } finally {
     process.kill(supervisor, 'SIGCONT');
   }
@@ -82,12 +82,12 @@ it('begins and ends although the supervisor answers nothing', async () => {
 it('is refused for a node that somebody else has stopped, with what to do', async () => {
   const { pid } = node();
   process.kill(pid, 'SIGSTOP');
-  await until('the stop', () => isStopped(node()));
+  await until('the stop', () => isProcessSuspended(node()));
   expect(await agent.refusal('injectFault', { nodeId, lease })).toMatchObject({
     kind: 'refused',
     message: expect.stringContaining('a signal that Synod did not send'),
     nextStep: expect.stringContaining(`kill -CONT ${pid}`),
   });
-  expect(isStopped(node())).toBe(true);
+  expect(isProcessSuspended(node())).toBe(true);
   process.kill(pid, 'SIGCONT');
 });

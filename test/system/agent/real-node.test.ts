@@ -9,7 +9,7 @@ import type { MemberAddress } from '../../../cluster-node/shared/contract/cluste
 import { desiredHostResources } from '../../../electron/engine/changes/install/plan/desired.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
@@ -49,7 +49,7 @@ async function writeNodeFolders(): Promise<void> {
     clientPort: ports[index * 2 + 1] as number,
   }));
   const cluster = { clusterId: 'c-test0001', name: 'test', ...versions, heartbeatMs: 50, electionTimeoutMs: 300 };
-  const authority = await createAuthority(cluster.clusterId, Date.now());
+  const authority = await createCertificateAuthority(cluster.clusterId, Date.now());
   for (const member of members) {
     const { nodeId, address } = member;
     const keys = {

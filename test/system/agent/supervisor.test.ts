@@ -8,7 +8,7 @@ import { nodeLayout } from '../../../cluster-node/shared/contract/host/host-layo
 import { callSupervisor } from '../../../cluster-node/programs/supervisor/control.ts';
 import {
   identifyProcess,
-  isAlive,
+  isSameProcessAlive,
   type ProcessIdentity,
 } from '../../../cluster-node/programs/supervisor/process-identity.ts';
 import { writePidFile } from '../../../cluster-node/programs/supervisor/run-records.ts';
@@ -223,7 +223,7 @@ it('tells a node that was never stopped but is gone from a stopped one', async (
   const [supervisor, node] = [home.recorded(nodeId, 'supervisor'), home.recorded(nodeId, 'node')];
   process.kill(supervisor.pid, 'SIGKILL');
   process.kill(node.pid, 'SIGKILL');
-  await until('both gone', () => !isAlive(supervisor) && !isAlive(node));
+  await until('both gone', () => !isSameProcessAlive(supervisor) && !isSameProcessAlive(node));
   const { nodes } = await agent.call('nodes', {});
   expect(nodes).toMatchObject([
     { state: 'failed', pid: null, reason: expect.stringMatching(/its supervisor was killed/) },

@@ -7,9 +7,9 @@ import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect } from 'node:net';
 import { join } from 'node:path';
 import ssh2, { type AuthContext } from 'ssh2';
-import { serveSession } from '../../../electron/engine/hosts/lab/host-session.ts';
+import { serveLabSshSession } from '../../../electron/engine/hosts/lab/host-session.ts';
 import { hostKeyFingerprint } from '../../../electron/engine/hosts/ssh/basics/known-hosts.ts';
-import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
+import { generateSshKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
 
 export interface AskingHost {
   readonly port: number;
@@ -45,7 +45,7 @@ export async function startAskingHost(home: string, accepts: (context: AuthConte
     chmodSync(join(bin, name), 0o755);
   }
   const environment = { HOME: home, PATH: `${bin}:/usr/bin:/bin`, SHELL: '/bin/sh' };
-  const hostKey = newKeyPair();
+  const hostKey = generateSshKeyPair();
   const server = new ssh2.Server({ hostKeys: [hostKey.private] }, (client) => {
     client.on('error', () => {});
     client.on('authentication', accepts);
@@ -55,7 +55,7 @@ export async function startAskingHost(home: string, accepts: (context: AuthConte
       const channel = accept().on('error', () => {});
       channel.pipe(onward).pipe(channel);
     });
-    client.on('session', (accept) => serveSession(accept(), { home, environment }));
+    client.on('session', (accept) => serveLabSshSession(accept(), { home, environment }));
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');

@@ -7,16 +7,20 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { labLayout } from '../../../electron/engine/hosts/lab/lab-state.ts';
-import { factsScript, parseFacts } from '../../../electron/engine/hosts/registry/facts.ts';
-import { ownIdentity } from '../../../electron/engine/state/computer/identity.ts';
+import { hostFactsScript, parseHostFacts } from '../../../electron/engine/hosts/registry/facts.ts';
+import { localMachineIdentity } from '../../../electron/engine/state/computer/identity.ts';
 import { until } from '../../fixtures/until.ts';
 import { commandsIn } from '../../fixtures/cli/synod.ts';
 
 test('this computer, seen as a host, has the identity that a reboot refuses', () => {
-  const { stdout } = spawnSync('/bin/sh', { input: factsScript({ address: '127.0.0.1' }, null), encoding: 'utf8' });
-  const { place, facts } = parseFacts(stdout, { host: 'here', nowUnixMs: 0 });
+  const { stdout } = spawnSync('/bin/sh', { input: hostFactsScript({ address: '127.0.0.1' }, null), encoding: 'utf8' });
+  const { place, facts } = parseHostFacts(stdout, { host: 'here', nowUnixMs: 0 });
   expect(place.bootId).not.toBeNull();
-  expect(ownIdentity()).toEqual({ bootId: place.bootId, machineId: place.machineId, hostname: facts.hostname });
+  expect(localMachineIdentity()).toEqual({
+    bootId: place.bootId,
+    machineId: place.machineId,
+    hostname: facts.hostname,
+  });
 });
 
 test('one host at a time is in maintenance, whoever asks', { timeout: 240_000 }, async () => {

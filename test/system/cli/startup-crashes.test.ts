@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { signalProcess } from '../../../cluster-node/programs/supervisor/process-identity.ts';
-import { findRecordedProcess } from '../../../cluster-node/programs/supervisor/run-records.ts';
+import { findProcessByPidFile } from '../../../cluster-node/programs/supervisor/run-records.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { readLabState } from '../../../electron/engine/hosts/lab/lab-state.ts';
 import { commandsIn } from '../../fixtures/cli/synod.ts';
@@ -18,7 +18,7 @@ async function killFiveTimes(nodeDir: string): Promise<void> {
   const killed = new Set<number>();
   while (killed.size < 5) {
     const node = await until('a new process', async () => {
-      const found = await findRecordedProcess(nodeDir, 'node');
+      const found = await findProcessByPidFile(nodeDir, 'node');
       return found !== null && !killed.has(found.pid) && found;
     });
     signalProcess(node, 'SIGKILL');

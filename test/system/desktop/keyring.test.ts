@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import type { Locator } from 'playwright-core';
 import ssh2 from 'ssh2';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { serveSession } from '../../../electron/engine/hosts/lab/host-session.ts';
-import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
+import { serveLabSshSession } from '../../../electron/engine/hosts/lab/host-session.ts';
+import { generateSshKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
 import { connectToEngine, type EngineClient } from '../../../electron/serve/engine-socket.ts';
 import { asOrdinaryUser } from '../../fixtures/desktop/ordinary-user.ts';
 import {
@@ -103,14 +103,14 @@ async function openKeyring(desk: Desk): Promise<void> {
 }
 
 async function passwordHost(home: string): Promise<ssh2.Server> {
-  const key = newKeyPair();
+  const key = generateSshKeyPair();
   const server = new ssh2.Server({ hostKeys: [key.private] }, (client) => {
     client.on('error', () => {});
     client.on('authentication', (context) =>
       context.method === 'password' && context.password === PASSWORD ? context.accept() : context.reject(['password']),
     );
     client.on('session', (accept) =>
-      serveSession(accept(), { home, environment: { PATH: process.env['PATH'] ?? '', HOME: home } }),
+      serveLabSshSession(accept(), { home, environment: { PATH: process.env['PATH'] ?? '', HOME: home } }),
     );
   });
   server.listen(0, '127.0.0.1');

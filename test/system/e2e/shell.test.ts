@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { clusterTabs, tabNames } from '../../../app/route/route.ts';
+import { clusterTabs, clusterTabNames } from '../../../app/route/route.ts';
 import { root } from '../../fixtures/cli/synod.ts';
 import { serveFakeEngine } from '../../fixtures/fake-engine/serve.ts';
 import {
@@ -268,7 +268,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     for (const tab of [...clusterTabs, 'changes'] as const) {
       await page.goto(`${engine.url}/${cluster}/${tab}`);
       const current = () => page.locator('main [aria-current=page]').allInnerTexts();
-      await expect.poll(current, PATIENCE).toEqual(tabNames[tab === 'changes' ? 'settings' : tab]);
+      await expect.poll(current, PATIENCE).toEqual(clusterTabNames[tab === 'changes' ? 'settings' : tab]);
       await shown(band, /Writes have stopped[^]*node-1, node-2 and node-3 on .* are stopped/);
       const { bandTop, emptyBelow, sideways } = (await page.evaluate(SCROLLED_DOWN)) as Record<string, number>;
       expect({ bandTop, sideways }, tab).toEqual({ bandTop: 0, sideways: 0 });

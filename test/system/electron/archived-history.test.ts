@@ -3,12 +3,12 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, it } from 'vitest';
 import { historyIdOf } from '../../../cluster-node/shared/contract/services/histories.ts';
-import { runUndo, type UndoPlan } from '../../../electron/contract/key-undo.ts';
-import { matchAllChanges } from '../../../electron/engine/changes/kv/selection.ts';
+import { runKeyUndo, type KeyUndoPlan } from '../../../electron/contract/key-undo.ts';
+import { EMPTY_CHANGE_FILTER } from '../../../electron/engine/changes/kv/selection.ts';
 import { archivedHistory } from '../../fixtures/archived-history.ts';
 
 const source = { clusterId: 'c-aaaaaaaa', asKnownBy: null, archive: {}, prefix: 'shop/' };
-const deletions = { ...source, ...matchAllChanges, onlyDeletions: true, upTo: null, limit: 50 };
+const deletions = { ...source, ...EMPTY_CHANGE_FILTER, onlyDeletions: true, upTo: null, limit: 50 };
 const failure = (kind: string, words: RegExp) => ({ failure: { kind, message: expect.stringMatching(words) } });
 
 /** The keys of shop/ are deleted and compacted. Only the backup from before them is archived yet. */
@@ -22,8 +22,8 @@ async function afterDeletion({ keys = 5, ...options }: Parameters<typeof archive
   store.compactAll();
   const target = { kind: 'since', atUnixMs: before, by: 'cleaner', onlyDeletions: false } as const;
   const preview = (asked = {}) => store.kv.previewUndo({ ...source, target, seen: null, ...asked });
-  const undo = async (plan: UndoPlan) => {
-    for await (const { next, tallies } of runUndo((step) => store.kv.undo(step), { ...source, plan, why: null }))
+  const undo = async (plan: KeyUndoPlan) => {
+    for await (const { next, tallies } of runKeyUndo((step) => store.kv.undo(step), { ...source, plan, why: null }))
       if (next === null) return tallies;
     return null;
   };

@@ -12,7 +12,7 @@ import { type HostPaths, hostPaths } from '../../../cluster-node/shared/contract
 import { sshSession } from '../../../electron/engine/hosts/port/ssh-transport.ts';
 import { scriptFromStdin } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import type { ExecOptions } from '../../../electron/engine/hosts/ssh/command-run.ts';
-import type { Executor } from '../../../electron/engine/hosts/ssh/elevation.ts';
+import type { CommandExecutor } from '../../../electron/engine/hosts/ssh/elevation.ts';
 
 export const canMakeHost = process.getuid?.() === 0 && spawnSync('unshare', ['--mount', 'true']).status === 0;
 export const nodeId = 'n-aaaaaaaa';
@@ -53,7 +53,7 @@ chown -R synod:synod $state; chmod -R go= $state`);
 
 export type SystemHost = Awaited<ReturnType<typeof systemHost>>;
 
-function rootIn(top: string): Executor {
+function rootIn(top: string): CommandExecutor {
   return {
     label: 'host',
     exec: async (command, options?: ExecOptions) => {

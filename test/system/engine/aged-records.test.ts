@@ -3,10 +3,10 @@ import { globSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { clientStates } from '../../../cluster-node/shared/contract/clients/client-service.ts';
+import { clientServiceStates } from '../../../cluster-node/shared/contract/clients/client-service.ts';
 import type { Incident } from '../../../electron/contract/incidents.ts';
 import { backfillPeriod, nextBackfillPeriod } from '../../../electron/engine/monitoring/recordings/backfill.ts';
-import { clusterStatesIn } from '../../../electron/engine/monitoring/recordings/frames.ts';
+import { clusterStateMetricsIn } from '../../../electron/engine/monitoring/recordings/frames.ts';
 import { MetricHistory } from '../../../electron/engine/monitoring/telemetry/history.ts';
 import type { MetricFrame } from '../../../electron/engine/monitoring/telemetry/rings/frame.ts';
 import { AgedNode, startOf, THIRTEEN_MONTHS_MS } from '../../fixtures/aged/aged-node.ts';
@@ -70,7 +70,9 @@ describe('a cluster that is 13 months old', { timeout: 120_000 }, () => {
     );
     await backfillPeriod({ ...parts, history }, { clusterId, ...piece, problems: new Map() });
     expect(frames).toHaveLength(240);
-    const stopped = frames.filter((frame) => clusterStatesIn(frame).clientService === clientStates.indexOf('stopped'));
+    const stopped = frames.filter(
+      (frame) => clusterStateMetricsIn(frame).clientService === clientServiceStates.indexOf('stopped'),
+    );
     expect(stopped.map(({ atUnixMs }) => atUnixMs)).toEqual([startOf(scripted('stopped', {}), nowUnixMs)]);
   });
 });

@@ -7,7 +7,7 @@ import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { probeOutagesOf } from '../../../electron/engine/monitoring/health/broken-paths.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { FleetStore } from '../../../electron/engine/state/store/store.ts';
@@ -73,7 +73,7 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
     const before = files.map((path) => readFileSync(path, 'utf8'));
     const install = (texts: readonly string[]) =>
       files.forEach((path, index) => writeFileSync(path, texts[index] ?? ''));
-    const foreign = await createAuthority('c-aaaaaaaa', Date.now());
+    const foreign = await createCertificateAuthority('c-aaaaaaaa', Date.now());
     const { certificate, key } = await issueCertificate(
       foreign,
       clientApiLeafRequest('n-aaaaaaaa', last?.address ?? ''),

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { type ApplyFileRequest, hasNothingToDo } from '../../../electron/contract/cluster-files.ts';
+import { type ApplyClusterFileRequest, isClusterFilePlanEmpty } from '../../../electron/contract/cluster-files.ts';
 import { AS_AUTHORITY, Company } from '../../fixtures/company-ca.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
@@ -21,13 +21,13 @@ afterAll(() => consoles.down(), 60_000);
 const given = (file: object) => ({ text: JSON.stringify(file), source: 'orders.yaml' });
 const failure = (kind: string) => ({ data: { kind } });
 
-async function orderFor(file: object): Promise<ApplyFileRequest> {
+async function orderFor(file: object): Promise<ApplyClusterFileRequest> {
   const { hash, refusals } = await client.clusterFiles.plan(given(file));
   expect(refusals).toEqual([]);
   return { ...given(file), plan: hash ?? '', confirmNames: [], acceptOutage: true, why: null };
 }
 
-async function apply(order: ApplyFileRequest): Promise<void> {
+async function apply(order: ApplyClusterFileRequest): Promise<void> {
   await succeeded(client, (await client.clusterFiles.apply(order)).operationId);
 }
 
@@ -68,7 +68,7 @@ it('creates, writes and changes a cluster', { timeout: 240_000 }, async () => {
   const { clusterId = '' } = (await client.fleet.get()).clusters[0] ?? {};
   const { text } = await client.clusterFiles.write({ clusterId });
   expect(parse(text)).toMatchObject({ ...first, hosts: [one], settings: { heartbeat: '60ms' } });
-  expect(hasNothingToDo(await client.clusterFiles.plan({ text, source: 'written' }))).toBe(true);
+  expect(isClusterFilePlanEmpty(await client.clusterFiles.plan({ text, source: 'written' }))).toBe(true);
   const { refusals } = await client.clusterFiles.plan(
     given({ ...wrongKey, ca: undefined, place: 'system', 'peer-port': 1234 }),
   );
@@ -109,7 +109,7 @@ it('creates, writes and changes a cluster', { timeout: 240_000 }, async () => {
   expect(releasing.map(({ title }) => title)).toEqual(['Apply the cluster file for orders']);
   expect(consoles.namesAt('locks').flat()).toEqual([]);
 
-  expect(hasNothingToDo(await client.clusterFiles.plan(given(second)))).toBe(true);
+  expect(isClusterFilePlanEmpty(await client.clusterFiles.plan(given(second)))).toBe(true);
   expect(parse((await client.clusterFiles.write({ clusterId })).text).hosts).toEqual([
     { ...two, labels: { site: 'a' } },
   ]);

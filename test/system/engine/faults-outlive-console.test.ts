@@ -9,13 +9,13 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { callNodeAdmin } from '../../../cluster-node/programs/agent/ask-node.ts';
 import { listFaults } from '../../../cluster-node/programs/agent/faults.ts';
 import { type NodeFolder, openNodeFolder } from '../../../cluster-node/programs/agent/node-folders.ts';
-import { findPause } from '../../../cluster-node/programs/supervisor/pause-holder.ts';
+import { findNodePause } from '../../../cluster-node/programs/supervisor/pause-holder.ts';
 import { identifyProcess, signalProcess } from '../../../cluster-node/programs/supervisor/process-identity.ts';
 import { findNodeProcess } from '../../../cluster-node/programs/supervisor/run-records.ts';
 import { Random } from '../../../cluster-node/shared/basics/random.ts';
 import {
   canActInLayer,
-  describeFault,
+  faultDescriptionOf,
   faultKinds,
   faultSettings,
   type FaultSettingName,
@@ -37,7 +37,7 @@ const TTL_MS = 2000;
 const harsh: Partial<Record<FaultSettingName, number>> = { delay: 300, jitter: 50, loss: 0.5, up: 100 };
 const kindsWithoutRoot = faultKinds.filter((kind) => canActInLayer('node', kind));
 const steps = kindsWithoutRoot.map((kind) => {
-  const { on, settings } = describeFault(kind);
+  const { on, settings } = faultDescriptionOf(kind);
   const entries = settings.map((name) => {
     const setting = faultSettings[name];
     return `${name}: ${inDefaultUnit(setting, harsh[name] ?? setting.usual)} ${defaultUnitOf(setting)}`;
@@ -100,7 +100,7 @@ async function followToEnd(folder: NodeFolder, killedAtMs: number) {
     }
     // A pause that an agent has just ordered may be about to begin.
     const node = faults?.length === 0 && (await findNodeProcess(folder.nodeDir));
-    return (node && !findPause(node)) || delay(40, false);
+    return (node && !findNodePause(node)) || delay(40, false);
   });
   return { kinds: [...kinds], lateMs: performance.now() - Math.max(killedAtMs, ...deadlines.values()) };
 }

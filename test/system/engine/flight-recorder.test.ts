@@ -4,7 +4,7 @@ import { globSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { readRecording } from '../../../cluster-node/monitoring/recorder/read.ts';
+import { readFlightRecord } from '../../../cluster-node/monitoring/recorder/read.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { until } from '../../fixtures/until.ts';
 import {
@@ -39,7 +39,7 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     until<T>(what, () => sleep(200).then(ask), PATIENCE_MS);
   const recordsSeconds = ({ dataDir }: Node, count: number) => {
     const fromNow = { fromUnixMs: Date.now(), toUnixMs: Number.POSITIVE_INFINITY };
-    return eventually('more samples', async () => (await readRecording(dataDir, fromNow)).samples.length >= count);
+    return eventually('more samples', async () => (await readFlightRecord(dataDir, fromNow)).samples.length >= count);
   };
   const explained = (period: typeof closed) =>
     eventually('all records are read', async () => {

@@ -6,8 +6,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { certificateFileText } from '../../../electron/contract/cas.ts';
 import { signingRefusalsForMove } from '../../../electron/engine/changes/install/cluster/planned-cas.ts';
 import { isIssuedFor } from '../../../electron/engine/state/certificates/certificates.ts';
-import { clientCasIn, EMPTY_TRUST, planTrust } from '../../../electron/engine/state/certificates/client-trust.ts';
-import { ClusterKeys } from '../../../electron/engine/state/certificates/cluster-keys.ts';
+import {
+  clientCasIn,
+  EMPTY_CLIENT_TRUST,
+  planClientTrustChange,
+} from '../../../electron/engine/state/certificates/client-trust.ts';
+import { ClusterTlsKeys } from '../../../electron/engine/state/certificates/cluster-keys.ts';
 import { issueUnderIntermediate, whyCannotSign } from '../../../electron/engine/state/certificates/issuer.ts';
 import { CaStore } from '../../../electron/engine/state/certificates/ca-store.ts';
 import { certificateExpiry } from '../../../electron/engine/state/certificates/validity.ts';
@@ -135,7 +139,7 @@ describe('an intermediate', () => {
     await add('ec', ['ec.pem', 'ec.key', 'root.pem']);
     const keysWith = (...tlsSans: string[]) => {
       const stored = () => ({ name: 'orders', lifecycle: 'provisioned' as const, settings: { tlsSans } });
-      return new ClusterKeys({ clustersDir: join(dir, 'local'), clusterId, clock: Date.now, stored });
+      return new ClusterTlsKeys({ clustersDir: join(dir, 'local'), clusterId, clock: Date.now, stored });
     };
     keysWith().issuers.begin(cas.get('ec'));
     for (const tlsSans of [[], ['localhost'], []]) {
@@ -168,7 +172,7 @@ describe('an intermediate', () => {
 
   it('comes and goes with a new authority, and clients can verify the nodes in every phase', async () => {
     await add('ec', ['ec.pem', 'ec.key', 'root.pem']);
-    const keys = new ClusterKeys({ clustersDir: dir, clusterId, clock: Date.now });
+    const keys = new ClusterTlsKeys({ clustersDir: dir, clusterId, clock: Date.now });
     await keys.ensure();
     for (const issuer of [cas.get('ec'), null]) {
       let rotation = await keys.beginRotation({ authority: 'new', hold: false, issuer });
@@ -190,7 +194,7 @@ describe('an intermediate', () => {
 });
 
 describe('a change of trust', () => {
-  const facts = { cluster: 'orders', before: EMPTY_TRUST, authorities: [], issued: [], nowUnixMs: Date.now() };
+  const facts = { cluster: 'orders', before: EMPTY_CLIENT_TRUST, authorities: [], issued: [], nowUnixMs: Date.now() };
 
   it('trusts only the lowest authority of a chain', async () => {
     const chain = company.text('root.pem') + company.text('ec.pem') + company.text('ann.pem');
@@ -201,16 +205,20 @@ describe('a change of trust', () => {
   it("says whose clients an authority's number shuts out, and refuses the cluster's own", async () => {
     const serial = company.openssl('x509', '-in', 'ec.pem', '-noout', '-serial');
     const [change, known] = [{ kind: 'revokeSerial', serial } as const, [company.text('ec.pem')]];
-    const { warnings } = await planTrust(change, { ...facts, before: { clientCas: known, revoked: [] } });
+    const { warnings } = await planClientTrustChange(change, { ...facts, before: { clientCas: known, revoked: [] } });
     expect(warnings.join()).toContain('CN=ec. All its clients will be refused');
-    expect(await refusal(planTrust(change, { ...facts, authorities: known }))).toContain('of orders itself');
+    expect(await refusal(planClientTrustChange(change, { ...facts, authorities: known }))).toContain(
+      'of orders itself',
+    );
   });
 
   it('names a short serial number together with its issuer, and only once', async () => {
     const change = { kind: 'revokeFile', file: file('ann.pem') } as const;
-    const { after } = await planTrust(change, facts);
+    const { after } = await planClientTrustChange(change, facts);
     expect(after.revoked).toMatchObject([{ serial: '7', issuer: 'O=Example\nCN=ec', name: 'ann' }]);
-    expect((await planTrust(change, { ...facts, before: after })).after).toEqual(after);
-    expect(await refusal(planTrust({ kind: 'revokeSerial', serial: 'ann' }, facts))).toContain('not a serial number');
+    expect((await planClientTrustChange(change, { ...facts, before: after })).after).toEqual(after);
+    expect(await refusal(planClientTrustChange({ kind: 'revokeSerial', serial: 'ann' }, facts))).toContain(
+      'not a serial number',
+    );
   });
 });

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { RotationRequest } from '../../../electron/contract/certificates.ts';
+import type { CertificateRotationRequest } from '../../../electron/contract/certificates.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { releasedBundle, hasReleased } from '../../fixtures/released-bundle.ts';
 import { until } from '../../fixtures/until.ts';
@@ -47,7 +47,7 @@ describe.runIf(canRun)('a cluster of the first release', { timeout: 240_000 }, (
   afterAll(() => consoles.down());
 
   const view = async () => (await current.client.fleet.get()).clusters[0];
-  const rotate = async (order: Partial<RotationRequest>) => {
+  const rotate = async (order: Partial<CertificateRotationRequest>) => {
     const whole = { clusterId, authority: false, hold: false, why: null, ...order };
     return ended(current.client, (await current.client.clusters.rotateCertificates(whole)).operationId);
   };

@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { json } from 'node:stream/consumers';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
-import type { AccessFiles } from '../../../electron/engine/state/certificates/cluster-keys.ts';
+import type { ClientTlsFiles } from '../../../electron/engine/state/certificates/cluster-keys.ts';
 import type { EngineUnderTest } from '../../fixtures/engine/engine-under-test.ts';
 
 /** The members as a client of the JSON gateway gets them, if the node's certificate has the name `servername`. */
-export async function memberList(endpoint: string, tls: AccessFiles | null, servername: string): Promise<unknown> {
+export async function memberList(endpoint: string, tls: ClientTlsFiles | null, servername: string): Promise<unknown> {
   const [ca, cert, key] = [tls?.ca, tls?.cert, tls?.key].map((path) => readFileSync(path ?? ''));
   const options = { method: 'POST', ca, cert, key, servername, agent: false };
   const [answer] = await once(request(`${endpoint}/v3/cluster/member/list`, options).end('{}'), 'response');

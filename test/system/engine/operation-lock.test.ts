@@ -4,7 +4,7 @@
  */
 import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { parseLockOwner } from '../../../electron/engine/changes/cluster-record/lock-file.ts';
+import { parseOperationLockOwner } from '../../../electron/engine/changes/cluster-record/lock-file.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { until } from '../../fixtures/until.ts';
 import {
@@ -93,7 +93,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
   it('stays on the hosts when its owner is killed', async () => {
     await consoles.close(first.stateDir);
     await killAtStep({ stateDir: first.stateDir, resources, work: ['restart', 'orders'] }, 'Catch up');
-    const owners = locks().map((text) => parseLockOwner(text ?? ''));
+    const owners = locks().map((text) => parseOperationLockOwner(text ?? ''));
     expect(owners).toEqual(owners.map(() => expect.objectContaining({ title: 'Restart orders' })));
     expect((await adoptAt(second)).lastOperation).toMatchObject({ title: 'Restart orders', result: 'inProgress' });
   });

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
 import { sleepMs, DemoWriter } from '../../../electron/cli/demo/writer.ts';
 import type { ClusterView, Link } from '../../../electron/contract/model.ts';
-import { linksBetween, majoritiesRing } from '../../../electron/shared/partitions.ts';
+import { linksBetweenGroups, majoritiesRingPartition } from '../../../electron/shared/partitions.ts';
 import {
   buildResources,
   cleanUp,
@@ -28,8 +28,8 @@ const PATIENCE_MS = 60_000;
 
 const partitions: Record<string, (leader: number) => Link[]> = {
   'a chain': () => five.flatMap((from) => five.filter((to) => Math.abs(from - to) > 1).map((to) => ({ from, to }))),
-  'a star around the leader': (leader) => linksBetween(five.filter((one) => one !== leader).map((one) => [one])),
-  'a ring of majorities': () => majoritiesRing(five),
+  'a star around the leader': (leader) => linksBetweenGroups(five.filter((one) => one !== leader).map((one) => [one])),
+  'a ring of majorities': () => majoritiesRingPartition(five),
 };
 
 describe('a cluster that serves in a partial partition', { timeout: 180_000 }, () => {

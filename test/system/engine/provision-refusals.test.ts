@@ -12,7 +12,7 @@ import type { HostView, NewHost } from '../../../electron/contract/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { labUp } from '../../../electron/engine/hosts/lab/lab.ts';
 import type { LabState } from '../../../electron/engine/hosts/lab/lab-state.ts';
-import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
+import { generateSshKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';
 import { failedChecks } from '../../fixtures/measured.ts';
 import {
@@ -141,7 +141,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
 
   it('a wrong key is told from a wrong address', async () => {
     const path = join(stateDir, 'stranger');
-    writeFileSync(path, newKeyPair().private, { mode: 0o600 });
+    writeFileSync(path, generateSshKeyPair().private, { mode: 0o600 });
     // Another way to write the address makes it another login.
     const address = `::ffff:${labHost(0).address}`;
     const added = await under.client.hosts.add(
@@ -272,7 +272,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
 
   it('a changed host key is refused until somebody decides', async () => {
     const known = join(stateDir, 'known_hosts');
-    const other = newKeyPair().public;
+    const other = generateSshKeyPair().public;
     const before = readFileSync(known, 'utf8');
     writeFileSync(known, before.replace(labHost(2).hostPublicKey, other.split(' ').slice(0, 2).join(' ')));
     await under.engine.close();

@@ -5,7 +5,7 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { MembersChange } from '../../../electron/contract/members.ts';
+import type { MembershipChange } from '../../../electron/contract/members.ts';
 import {
   buildResources,
   confirmNameOf,
@@ -48,12 +48,12 @@ describe.skipIf(!isRoot)('a node on a dead disk (needs root: mount)', { timeout:
     const hostId = hosts[2]?.hostId ?? '';
     const clusterNow = async () => (await client.fleet.get()).clusters[0];
     const nodeId = (await clusterNow())?.nodes.find((node) => node.hostId === hostId)?.nodeId ?? '';
-    const begin = async (change: MembersChange) => {
+    const begin = async (change: MembershipChange) => {
       const confirmName = await confirmNameOf(client, change);
       const request = { change, confirmName, acceptOutage: false, why: null };
       return (await client.clusters.changeMembers(request)).operationId;
     };
-    const done = async (change: MembersChange) => succeeded(client, await begin(change));
+    const done = async (change: MembershipChange) => succeeded(client, await begin(change));
     const replace = { kind: 'replace', clusterId, nodeId, hostId, peerPort: null, clientPort: null } as const;
     const refused = async (dataFolder: string | null) => {
       const { failure } = await ended(client, await begin({ ...replace, dataFolder }));

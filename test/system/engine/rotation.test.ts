@@ -9,7 +9,7 @@ import { existsSync, globSync, readdirSync, readFileSync, renameSync, rmSync, wr
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
-import type { RotationRequest } from '../../../electron/contract/certificates.ts';
+import type { CertificateRotationRequest } from '../../../electron/contract/certificates.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';
 import { expectShortGap } from '../../fixtures/measured.ts';
@@ -67,7 +67,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
   });
 
   const keysDir = () => join(stateDir, 'clusters', clusterId);
-  const rotate = async (order: Partial<RotationRequest>) => {
+  const rotate = async (order: Partial<CertificateRotationRequest>) => {
     const whole = { clusterId, authority: false, hold: false, why: 'a test', ...order };
     return (await under.client.clusters.rotateCertificates(whole)).operationId;
   };

@@ -9,8 +9,11 @@ import { connect } from 'node:tls';
 import { promisify } from 'node:util';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { createClientServer } from '../../../cluster-node/server/api/client-server.ts';
-import { NO_TRUST } from '../../../cluster-node/shared/contract/cluster/trust.ts';
-import { clientApiLeafRequest, createAuthority } from '../../../electron/engine/state/certificates/certificates.ts';
+import { EMPTY_TRUST_STORE } from '../../../cluster-node/shared/contract/cluster/trust.ts';
+import {
+  clientApiLeafRequest,
+  createCertificateAuthority,
+} from '../../../electron/engine/state/certificates/certificates.ts';
 import { clientCasIn } from '../../../electron/engine/state/certificates/client-trust.ts';
 import { issueUnderIntermediate } from '../../../electron/engine/state/certificates/issuer.ts';
 import { CaStore } from '../../../electron/engine/state/certificates/ca-store.ts';
@@ -184,8 +187,8 @@ describe.skipIf(!hasEtcd || !hasEtcdctl)("etcd's clients (needs etcd and etcdctl
       clientApiLeafRequest('n-aaaaaaaa'),
       Date.now(),
     );
-    const { certificate: ca } = await createAuthority('c-aaaaaaaa', Date.now());
-    const trust = { ...NO_TRUST, clientCas: await clientCasIn([company.text('ca.crt')], Date.now()) };
+    const { certificate: ca } = await createCertificateAuthority('c-aaaaaaaa', Date.now());
+    const trust = { ...EMPTY_TRUST_STORE, clientCas: await clientCasIn([company.text('ca.crt')], Date.now()) };
     const server = createClientServer(new SingleMachinePort(), { ca, cert, key, trust });
     onTestFinished(() => server.close(10));
     return `https://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}`;

@@ -8,9 +8,9 @@ import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createClientServer } from '../../../cluster-node/server/api/client-server.ts';
 import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { exportDatabase } from '../../../cluster-node/kv/etcd-database/export.ts';
+import { exportEtcdDatabase } from '../../../cluster-node/kv/etcd-database/export.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
-import { machineOfSeed } from '../../../cluster-node/server/startup/seed-content.ts';
+import { loadSeedMachine } from '../../../cluster-node/server/startup/seed-content.ts';
 import { readBackup } from '../../../electron/engine/changes/backup/backup-file.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { GrpcChannel } from '../../../electron/engine/hosts/etcd/grpc-channel.ts';
@@ -64,7 +64,7 @@ async function synod(from?: string, revisionBump = 0) {
     const pieces: Uint8Array[] = [];
     await readBackup(from, async (bytes) => void pieces.push(bytes));
     writeFileSync(`${from}.seed`, Buffer.concat(pieces));
-    const machine = await machineOfSeed(`${from}.seed`, revisionBump);
+    const machine = await loadSeedMachine(`${from}.seed`, revisionBump);
     node.machine = await KeyValueMachine.restore(machine.snapshot().chunks());
   }
   const server = createClientServer(node, null);
@@ -221,10 +221,10 @@ test('writes and compactions during an export do not change it', async () => {
   await write(10_000);
   await compact();
   const quiet = node.machine.openContent();
-  const wanted = Buffer.concat(Array.from(exportDatabase(quiet), (piece) => Buffer.from(piece)));
+  const wanted = Buffer.concat(Array.from(exportEtcdDatabase(quiet), (piece) => Buffer.from(piece)));
   quiet.view.close();
   const pieces: Uint8Array[] = [];
-  for (const piece of exportDatabase(node.machine.openContent())) {
+  for (const piece of exportEtcdDatabase(node.machine.openContent())) {
     pieces.push(Buffer.from(piece));
     await write(100);
     await compact();

@@ -1,6 +1,6 @@
 /** What a preflight says of real firewalls: ufw, firewalld and rules of iptables' own, on, off and as a login without rights sees them. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { parseProbe, probeScript } from '../../../electron/engine/changes/preflight/probes/probe.ts';
+import { parseHostProbe, hostProbeScript } from '../../../electron/engine/changes/preflight/probes/probe.ts';
 import { firewallCheck } from '../../../electron/engine/changes/preflight/pure/system-items.ts';
 import type { LabHost } from '../../lab/host.ts';
 import { type Lab, startLab } from '../../lab/lab.ts';
@@ -17,8 +17,8 @@ describe.skipIf(obstacle !== null)(`firewalls (skipped: ${obstacle})`, { timeout
   afterAll(async () => await lab.down());
 
   async function judged(host: LabHost, user = 'ops'): Promise<string> {
-    const { stdout } = await host.ssh('sh -s', { input: probeScript(null), user });
-    const item = firewallCheck(parseProbe(stdout, host.name), { address: host.address, ports: [2380, 2379] });
+    const { stdout } = await host.ssh('sh -s', { input: hostProbeScript(null), user });
+    const item = firewallCheck(parseHostProbe(stdout, host.name), { address: host.address, ports: [2380, 2379] });
     return `${item.verdict}: ${item.found}`;
   }
 

@@ -15,7 +15,7 @@ import type { MemberAddress } from '../../../cluster-node/shared/contract/cluste
 import { nodeUnitText } from '../../../electron/engine/changes/install/plan/unit.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
@@ -67,7 +67,7 @@ async function writeFiles(tree: string, { host, place, nodeId, ...options }: Ins
   const { address } = host;
   const [clusterId, clusterName] = ['c-test0001', 'test'];
   const member: MemberAddress = { memberSlot: 1, nodeId, name: 'node-1', address, peerPort: 2380, clientPort: 2379 };
-  const authority = await createAuthority(clusterId, Date.now());
+  const authority = await createCertificateAuthority(clusterId, Date.now());
   const peer = await issueCertificate(authority, peerLeafRequest(nodeId, address), Date.now());
   const client = await issueCertificate(authority, clientApiLeafRequest(nodeId, address), Date.now());
   const tls = (name: string) => `${node.tlsDir}/${name}`;

@@ -1,7 +1,7 @@
 /** Logins as hosts have them: sudo-rs in place of sudo, csh and fish as shells, and logins that are let in and run nothing. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sh } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
-import { elevatedExecutor, findRights, trySudoPassword } from '../../../electron/engine/hosts/ssh/elevation.ts';
+import { elevatedExecutor, findLoginRights, trySudoPassword } from '../../../electron/engine/hosts/ssh/elevation.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
 import { PASSWORD } from '../../lab/host-options.ts';
 import { type Lab, startLab } from '../../lab/lab.ts';
@@ -32,10 +32,13 @@ describe.skipIf(obstacle !== null)(`logins (skipped: ${obstacle})`, { timeout: 3
     if (missing !== null) return skip(`skipped: ${missing}`);
     await lab.host(1).root('ln -sf /usr/lib/cargo/bin/sudo /usr/bin/sudo');
     expect(await lab.host(1).root('sudo --version 2>&1')).toMatch(/^sudo-rs /);
-    expect(await findRights(await as('plain'))).toMatchObject({ kind: 'none', said: expect.stringContaining('plain') });
+    expect(await findLoginRights(await as('plain'))).toMatchObject({
+      kind: 'none',
+      said: expect.stringContaining('plain'),
+    });
     const [ops, deploy] = [await as('ops'), await as('deploy')];
-    expect(await findRights(ops)).toEqual({ kind: 'sudo', needsTerminal: false });
-    expect(await findRights(deploy)).toEqual({ kind: 'password', needsTerminal: false });
+    expect(await findLoginRights(ops)).toEqual({ kind: 'sudo', needsTerminal: false });
+    expect(await findLoginRights(deploy)).toEqual({ kind: 'password', needsTerminal: false });
     const login = { kind: 'sudo', needsTerminal: false } as const;
     expect(await trySudoPassword(deploy, { ...login, password: 'not it' })).toBe('wrong');
     expect(await trySudoPassword(deploy, { ...login, password: PASSWORD })).toBe('taken');

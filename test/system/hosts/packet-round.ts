@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import {
   canActInLayer,
-  describeFault,
+  faultDescriptionOf,
   faultKinds,
   type FaultSettingName,
 } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
@@ -26,7 +26,9 @@ const harsh: Partial<Record<FaultSettingName, string>> = { loss: '60 %', bandwid
 /** One for each kind. */
 export const packetSteps = faultKinds
   .filter((kind) => canActInLayer('kernel', kind))
-  .map((kind) => [`${kind}: any`, ...describeFault(kind).settings.map((name) => `${name}: ${harsh[name]}`)].join(', '));
+  .map((kind) =>
+    [`${kind}: any`, ...faultDescriptionOf(kind).settings.map((name) => `${name}: ${harsh[name]}`)].join(', '),
+  );
 
 /** A cluster in the place `system`, whose console is closed. */
 export interface PacketSite {

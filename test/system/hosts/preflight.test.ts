@@ -1,7 +1,7 @@
 /** What a preflight finds on real hosts with something wrong, each named with its figure, and one of them put right. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { CheckItem, LinkCheckResult } from '../../../electron/contract/checks.ts';
+import type { HostCheckResult, LinkCheckResult } from '../../../electron/contract/checks.ts';
 import type { HostView, Operation } from '../../../electron/contract/model.ts';
 import {
   cleanUp,
@@ -46,13 +46,13 @@ describe.skipIf(obstacle !== null)(`preflight of real hosts (skipped: ${obstacle
     return await hosts.trustKey({ hostId: view.hostId, fingerprint });
   }
 
-  async function check(): Promise<{ items: CheckItem[][]; links: LinkCheckResult[] }> {
+  async function check(): Promise<{ items: HostCheckResult[][]; links: LinkCheckResult[] }> {
     const hostIds = views.map((view) => view.hostId);
     const usual = { peerPort: null, clientPort: null, heartbeatMs: null, electionTimeoutMs: null };
     const { hosts, links } = await under.client.hosts.preflight({ hostIds, dataDir: '/srv/data/orders', ...usual });
     return { items: hosts.map(({ items }) => items), links };
   }
-  const found = (items: CheckItem[] | undefined, name: string) => items?.find((item) => item.check === name);
+  const found = (items: HostCheckResult[] | undefined, name: string) => items?.find((item) => item.check === name);
   const idOf = (number: number) => views[number - 1]?.hostId;
 
   it('hosts that are well reach each other, and their data disk is the one that is measured', async () => {

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { timeoutsMs } from '../../../electron/engine/state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../../electron/engine/state/failures/limits.ts';
 import { type EngineUnderTest, makeStateDir, startEngine, succeeded } from '../../fixtures/engine/engine-under-test.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';
 import { type Lab, startLab } from '../../lab/lab.ts';
@@ -57,9 +57,9 @@ describe.skipIf(obstacle !== null)(`slow hosts (skipped: ${obstacle})`, { timeou
 
   it('adds a node whose copy takes longer than any wait without progress', async () => {
     const { client } = under;
-    const usual = { ...timeoutsMs };
-    onTestFinished(() => void Object.assign(timeoutsMs, usual));
-    timeoutsMs.catchUp = 30_000;
+    const usual = { ...progressTimeoutsMs };
+    onTestFinished(() => void Object.assign(progressTimeoutsMs, usual));
+    progressTimeoutsMs.catchUp = 30_000;
     // The copy takes 40 s.
     await lab.host(2).limitRate(1500);
     const places = { peerPort: null, clientPort: null, dataFolder: null };

@@ -7,7 +7,7 @@ import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Random } from '../../../cluster-node/shared/basics/random.ts';
-import type { MembersChange } from '../../../electron/contract/members.ts';
+import type { MembershipChange } from '../../../electron/contract/members.ts';
 import type { NodeView } from '../../../electron/contract/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
@@ -89,7 +89,7 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     const { nodes, leaving } = await clusterOf(id);
     return [...nodes, ...leaving].find((node) => node.hostId === hostId(number))?.nodeId ?? '';
   };
-  const done = async (change: MembersChange) => {
+  const done = async (change: MembershipChange) => {
     const confirmName = await confirmNameOf(under.client, change);
     const request = { change, confirmName, acceptOutage: false, why: null };
     return succeeded(under.client, (await under.client.clusters.changeMembers(request)).operationId);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { sh } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
-import { upload } from '../../../electron/engine/hosts/ssh/upload.ts';
+import { uploadOverSsh } from '../../../electron/engine/hosts/ssh/upload.ts';
 import { until } from '../../fixtures/until.ts';
 import { type Lab, startLab } from '../../lab/lab.ts';
 import { labObstacle } from '../../lab/obstacle.ts';
@@ -36,7 +36,7 @@ describe.skipIf(obstacle !== null)(`a line of 600 kbit/s (skipped: ${obstacle})`
       let told = 0;
       const localPath = join(mkdtempSync(join(tmpdir(), 'upload-')), 'random');
       writeFileSync(localPath, randomBytes(4_000_000));
-      const sending = upload(connection, {
+      const sending = uploadOverSsh(connection, {
         localPath,
         remotePath: name,
         mode: 0o600,

@@ -1,7 +1,12 @@
 /** What RFC 9113 says of a server, asked with single frames; and what a hostile client cannot do. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { MAX_STREAMS } from '../../../cluster-node/server/api/http2/connection.ts';
-import { errorCode, frameFlag, frameType, HTTP2_PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
+import { MAX_HTTP2_STREAMS } from '../../../cluster-node/server/api/http2/connection.ts';
+import {
+  http2ErrorCode,
+  http2FrameFlag,
+  http2FrameType,
+  HTTP2_PREFACE,
+} from '../../../cluster-node/server/api/http2/wire.ts';
 import { until } from '../../fixtures/until.ts';
 import { EchoServer } from './echo-server.ts';
 import { data, frame, open, RawClient, requestBlock, settings, uint32s } from './raw-client.ts';
@@ -25,17 +30,21 @@ function connect(): RawClient {
   return client;
 }
 
-const { protocolError, flowControlError, streamClosed, frameSizeError, refusedStream, compressionError } = errorCode;
+const { protocolError, flowControlError, streamClosed, frameSizeError, refusedStream, compressionError } =
+  http2ErrorCode;
 const half = requestBlock.subarray(0, 3);
 const otherHalf = requestBlock.subarray(3);
-const unended = frame(frameType.headers, 1, { payload: half });
-const padded = (payload: number[], flags = 0) => ({ flags: frameFlag.padded | flags, payload: Buffer.from(payload) });
+const unended = frame(http2FrameType.headers, 1, { payload: half });
+const padded = (payload: number[], flags = 0) => ({
+  flags: http2FrameFlag.padded | flags,
+  payload: Buffer.from(payload),
+});
 
 test.each<[string, number, Buffer[]]>([
   ['a first frame that is not SETTINGS', protocolError, []],
   ['a frame larger than 16 kB', frameSizeError, [settings(), data(1, Buffer.alloc(16_385))]],
-  ['SETTINGS of a stream', protocolError, [settings(), frame(frameType.settings, 1)]],
-  ['SETTINGS of 5 bytes', frameSizeError, [frame(frameType.settings, 0, { payload: Buffer.alloc(5) })]],
+  ['SETTINGS of a stream', protocolError, [settings(), frame(http2FrameType.settings, 1)]],
+  ['SETTINGS of 5 bytes', frameSizeError, [frame(http2FrameType.settings, 0, { payload: Buffer.alloc(5) })]],
   [
     'an acknowledgement with settings',
     frameSizeError,
@@ -46,11 +55,11 @@ test.each<[string, number, Buffer[]]>([
   ['frames of at most 16 383 bytes', protocolError, [settings([5, 16_383])]],
   ['DATA of no stream', protocolError, [settings(), data(0, 'x')]],
   ['DATA of a stream that was not opened', protocolError, [settings(), data(1, 'x')]],
-  ['DATA that is all padding', protocolError, [settings(), open(1), frame(frameType.data, 1, padded([3, 0, 0]))]],
+  ['DATA that is all padding', protocolError, [settings(), open(1), frame(http2FrameType.data, 1, padded([3, 0, 0]))]],
   [
     'DATA without the length of its padding',
     protocolError,
-    [settings(), open(1), frame(frameType.data, 1, padded([]))],
+    [settings(), open(1), frame(http2FrameType.data, 1, padded([]))],
   ],
   ['HEADERS of no stream', protocolError, [settings(), open(0)]],
   ['HEADERS of an even stream', protocolError, [settings(), open(2)]],
@@ -58,22 +67,42 @@ test.each<[string, number, Buffer[]]>([
   ['HEADERS of a stream that was skipped', streamClosed, [settings(), open(3, true), open(1)]],
   ['a block that is not HPACK', compressionError, [settings(), open(1, false, Buffer.from([0x80]))]],
   ['a priority that is cut off', frameSizeError, [settings(), frame(1, 1, { flags: 0x24, payload: Buffer.alloc(4) })]],
-  ['PRIORITY of no stream', protocolError, [settings(), frame(frameType.priority, 0, { payload: Buffer.alloc(5) })]],
-  ['RST_STREAM of no stream', protocolError, [settings(), frame(frameType.rstStream, 0, { payload: uint32s(8) })]],
-  ['RST_STREAM before HEADERS', protocolError, [settings(), frame(frameType.rstStream, 1, { payload: uint32s(8) })]],
+  [
+    'PRIORITY of no stream',
+    protocolError,
+    [settings(), frame(http2FrameType.priority, 0, { payload: Buffer.alloc(5) })],
+  ],
+  ['RST_STREAM of no stream', protocolError, [settings(), frame(http2FrameType.rstStream, 0, { payload: uint32s(8) })]],
+  [
+    'RST_STREAM before HEADERS',
+    protocolError,
+    [settings(), frame(http2FrameType.rstStream, 1, { payload: uint32s(8) })],
+  ],
   ['RST_STREAM of 3 bytes', frameSizeError, [settings(), open(1), frame(3, 1, { payload: Buffer.alloc(3) })]],
-  ['PUSH_PROMISE', protocolError, [settings(), open(1), frame(frameType.pushPromise, 1, { payload: uint32s(2) })]],
-  ['PING of a stream', protocolError, [settings(), open(1), frame(frameType.ping, 1, { payload: Buffer.alloc(8) })]],
-  ['PING of 7 bytes', frameSizeError, [settings(), frame(frameType.ping, 0, { payload: Buffer.alloc(7) })]],
-  ['GOAWAY of a stream', protocolError, [settings(), frame(frameType.goaway, 1, { payload: Buffer.alloc(8) })]],
-  ['GOAWAY of 4 bytes', frameSizeError, [settings(), frame(frameType.goaway, 0, { payload: Buffer.alloc(4) })]],
-  ['WINDOW_UPDATE by nothing', protocolError, [settings(), frame(frameType.windowUpdate, 0, { payload: uint32s(0) })]],
+  ['PUSH_PROMISE', protocolError, [settings(), open(1), frame(http2FrameType.pushPromise, 1, { payload: uint32s(2) })]],
+  [
+    'PING of a stream',
+    protocolError,
+    [settings(), open(1), frame(http2FrameType.ping, 1, { payload: Buffer.alloc(8) })],
+  ],
+  ['PING of 7 bytes', frameSizeError, [settings(), frame(http2FrameType.ping, 0, { payload: Buffer.alloc(7) })]],
+  ['GOAWAY of a stream', protocolError, [settings(), frame(http2FrameType.goaway, 1, { payload: Buffer.alloc(8) })]],
+  ['GOAWAY of 4 bytes', frameSizeError, [settings(), frame(http2FrameType.goaway, 0, { payload: Buffer.alloc(4) })]],
+  [
+    'WINDOW_UPDATE by nothing',
+    protocolError,
+    [settings(), frame(http2FrameType.windowUpdate, 0, { payload: uint32s(0) })],
+  ],
   ['WINDOW_UPDATE before HEADERS', protocolError, [settings(), frame(8, 1, { payload: uint32s(1) })]],
   ['WINDOW_UPDATE of 3 bytes', frameSizeError, [settings(), frame(8, 0, { payload: Buffer.alloc(3) })]],
   ['a window beyond 2^31 - 1', flowControlError, [settings(), frame(8, 0, { payload: uint32s(2 ** 31 - 1) })]],
-  ['CONTINUATION of nothing', protocolError, [settings(), frame(frameType.continuation, 1, { flags: 4 })]],
-  ['CONTINUATION of another stream', protocolError, [settings(), unended, frame(frameType.continuation, 3)]],
-  ['PING within a block', protocolError, [settings(), unended, frame(frameType.ping, 0, { payload: Buffer.alloc(8) })]],
+  ['CONTINUATION of nothing', protocolError, [settings(), frame(http2FrameType.continuation, 1, { flags: 4 })]],
+  ['CONTINUATION of another stream', protocolError, [settings(), unended, frame(http2FrameType.continuation, 3)]],
+  [
+    'PING within a block',
+    protocolError,
+    [settings(), unended, frame(http2FrameType.ping, 0, { payload: Buffer.alloc(8) })],
+  ],
 ])('closes the connection for %s', async (_, code, frames) => {
   const client = connect().send(HTTP2_PREFACE, ...(frames.length > 0 ? frames : [open(1)]));
   expect(await client.goaway()).toBe(code);
@@ -86,7 +115,7 @@ test.each<[string, number, Buffer[]]>([
   ['a window beyond 2^31 - 1', flowControlError, [open(1), frame(8, 1, { payload: uint32s(2 ** 31 - 1) })]],
   ['HEADERS that go on after a body', protocolError, [open(1), data(1, 'x'), open(1)]],
   ['a request without a path', protocolError, [open(1, true, Buffer.from([0x83, 0x86]))]],
-  ['PRIORITY of 4 bytes', frameSizeError, [open(1), frame(frameType.priority, 1, { payload: Buffer.alloc(4) })]],
+  ['PRIORITY of 4 bytes', frameSizeError, [open(1), frame(http2FrameType.priority, 1, { payload: Buffer.alloc(4) })]],
 ])('resets the stream and nothing else for %s', async (_, code, frames) => {
   const client = connect()
     .begin()
@@ -103,14 +132,14 @@ test('takes padding, priorities, blocks in pieces, trailers and unknown frames, 
     HTTP2_PREFACE,
     settings([0x99, 7]),
     frame(0x77, 0, { payload: Buffer.alloc(10) }),
-    frame(frameType.headers, 1, {
-      flags: frameFlag.padded | frameFlag.priority,
+    frame(http2FrameType.headers, 1, {
+      flags: http2FrameFlag.padded | http2FrameFlag.priority,
       payload: Buffer.concat([Buffer.from([2, 0, 0, 0, 0, 1]), half, Buffer.alloc(2)]),
     }),
-    frame(frameType.continuation, 1),
-    frame(frameType.continuation, 1, { flags: frameFlag.endHeaders, payload: otherHalf }),
-    frame(frameType.priority, 5, { payload: Buffer.alloc(5) }),
-    frame(frameType.data, 1, padded([3, 0x68, 0x69, 0, 0, 0])),
+    frame(http2FrameType.continuation, 1),
+    frame(http2FrameType.continuation, 1, { flags: http2FrameFlag.endHeaders, payload: otherHalf }),
+    frame(http2FrameType.priority, 5, { payload: Buffer.alloc(5) }),
+    frame(http2FrameType.data, 1, padded([3, 0x68, 0x69, 0, 0, 0])),
     open(1, true, Buffer.from([0x00, 1, 0x74, 1, 0x31])),
   ]);
   for (const byte of bytes) client.send(Buffer.from([byte]));
@@ -122,10 +151,13 @@ test('takes padding, priorities, blocks in pieces, trailers and unknown frames, 
 test('answers a PING with its bytes and SETTINGS with an acknowledgement', async () => {
   const client = connect()
     .begin()
-    .send(frame(frameType.ping, 0, { payload: Buffer.from('12345678') }));
-  await until('the answer', () => client.of(frameType.ping, 0).length === 1);
-  expect(client.of(frameType.ping, 0)[0]).toMatchObject({ flags: frameFlag.ack, payload: Buffer.from('12345678') });
-  expect(client.of(frameType.settings, 0).map(({ flags }) => flags)).toEqual([0, frameFlag.ack]);
+    .send(frame(http2FrameType.ping, 0, { payload: Buffer.from('12345678') }));
+  await until('the answer', () => client.of(http2FrameType.ping, 0).length === 1);
+  expect(client.of(http2FrameType.ping, 0)[0]).toMatchObject({
+    flags: http2FrameFlag.ack,
+    payload: Buffer.from('12345678'),
+  });
+  expect(client.of(http2FrameType.settings, 0).map(({ flags }) => flags)).toEqual([0, http2FrameFlag.ack]);
 });
 
 test('says that it uses no table before the first headers after the client has set its size', async () => {
@@ -133,8 +165,8 @@ test('says that it uses no table before the first headers after the client has s
     .begin(settings([1, 0]))
     .send(open(1, true), open(3, true));
   await client.answered(3);
-  expect(client.of(frameType.headers, 1)[0]?.payload[0]).toBe(0x20);
-  expect(client.of(frameType.headers, 3)[0]?.payload[0]).toBe(0x88);
+  expect(client.of(http2FrameType.headers, 1)[0]?.payload[0]).toBe(0x20);
+  expect(client.of(http2FrameType.headers, 3)[0]?.payload[0]).toBe(0x88);
 });
 
 test('sends no more than the windows of stream and connection take, whatever order they grow in', async () => {
@@ -148,9 +180,9 @@ test('sends no more than the windows of stream and connection take, whatever ord
   client.send(
     settings([4, 5]),
     frame(8, 1, { payload: uint32s(5) }),
-    frame(frameType.ping, 0, { payload: Buffer.alloc(8) }),
+    frame(http2FrameType.ping, 0, { payload: Buffer.alloc(8) }),
   );
-  await until('the pong', () => client.of(frameType.ping, 0).length === 1);
+  await until('the pong', () => client.of(http2FrameType.ping, 0).length === 1);
   expect(client.body(1).length).toBe(13);
   client.send(settings([4, 100]));
   await client.answered(1);
@@ -174,15 +206,15 @@ test('takes what its own windows allow, and no more', async () => {
     .send(open(1), ...Array.from({ length: 200 }, () => chunk));
   const granted = () => client.of(8, 1).reduce((sum, { payload }) => sum + payload.readUInt32BE(0), 0);
   await until('new windows', () => granted() > 2 ** 21);
-  expect(client.of(frameType.rstStream, 1)).toEqual([]);
+  expect(client.of(http2FrameType.rstStream, 1)).toEqual([]);
 });
 
 test('streams beyond the limit are refused, and the others served', async () => {
   const client = connect().begin();
-  for (let at = 0; at < MAX_STREAMS + 476; at++) client.send(open(2 * at + 1));
-  await until('all', () => client.frames.filter(({ type }) => type === frameType.rstStream).length === 476);
-  expect(await client.reset(2 * MAX_STREAMS + 1)).toBe(refusedStream);
-  expect(server.opened).toBe(MAX_STREAMS);
+  for (let at = 0; at < MAX_HTTP2_STREAMS + 476; at++) client.send(open(2 * at + 1));
+  await until('all', () => client.frames.filter(({ type }) => type === http2FrameType.rstStream).length === 476);
+  expect(await client.reset(2 * MAX_HTTP2_STREAMS + 1)).toBe(refusedStream);
+  expect(server.opened).toBe(MAX_HTTP2_STREAMS);
   client.send(data(1, 'x', true));
   await client.answered(1);
 });
@@ -190,7 +222,7 @@ test('streams beyond the limit are refused, and the others served', async () => 
 test('cancelled streams are closed, and the others go on', async () => {
   const client = connect().begin().send(open(1));
   for (let at = 1; at <= 5000; at++)
-    client.send(open(2 * at + 1), frame(frameType.rstStream, 2 * at + 1, { payload: uint32s(8) }));
+    client.send(open(2 * at + 1), frame(http2FrameType.rstStream, 2 * at + 1, { payload: uint32s(8) }));
   client.send(data(1, 'x', true));
   await client.answered(1);
   expect([server.opened, server.closed]).toEqual([5001, 5001]);
@@ -199,15 +231,15 @@ test('cancelled streams are closed, and the others go on', async () => {
 test('streams that the server is made to reset, one after the other, end the connection', async () => {
   const client = connect().begin();
   for (let at = 0; at < 1100; at++) client.send(open(2 * at + 1), frame(8, 2 * at + 1, { payload: uint32s(0) }));
-  expect(await client.goaway()).toBe(errorCode.enhanceYourCalm);
+  expect(await client.goaway()).toBe(http2ErrorCode.enhanceYourCalm);
   expect(server.closed).toBe(server.opened);
 });
 
 test.each([0, 500])('a header block without end does, too (pieces of %i bytes)', async (bytes) => {
   const client = connect().begin().send(unended);
   for (let at = 0; at < 5000; at++)
-    client.send(frame(frameType.continuation, 1, { payload: Buffer.alloc(bytes, 0x82) }));
-  expect(await client.goaway()).toBe(errorCode.enhanceYourCalm);
+    client.send(frame(http2FrameType.continuation, 1, { payload: Buffer.alloc(bytes, 0x82) }));
+  expect(await client.goaway()).toBe(http2ErrorCode.enhanceYourCalm);
 });
 
 test('so does a small block that stands for much', async () => {
@@ -215,11 +247,11 @@ test('so does a small block that stands for much', async () => {
   const client = connect()
     .begin()
     .send(open(1, false, Buffer.concat([requestBlock, field, Buffer.alloc(2000, 0xbe)])));
-  expect(await client.goaway()).toBe(errorCode.enhanceYourCalm);
+  expect(await client.goaway()).toBe(http2ErrorCode.enhanceYourCalm);
 });
 
 test.each([
-  ['pings', frame(frameType.ping, 0, { payload: Buffer.alloc(8) })],
+  ['pings', frame(http2FrameType.ping, 0, { payload: Buffer.alloc(8) })],
   ['settings', settings([4, 5])],
 ])('%s whose answers nobody reads end the connection', async (_, bytes) => {
   const client = connect().begin();
@@ -245,13 +277,13 @@ test('a client that reads nothing is closed, and a stream on which nothing moves
   slow.send(open(1), ...body);
   const rounds = async (): Promise<boolean> => {
     for (const connection of server.connections) connection.resetStalled(2);
-    return server.connections.some(({ isOver }) => isOver) && stalled.of(frameType.rstStream, 1).length > 0;
+    return server.connections.some(({ isOver }) => isOver) && stalled.of(http2FrameType.rstStream, 1).length > 0;
   };
   await until('the end', async () => {
     if (!server.connections.some(({ isOver }) => isOver)) slow.send(...body);
     return rounds();
   });
-  expect(await stalled.reset(1)).toBe(errorCode.cancel);
+  expect(await stalled.reset(1)).toBe(http2ErrorCode.cancel);
   await until('all closed', () => server.closed === server.opened);
 });
 
@@ -263,17 +295,17 @@ test('a closing connection finishes what is under way and refuses what is new', 
   await client.answered(1);
   expect(client.body(1).toString()).toBe('last words');
   expect(await client.reset(3)).toBe(refusedStream);
-  expect(await client.goaway()).toBe(errorCode.noError);
+  expect(await client.goaway()).toBe(http2ErrorCode.noError);
 });
 
 test('an answer before the end of the request asks the client to stop, and what still comes is nothing', async () => {
   const client = connect().begin().send(open(1), data(1, 'x'));
   await until('the echo', () => client.body(1).length === 1);
   server.streams[0]?.end(Buffer.from([0x88]));
-  expect(await client.reset(1)).toBe(errorCode.noError);
+  expect(await client.reset(1)).toBe(http2ErrorCode.noError);
   client.send(data(1, 'more'), open(1, true), open(3), data(3, 'x', true));
   await client.answered(3);
-  expect(client.of(frameType.rstStream, 1)).toHaveLength(1);
+  expect(client.of(http2FrameType.rstStream, 1)).toHaveLength(1);
 });
 
 test('what is no HTTP/2 is closed at once', async () => {

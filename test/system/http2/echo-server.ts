@@ -1,9 +1,9 @@
 /** A server that sends back what each stream brings: headers, body, end. It counts what was opened and what was closed. */
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { Http2Connection } from '../../../cluster-node/server/api/http2/connection.ts';
-import { headerBlock } from '../../../cluster-node/server/api/http2/header-block.ts';
+import { encodeHpackHeaders } from '../../../cluster-node/server/api/http2/header-block.ts';
 import type { RequestHeaders } from '../../../cluster-node/server/api/http2/header-decoder.ts';
-import { readPreface } from '../../../cluster-node/server/api/http2/preface.ts';
+import { readHttp2Preface } from '../../../cluster-node/server/api/http2/preface.ts';
 import type { Http2Stream } from '../../../cluster-node/server/api/http2/stream.ts';
 
 export class EchoServer {
@@ -18,7 +18,7 @@ export class EchoServer {
   constructor(onStream?: (stream: Http2Stream, headers: RequestHeaders) => void) {
     this.#server = createServer({ noDelay: true }, (socket) => {
       socket.on('error', () => {});
-      readPreface(socket, {
+      readHttp2Preface(socket, {
         isHttp2: () => {
           const take = onStream ?? ((stream, headers) => this.#echo(stream, headers));
           this.connections.push(new Http2Connection(socket, { onReady: () => {}, onStream: take }));
@@ -45,9 +45,9 @@ export class EchoServer {
     this.streams.push(stream);
     stream.listen({
       onData: (chunk) => stream.write(Buffer.from(chunk)),
-      onEnd: () => stream.end(headerBlock({ 'x-end': 'yes' })),
+      onEnd: () => stream.end(encodeHpackHeaders({ 'x-end': 'yes' })),
       onClose: () => this.closed++,
     });
-    stream.respond(headerBlock({ ':status': '200', 'x-path': headers.get(':path') ?? '' }));
+    stream.respond(encodeHpackHeaders({ ':status': '200', 'x-path': headers.get(':path') ?? '' }));
   }
 }

@@ -5,13 +5,13 @@
 import { connect, Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import { ByteBudget } from '../../../cluster-node/server/api/byte-budget.ts';
-import { countCalls } from '../../../cluster-node/server/api/call-counting.ts';
+import { createCallMetering } from '../../../cluster-node/server/api/call-counting.ts';
 import { ApiCaller } from '../../../cluster-node/server/api/caller.ts';
 import type { BidiHandler, BidiStream } from '../../../cluster-node/server/api/grpc-bidi.ts';
 import { grpcFrame } from '../../../cluster-node/server/api/grpc-frame.ts';
 import { type GrpcService, serveGrpc } from '../../../cluster-node/server/api/grpc-server.ts';
-import { headerBlock } from '../../../cluster-node/server/api/http2/header-block.ts';
-import { frameType, MAX_FRAME_BYTES, HTTP2_PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
+import { encodeHpackHeaders } from '../../../cluster-node/server/api/http2/header-block.ts';
+import { http2FrameType, MAX_HTTP2_FRAME_BYTES, HTTP2_PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
 import { OpenBidiCalls } from '../../../cluster-node/server/api/open-bidi-calls.ts';
 import { TaskThrottle, TimeSliceQueue } from '../../../cluster-node/server/api/time-slices.ts';
 import { AuthTokens } from '../../../cluster-node/server/api/tokens.ts';
@@ -20,7 +20,7 @@ import { Random } from '../../fixtures/etcd/random-requests.ts';
 import { until } from '../../fixtures/until.ts';
 import { EchoServer } from './echo-server.ts';
 import { data, frame, open, settings, uint32s } from './raw-client.ts';
-import { ClientAccounts } from '../../../cluster-node/server/api/client-accounts.ts';
+import { ClientResourceAccounts } from '../../../cluster-node/server/api/client-accounts.ts';
 import { ClientConnection } from '../../../cluster-node/server/api/client-connection.ts';
 
 const firstSeed = Number(process.env['SEED'] ?? 1);
@@ -29,7 +29,7 @@ const AT_ONCE = 8;
 const BUDGET_BYTES = 4 << 20;
 
 const blockOf = (path: string) =>
-  headerBlock({
+  encodeHpackHeaders({
     ':method': 'POST',
     ':scheme': 'http',
     ':path': path,
@@ -45,7 +45,7 @@ function randomFrames(random: Random, streamId: number): Buffer {
   const isTalk = random.chance(0.3);
   const grpcBlock = isTalk ? talkBlock : unaryBlock;
   const messages = Array.from({ length: isTalk ? 1 + random.below(20) : 1 }, () => Buffer.alloc(random.below(3000)));
-  const body = Buffer.concat(messages.map((message) => grpcFrame(message))).subarray(0, MAX_FRAME_BYTES);
+  const body = Buffer.concat(messages.map((message) => grpcFrame(message))).subarray(0, MAX_HTTP2_FRAME_BYTES);
   const begun = Buffer.concat([open(streamId, false, grpcBlock), data(streamId, body.subarray(0, random.below(10)))]);
   if (random.chance(0.03)) {
     const payload = Buffer.alloc(random.below(40), random.below(256));
@@ -55,14 +55,14 @@ function randomFrames(random: Random, streamId: number): Buffer {
     case 0:
       return Buffer.concat([begun, settings([random.pick([1, 3, 4, 6, 99]), random.below(100_000)])]);
     case 1:
-      return Buffer.concat([begun, frame(frameType.ping, 0, { payload: Buffer.alloc(8) })]);
+      return Buffer.concat([begun, frame(http2FrameType.ping, 0, { payload: Buffer.alloc(8) })]);
     case 2:
       return Buffer.concat([
         begun,
-        frame(frameType.windowUpdate, before, { payload: uint32s(1 + random.below(9999)) }),
+        frame(http2FrameType.windowUpdate, before, { payload: uint32s(1 + random.below(9999)) }),
       ]);
     case 3:
-      return Buffer.concat([begun, frame(frameType.rstStream, streamId, { payload: uint32s(8) })]);
+      return Buffer.concat([begun, frame(http2FrameType.rstStream, streamId, { payload: uint32s(8) })]);
     case 4:
       return begun;
     default:
@@ -170,8 +170,8 @@ test('damaged conversations do no harm', async () => {
         null,
         true,
       ),
-    beginCall: countCalls(node.meter, { methods: new Map(), streams: new Map(), conversations: new Map() })(
-      new ClientConnection(new Socket(), new ClientAccounts({ connections: 1, bytes: 0, lastingBytes: 0 }), 0),
+    beginCall: createCallMetering(node.meter, { methods: new Map(), streams: new Map(), conversations: new Map() })(
+      new ClientConnection(new Socket(), new ClientResourceAccounts({ connections: 1, bytes: 0, lastingBytes: 0 }), 0),
       new Socket(),
     ),
     connection: { current: { budget, lasting: budget, timeSlices: new TimeSliceQueue(new TaskThrottle()) } },

@@ -1,25 +1,25 @@
 /** A client that sends whatever bytes it is told to and keeps the frames that come back. */
 import { connect, type Socket } from 'node:net';
-import { headerBlock } from '../../../cluster-node/server/api/http2/header-block.ts';
+import { encodeHpackHeaders } from '../../../cluster-node/server/api/http2/header-block.ts';
 import {
-  FRAME_HEAD_BYTES,
+  HTTP2_FRAME_HEADER_BYTES,
   type Http2Frame,
-  frameFlag,
-  frameType,
+  http2FrameFlag,
+  http2FrameType,
   HTTP2_PREFACE,
 } from '../../../cluster-node/server/api/http2/wire.ts';
 import { until } from '../../fixtures/until.ts';
 
-export const requestBlock = headerBlock({ ':method': 'POST', ':scheme': 'http', ':path': '/echo' });
+export const requestBlock = encodeHpackHeaders({ ':method': 'POST', ':scheme': 'http', ':path': '/echo' });
 
 export function frame(type: number, streamId: number, rest: { flags?: number; payload?: Uint8Array } = {}): Buffer {
   const { flags = 0, payload = Buffer.alloc(0) } = rest;
-  const bytes = Buffer.alloc(FRAME_HEAD_BYTES + payload.length);
+  const bytes = Buffer.alloc(HTTP2_FRAME_HEADER_BYTES + payload.length);
   bytes.writeUIntBE(payload.length, 0, 3);
   bytes[3] = type;
   bytes[4] = flags;
   bytes.writeUInt32BE(streamId, 5);
-  bytes.set(payload, FRAME_HEAD_BYTES);
+  bytes.set(payload, HTTP2_FRAME_HEADER_BYTES);
   return bytes;
 }
 
@@ -32,17 +32,20 @@ export function uint32s(...values: number[]): Buffer {
 export function settings(...pairs: (readonly [name: number, value: number])[]): Buffer {
   const payload = Buffer.alloc(6 * pairs.length);
   pairs.forEach(([name, value], at) => payload.writeUInt32BE(value, payload.writeUInt16BE(name, 6 * at)));
-  return frame(frameType.settings, 0, { payload });
+  return frame(http2FrameType.settings, 0, { payload });
 }
 
 /** A request's headers; `isLast` when no body follows. */
 export function open(streamId: number, isLast = false, payload: Uint8Array = requestBlock): Buffer {
-  const flags = frameFlag.endHeaders | (isLast ? frameFlag.endStream : 0);
-  return frame(frameType.headers, streamId, { flags, payload });
+  const flags = http2FrameFlag.endHeaders | (isLast ? http2FrameFlag.endStream : 0);
+  return frame(http2FrameType.headers, streamId, { flags, payload });
 }
 
 export function data(streamId: number, payload: Uint8Array | string, isLast = false): Buffer {
-  return frame(frameType.data, streamId, { flags: isLast ? frameFlag.endStream : 0, payload: Buffer.from(payload) });
+  return frame(http2FrameType.data, streamId, {
+    flags: isLast ? http2FrameFlag.endStream : 0,
+    payload: Buffer.from(payload),
+  });
 }
 
 export class RawClient {
@@ -83,18 +86,18 @@ export class RawClient {
   }
 
   body(streamId: number): Buffer {
-    return Buffer.concat(this.of(frameType.data, streamId).map(({ payload }) => payload));
+    return Buffer.concat(this.of(http2FrameType.data, streamId).map(({ payload }) => payload));
   }
 
   /** The code with which the server closed the connection, or a stream of it. */
   async goaway(): Promise<number> {
-    const [found] = await until('a GOAWAY', () => this.#some(frameType.goaway, 0));
+    const [found] = await until('a GOAWAY', () => this.#some(http2FrameType.goaway, 0));
     await until('the end', () => this.isClosed);
     return (found as Http2Frame).payload.readUInt32BE(4);
   }
 
   async reset(streamId: number): Promise<number> {
-    const [found] = await until('an RST_STREAM', () => this.#some(frameType.rstStream, streamId));
+    const [found] = await until('an RST_STREAM', () => this.#some(http2FrameType.rstStream, streamId));
     return (found as Http2Frame).payload.readUInt32BE(0);
   }
 
@@ -102,7 +105,8 @@ export class RawClient {
   async answered(streamId: number): Promise<void> {
     await until(`the end of stream ${streamId}`, () =>
       this.frames.some(
-        (found) => found.streamId === streamId && found.type <= frameType.headers && found.flags & frameFlag.endStream,
+        (found) =>
+          found.streamId === streamId && found.type <= http2FrameType.headers && found.flags & http2FrameFlag.endStream,
       ),
     );
   }
@@ -114,14 +118,14 @@ export class RawClient {
 
   #read(bytes: Buffer): void {
     let at = 0;
-    while (bytes.length - at >= FRAME_HEAD_BYTES) {
-      const end = at + FRAME_HEAD_BYTES + bytes.readUIntBE(at, 3);
+    while (bytes.length - at >= HTTP2_FRAME_HEADER_BYTES) {
+      const end = at + HTTP2_FRAME_HEADER_BYTES + bytes.readUIntBE(at, 3);
       if (end > bytes.length) break;
       this.frames.push({
         type: bytes[at + 3] as number,
         flags: bytes[at + 4] as number,
         streamId: bytes.readUInt32BE(at + 5),
-        payload: bytes.subarray(at + FRAME_HEAD_BYTES, end),
+        payload: bytes.subarray(at + HTTP2_FRAME_HEADER_BYTES, end),
       });
       at = end;
     }

@@ -9,7 +9,7 @@ import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { createTlsAdmission } from '../../../cluster-node/server/api/admission.ts';
 import { commonNameOf } from '../../../cluster-node/server/api/caller.ts';
 import { CONSOLE_USER } from '../../../cluster-node/shared/contract/clients/console-user.ts';
-import { CurrentTls, createTlsServer } from '../../../cluster-node/server/net/current-tls.ts';
+import { ReloadableTlsPems, createTlsServer } from '../../../cluster-node/server/net/current-tls.ts';
 import { AS_CLIENT, Company } from '../../fixtures/company-ca.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'synod-admission-'));
@@ -31,7 +31,7 @@ async function portFor(clientCa: string) {
     key: company.text('own.key'),
     trust: { roots: [], clientCas: [pem(clientCa)], revoked: serials.map((serial) => ({ serial, issuer: null })) },
   });
-  const texts = new CurrentTls(textsWith());
+  const texts = new ReloadableTlsPems(textsWith());
   const refusals: string[] = [];
   const admits = createTlsAdmission(texts, (_, why) => void refusals.push(why));
   const server = createTlsServer(texts, { requestCert: true }, (socket) => {

@@ -3,9 +3,9 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { connect } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
-import { REPORT_PROTOCOL } from '../../../cluster-node/shared/contract/clients/probes.ts';
-import type { Receiver } from '../../../cluster-node/shared/contract/services/alert-settings.ts';
-import { SEND_TIMEOUT_MS } from '../../../cluster-node/shared/contract/services/alerts.ts';
+import { VITALS_ALPN_PROTOCOL } from '../../../cluster-node/shared/contract/clients/probes.ts';
+import type { AlertReceiver } from '../../../cluster-node/shared/contract/services/alert-settings.ts';
+import { ALERT_SEND_TIMEOUT_MS } from '../../../cluster-node/shared/contract/services/alerts.ts';
 import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
 import { issueCertificate, operatorLeafRequest } from '../../../electron/engine/state/certificates/certificates.ts';
 import { isolateMember } from '../../../electron/shared/partitions.ts';
@@ -32,8 +32,8 @@ test.skipIf(!hasReceivers)(
       host: '127.0.0.1',
       user: MAIL_LOGIN.user,
       ca,
-    } satisfies Partial<Receiver>;
-    const receivers: Receiver[] = [
+    } satisfies Partial<AlertReceiver>;
+    const receivers: AlertReceiver[] = [
       { name: 'manager', kind: 'alertmanager', origin: alertmanagerUrl },
       { name: 'chat', kind: 'webhook', origin: hooksUrl },
       { ...mail, name: 'mail', port: mailPorts.starttls, tls: 'starttls' },
@@ -87,7 +87,7 @@ test.skipIf(!hasReceivers)(
       'the end',
       () => lastAt('/alertmanager')?.status === 'resolved' && hasMail(/\[RESOLVED\] \S+ had no quorum/),
     );
-    await survivor.admin('testAlerts', { receiver: 'mail', timeoutMs: SEND_TIMEOUT_MS });
+    await survivor.admin('testAlerts', { receiver: 'mail', timeoutMs: ALERT_SEND_TIMEOUT_MS });
     await until('the test', () => hasMail(/A test from/));
 
     // Alone, a node can call itself cut off from a leader only if it has asked the others at their client ports.
@@ -106,6 +106,6 @@ test.skipIf(!hasReceivers)(
     });
     const { certificate: cert, key } = await issueCertificate(cluster.authority, operatorLeafRequest(), Date.now());
     const to = { host: '127.0.0.1', port: survivor.member.clientPort, ca: cluster.authority.certificate };
-    expect(await connect({ ...to, cert, key, ALPNProtocols: [REPORT_PROTOCOL] }).toArray()).toEqual([]);
+    expect(await connect({ ...to, cert, key, ALPNProtocols: [VITALS_ALPN_PROTOCOL] }).toArray()).toEqual([]);
   },
 );

@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { encodeCommand } from '../../../cluster-node/kv/command.ts';
-import { loadConfig } from '../../../cluster-node/server/startup/load-config.ts';
+import { loadNodeConfig } from '../../../cluster-node/server/startup/load-config.ts';
 import { PutRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { open } from '../../../cluster-node/storage/storage-under-test.ts';
 import { COMMIT_OF, releasedBundle } from '../../fixtures/released-bundle.ts';
@@ -27,7 +27,7 @@ function acceptedAt(slot: number) {
 }
 
 async function writeLog({ configPath, member: { nodeId, memberSlot } }: TestNode, slots: number): Promise<void> {
-  const { dataDir, firstStartPath, config } = loadConfig(configPath);
+  const { dataDir, firstStartPath, config } = loadNodeConfig(configPath);
   const identity = { clusterId: config.clusterId, nodeId, memberSlot };
   const { storage, write } = await open(dataDir, 0, { firstStartPath, identity });
   await write({ kind: 'promised', ballot: BALLOT });

@@ -1,27 +1,27 @@
 /** The engine's calls for keys and leases, in front of real nodes. */
 import { createRouterClient } from '@orpc/server';
 import { onTestFinished } from 'vitest';
-import { DEFAULT_REQUEST_BYTES } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { DEFAULT_MAX_REQUEST_BYTES } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { kvHandlers, leaseHandlers } from '../../../electron/engine/changes/kv/kv-calls.ts';
-import type { DataParts } from '../../../electron/engine/changes/kv/nodes-to-ask.ts';
+import type { KvDeps } from '../../../electron/engine/changes/kv/nodes-to-ask.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { issueCertificate, operatorLeafRequest } from '../../../electron/engine/state/certificates/certificates.ts';
 import { foundingMemberFields } from '../../../electron/engine/state/store/records.ts';
-import { partsAt } from '../../fixtures/fake-engine/keys.ts';
+import { depsAt } from '../../fixtures/fake-engine/keys.ts';
 import type { TestCluster } from '../../fixtures/test-cluster.ts';
 
 export const clusterId = 'c-test0001';
 
 /** It asks the nodes in their order, whichever leads. `clients` has one client for each node. */
-export async function dataConsole(cluster: TestCluster, maxRequestBytes = DEFAULT_REQUEST_BYTES) {
+export async function dataConsole(cluster: TestCluster, maxRequestBytes = DEFAULT_MAX_REQUEST_BYTES) {
   const { certificate: cert, key } = await issueCertificate(cluster.authority, operatorLeafRequest(), Date.now());
   const routes = cluster.nodes.map(({ member }) => ({
     member: { ...foundingMemberFields, ...member, clusterId, hostId: 'h-host0001', dataFolder: null },
     endpoint: `https://${member.address}:${member.clientPort}`,
     tls: { ca: cluster.authority.certificate, cert, key },
   }));
-  const parts: DataParts = {
-    ...partsAt(0, () => {}, maxRequestBytes),
+  const deps: KvDeps = {
+    ...depsAt(0, () => {}, maxRequestBytes),
     nodesFor: () => Promise.resolve({ cluster: 'test', routes, maxRequestBytes }),
   };
   const clients = routes.map((way) => new EtcdClient(way)) as [EtcdClient, ...EtcdClient[]];
@@ -29,7 +29,7 @@ export async function dataConsole(cluster: TestCluster, maxRequestBytes = DEFAUL
   return {
     routes,
     clients,
-    kv: createRouterClient(kvHandlers(parts)),
-    leases: createRouterClient(leaseHandlers(parts)),
+    kv: createRouterClient(kvHandlers(deps)),
+    leases: createRouterClient(leaseHandlers(deps)),
   };
 }

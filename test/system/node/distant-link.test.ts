@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import tls from 'node:tls';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { encodeFrame, type HelloFrame, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
+import { encodePeerFrame, type HelloFrame, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
 import { OutboundLink } from '../../../cluster-node/server/peer/outbound-link.ts';
 import { ReportedLogLength } from '../../../cluster-node/server/peer/reported-log-length.ts';
 import {
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
@@ -27,7 +27,7 @@ test.each([
   [1000, 'up'],
   [1600, 'no answer'],
 ])('with a round trip of %i ms: %s', async (roundTripMs, expected) => {
-  const authority = await createAuthority('c-test0001', Date.now());
+  const authority = await createCertificateAuthority('c-test0001', Date.now());
   const pair = await issueCertificate(authority, peerLeafRequest('n-peer0001', '127.0.0.1'), Date.now());
   const keys = { ca: authority.certificate, cert: pair.certificate, key: pair.key };
   const answerLate = (answer: () => void) => () => {
@@ -35,7 +35,7 @@ test.each([
     answer();
   };
   const secure = tls.createServer({ ...keys, requestCert: true }, (socket) => {
-    const greet = () => socket.write(encodeFrame(hello));
+    const greet = () => socket.write(encodePeerFrame(hello));
     socket.on('error', () => undefined).once('data', answerLate(greet));
   });
   const server = createServer((socket) => {

@@ -4,16 +4,16 @@ import tls from 'node:tls';
 import { afterEach, beforeAll, expect, test } from 'vitest';
 import type { LinkProblem } from '../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import {
-  encodeFrame,
+  encodePeerFrame,
   type PeerFrame,
   type HelloFrame,
   PEER_PROTOCOL_VERSION,
 } from '../../../cluster-node/server/peer/codec.ts';
 import { OutboundLink } from '../../../cluster-node/server/peer/outbound-link.ts';
-import { smallPacketsPass } from '../../../cluster-node/server/peer/small-packets.ts';
+import { canPassSmallPackets } from '../../../cluster-node/server/peer/small-packets.ts';
 import { ReportedLogLength } from '../../../cluster-node/server/peer/reported-log-length.ts';
 import {
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
@@ -33,9 +33,9 @@ const hello: HelloFrame = {
   syncedUpTo: 0,
 };
 
-let authority: Awaited<ReturnType<typeof createAuthority>>;
+let authority: Awaited<ReturnType<typeof createCertificateAuthority>>;
 beforeAll(async () => {
-  authority = await createAuthority(hello.clusterId, Date.now());
+  authority = await createCertificateAuthority(hello.clusterId, Date.now());
 });
 
 const opened: { close(): unknown }[] = [];
@@ -57,7 +57,9 @@ async function keysOf({ nodeId = hello.nodeId, signer = authority, atUnixMs = Da
 }
 
 const peerWith = async (keys: ReturnType<typeof keysOf>, answer: PeerFrame = hello) =>
-  listening(tls.createServer(await keys, (socket) => socket.on('error', () => undefined).write(encodeFrame(answer))));
+  listening(
+    tls.createServer(await keys, (socket) => socket.on('error', () => undefined).write(encodePeerFrame(answer))),
+  );
 
 async function flawAt(peerPort: number, flawOfData: string | null = null): Promise<LinkProblem> {
   const keys = await keysOf({ nodeId: 'n-self0001' });
@@ -79,7 +81,7 @@ async function flawAt(peerPort: number, flawOfData: string | null = null): Promi
 }
 
 test('a refusal has its kind', async () => {
-  const signer = await createAuthority('c-other001', Date.now());
+  const signer = await createCertificateAuthority('c-other001', Date.now());
   expect({
     foreign: await flawAt(await peerWith(keysOf({ signer }))),
     early: await flawAt(await peerWith(keysOf({ atUnixMs: Date.now() + YEAR_MS }))),
@@ -110,7 +112,7 @@ test('a path that loses large packets is told from a peer that stands still', as
     }
   });
   const frozen = await listening(createServer({ allowHalfOpen: true, pauseOnConnect: true }));
-  expect(await Promise.all([flawAt(await listening(narrow)), smallPacketsPass({ host, port: frozen })])).toEqual([
+  expect(await Promise.all([flawAt(await listening(narrow)), canPassSmallPackets({ host, port: frozen })])).toEqual([
     'largePackets',
     false,
   ]);

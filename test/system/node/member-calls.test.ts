@@ -1,6 +1,6 @@
 /** etcdctl changes the members of real nodes, whichever of them it asks. */
 import { afterEach, expect, test } from 'vitest';
-import { memberIdOf } from '../../../cluster-node/server/api/identity.ts';
+import { etcdMemberIdOf } from '../../../cluster-node/server/api/identity.ts';
 import { etcdctlOf } from '../../fixtures/etcd/node-clients.ts';
 import { hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
@@ -8,7 +8,7 @@ import { createTestCluster, type TestCluster, type TestNode } from '../../fixtur
 import { until } from '../../fixtures/until.ts';
 
 const WAIT_MS = 60_000;
-const idOf = ({ member }: TestNode) => memberIdOf(member.nodeId).toString(16);
+const idOf = ({ member }: TestNode) => etcdMemberIdOf(member.nodeId).toString(16);
 
 let cluster: TestCluster;
 afterEach(() => cluster.close());

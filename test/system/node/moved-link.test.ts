@@ -2,11 +2,11 @@
 import { createServer, type Server } from 'node:net';
 import tls from 'node:tls';
 import { afterEach, expect, test } from 'vitest';
-import { encodeFrame, type HelloFrame, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
+import { encodePeerFrame, type HelloFrame, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
 import { OutboundLink } from '../../../cluster-node/server/peer/outbound-link.ts';
 import { ReportedLogLength } from '../../../cluster-node/server/peer/reported-log-length.ts';
 import {
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
@@ -24,7 +24,7 @@ async function listening(server: Server): Promise<number> {
 }
 
 test('a dropped connection comes back at the present address', async () => {
-  const authority = await createAuthority('c-test0001', Date.now());
+  const authority = await createCertificateAuthority('c-test0001', Date.now());
   const pair = await issueCertificate(authority, peerLeafRequest('n-peer0001', '127.0.0.1'), Date.now());
   const keys = { ca: authority.certificate, cert: pair.certificate, key: pair.key };
   const hello: HelloFrame = {
@@ -43,7 +43,7 @@ test('a dropped connection comes back at the present address', async () => {
   const present = tls.createServer({ ...keys, requestCert: true }, (incoming) => {
     socket = incoming;
     incoming.on('error', () => undefined);
-    incoming.write(encodeFrame(hello));
+    incoming.write(encodePeerFrame(hello));
   });
   let oldCalls = 0;
   const old = createServer((incoming) => {

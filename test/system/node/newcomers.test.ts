@@ -4,16 +4,16 @@ import tls from 'node:tls';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { MemberAddress } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
 import {
-  decodeFrame,
-  encodeFrame,
+  decodePeerFrame,
+  encodePeerFrame,
   type HelloFrame,
   PEER_PROTOCOL_VERSION,
 } from '../../../cluster-node/server/peer/codec.ts';
 import { FrameSplitter } from '../../../cluster-node/server/peer/frame-splitter.ts';
 import type { PeerTls } from '../../../cluster-node/server/peer/identity.ts';
-import { InboundServer } from '../../../cluster-node/server/peer/inbound-server.ts';
+import { InboundPeerServer } from '../../../cluster-node/server/peer/inbound-server.ts';
 import {
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
@@ -42,7 +42,7 @@ const helloOf = (memberSlot: 1 | 2): HelloFrame => ({
 
 async function open(): Promise<{ port: number; ofPeer: PeerTls; refusals: string[] }> {
   const [port = 0] = await freePorts(1);
-  const authority = await createAuthority('c-test0001', Date.now());
+  const authority = await createCertificateAuthority('c-test0001', Date.now());
   const [own, ofPeer] = await Promise.all(
     nodeIds.map(async (nodeId): Promise<PeerTls> => {
       const { certificate, key } = await issueCertificate(authority, peerLeafRequest(nodeId, '127.0.0.1'), Date.now());
@@ -58,7 +58,7 @@ async function open(): Promise<{ port: number; ofPeer: PeerTls; refusals: string
     clientPort: 2,
   };
   const refusals: string[] = [];
-  const server = new InboundServer({
+  const server = new InboundPeerServer({
     hello: helloOf(1),
     knownAs: ({ nodeId }) => (nodeId === peer.nodeId ? peer : 'not known'),
     tls: own as PeerTls,
@@ -89,10 +89,10 @@ test('of 300 silent connections 64 may wait, for a while; a peer comes in among 
   let answers = 0;
   const splitter = new FrameSplitter();
   peer.on('data', (chunk: Buffer) => {
-    for (const body of splitter.push(chunk)) answers += decodeFrame(body).kind === 'refused' ? NaN : 1;
+    for (const body of splitter.push(chunk)) answers += decodePeerFrame(body).kind === 'refused' ? NaN : 1;
   });
-  peer.write(encodeFrame(helloOf(2)));
-  const pings = setInterval(() => peer.write(encodeFrame({ kind: 'ping', syncedUpTo: 0 })), 500);
+  peer.write(encodePeerFrame(helloOf(2)));
+  const pings = setInterval(() => peer.write(encodePeerFrame({ kind: 'ping', syncedUpTo: 0 })), 500);
   closing.push(() => clearInterval(pings));
   await until('the hello', () => answers >= 1);
 

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { countFailures, outcomeNames } from '../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { countFailedCalls, callOutcomeNames } from '../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { runbookSchema } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 
 const path = join(import.meta.dirname, '../../../docs/operating/prometheus-rules.yml');
@@ -87,6 +87,6 @@ test.skipIf(!hasPromtool)('each bad day fires its alerts, and a good day none', 
 
 test('the rules name runbooks that exist, and count the outcomes that a node counts as failures', () => {
   expect(runbookSchema.options).toEqual(expect.arrayContaining(all(/runbook: ([\w-]+)/g)));
-  const others = outcomeNames.filter((name) => countFailures({ [name]: 1 }) === 0).join('|');
+  const others = callOutcomeNames.filter((name) => countFailedCalls({ [name]: 1 }) === 0).join('|');
   expect(new Set(all(/outcome!~"([^"]+)"/g))).toEqual(new Set([others]));
 });

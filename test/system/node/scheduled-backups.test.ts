@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { backupName } from '../../../cluster-node/shared/contract/services/backups.ts';
 import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
-import { decrypt, encryptingTo } from '../../../electron/engine/changes/backup/age.ts';
+import { decryptAgeFile, createEncryptingSink } from '../../../electron/engine/changes/backup/age.ts';
 import { readBackup } from '../../../electron/engine/changes/backup/backup-file.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
@@ -74,7 +74,7 @@ test.skipIf(!hasAge)('a backup is encrypted, on two hosts and in the store', { t
 test.skipIf(!hasAge)('the console and age read what the other has encrypted', async () => {
   const text = VALUE.repeat(5000);
   await using file = await open(at('ours.age'), 'wx');
-  const sink = await encryptingTo(file, [recipient]);
+  const sink = await createEncryptingSink(file, [recipient]);
   await sink.write(Buffer.from(text));
   await sink.end();
   expect(String(age('-d', '-i', at('key'), at('ours.age')))).toBe(text);
@@ -83,7 +83,7 @@ test.skipIf(!hasAge)('the console and age read what the other has encrypted', as
   const theirs = age('-r', recipient, at('text'));
   const opened = (bytes: Buffer, identity = readFileSync(at('key'), 'utf8')) => {
     writeFileSync(at('theirs.age'), bytes);
-    return decrypt({ path: at('theirs.age'), name: 'theirs.age' }, { identity, to: at('back') });
+    return decryptAgeFile({ path: at('theirs.age'), name: 'theirs.age' }, { identity, to: at('back') });
   };
   await opened(theirs);
   expect(readFileSync(at('back'), 'utf8')).toBe(text);

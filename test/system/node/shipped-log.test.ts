@@ -5,15 +5,15 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFile
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { FolderStore } from '../../../cluster-node/services/backups/folder-store.ts';
+import { FolderBackupStorage } from '../../../cluster-node/services/backups/folder-store.ts';
 import { listValidBackups } from '../../../cluster-node/services/backups/store.ts';
-import { SENDER_SOCKET_VARIABLE } from '../../../cluster-node/shared/contract/services/backup-jobs.ts';
+import { BACKUP_SENDER_SOCKET_VARIABLE } from '../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
-import { segmentsAfter } from '../../../cluster-node/shared/contract/services/periods.ts';
+import { segmentChainAfter } from '../../../cluster-node/shared/contract/services/periods.ts';
 import { parseSegmentListing } from '../../../cluster-node/shared/formats/segment-listing.ts';
 import { BACKUP_MAGIC } from '../../../cluster-node/shared/formats/backup-format.ts';
 import { ArchivedSegmentReader } from '../../../cluster-node/shared/formats/segment-format.ts';
-import { machineOfSeed } from '../../../cluster-node/server/startup/seed-content.ts';
+import { loadSeedMachine } from '../../../cluster-node/server/startup/seed-content.ts';
 import { nodeBundle } from '../../fixtures/built.ts';
 import { createTestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
@@ -45,9 +45,9 @@ test.skipIf(!existsSync('/usr/bin/age'))(
     await once(sender, 'listening');
     for (const node of cluster.nodes) {
       writeFileSync(join(node.dir, 'duties.json'), serializeDuties({ duties, secrets: {} }));
-      node.startsWith = ['env', `${SENDER_SOCKET_VARIABLE}=${at('send.sock')}`];
+      node.startsWith = ['env', `${BACKUP_SENDER_SOCKET_VARIABLE}=${at('send.sock')}`];
     }
-    const store = new FolderStore(at('store'));
+    const store = new FolderBackupStorage(at('store'));
     const pieces = async () => parseSegmentListing((await store.namesIn(`${CLUSTER}.log`)).join('\n'));
 
     const leader = await cluster.begin();
@@ -73,8 +73,8 @@ test.skipIf(!existsSync('/usr/bin/age'))(
     const [note, ...later] = await listValidBackups(store, CLUSTER);
     if (note === undefined) throw new Error('there is no backup');
     writeFileSync(at('seed'), decrypted(note.name).subarray(BACKUP_MAGIC.length).subarray(0, note.snapshotBytes));
-    const machine = await machineOfSeed(at('seed'), 0);
-    for (const piece of segmentsAfter(note, await pieces())) {
+    const machine = await loadSeedMachine(at('seed'), 0);
+    for (const piece of segmentChainAfter(note, await pieces())) {
       const reader = new ArchivedSegmentReader(piece);
       for (const { slot, value } of reader.add(decrypted(piece.name)))
         if (slot > machine.appliedUpTo) machine.apply(slot, value);

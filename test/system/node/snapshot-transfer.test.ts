@@ -5,7 +5,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import type { MemberAddress } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { type HelloFrame, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
 import type { PeerTls } from '../../../cluster-node/server/peer/identity.ts';
-import { InboundServer } from '../../../cluster-node/server/peer/inbound-server.ts';
+import { InboundPeerServer } from '../../../cluster-node/server/peer/inbound-server.ts';
 import {
   fetchSnapshot,
   SnapshotFetchError,
@@ -13,7 +13,7 @@ import {
 } from '../../../cluster-node/server/peer/snapshot-client.ts';
 import { type SnapshotFile, serveSnapshot } from '../../../cluster-node/server/peer/snapshot-server.ts';
 import {
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
@@ -43,7 +43,7 @@ function helloOf({ nodeId, memberSlot, address, peerPort }: MemberAddress): Hell
 /** A server with a file of so many random bytes, and everything that a client needs. */
 async function open(bytes: Buffer, onSocket: (socket: Socket) => void = () => {}) {
   const [port = 0] = await freePorts(1);
-  const authority = await createAuthority('c-test0001', Date.now());
+  const authority = await createCertificateAuthority('c-test0001', Date.now());
   const [serving, asking] = [addressOf(1, port), addressOf(2, 1)];
   const tlsOf = async ({ nodeId }: MemberAddress): Promise<PeerTls> => {
     const { certificate, key } = await issueCertificate(authority, peerLeafRequest(nodeId, '127.0.0.1'), Date.now());
@@ -56,7 +56,7 @@ async function open(bytes: Buffer, onSocket: (socket: Socket) => void = () => {}
     read: async (offset, length) => bytes.subarray(offset, offset + length),
     close: async () => {},
   };
-  const server = new InboundServer({
+  const server = new InboundPeerServer({
     hello: helloOf(serving),
     knownAs: () => asking,
     flawOf: () => null,

@@ -5,7 +5,7 @@
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { memberIdOf } from '../../../cluster-node/server/api/identity.ts';
+import { etcdMemberIdOf } from '../../../cluster-node/server/api/identity.ts';
 import { AlarmType } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { nodeExitCodes } from '../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { buildNodeBundle } from '../../fixtures/node-bundle.ts';
@@ -53,7 +53,7 @@ test('a node whose state is not the majority’s stops, and has built it again a
     return samples.every((sample) => sample.alarms.length > 0) && samples[0]?.alarms;
   });
   expect(alarms.join()).toMatch(/node-3 differs from the majority in the full state checksum at slot \d+/);
-  const corrupt = { memberID: memberIdOf(bad.member.nodeId), alarm: AlarmType.CORRUPT };
+  const corrupt = { memberID: etcdMemberIdOf(bad.member.nodeId), alarm: AlarmType.CORRUPT };
   expect(await client.alarms()).toEqual([corrupt]);
 
   bad.start();

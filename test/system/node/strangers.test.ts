@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import tls from 'node:tls';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import {
-  decodeFrame,
-  encodeFrame,
+  decodePeerFrame,
+  encodePeerFrame,
   type PeerFrame,
   type HelloFrame,
   PEER_PROTOCOL_VERSION,
 } from '../../../cluster-node/server/peer/codec.ts';
 import { FrameSplitter } from '../../../cluster-node/server/peer/frame-splitter.ts';
 import {
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   type KeyPair,
   operatorLeafRequest,
@@ -64,7 +64,7 @@ function call(pair: KeyPair, bytes: Buffer): Promise<PeerFrame[]> {
     socket.setTimeout(5000, () => socket.destroy(new Error('the connection stayed open')));
     socket.on('secureConnect', () => socket.write(bytes));
     socket.on('data', (chunk: Buffer) => {
-      for (const body of splitter.push(chunk)) frames.push(decodeFrame(body));
+      for (const body of splitter.push(chunk)) frames.push(decodePeerFrame(body));
     });
     socket.on('error', reject);
     socket.on('close', () => resolve(frames));
@@ -83,30 +83,38 @@ async function expectRefused(pair: KeyPair, bytes: Buffer, reason: RegExp): Prom
 }
 
 test('a certificate of another authority does not come in', async () => {
-  const foreign = await createAuthority('c-test0001', Date.now());
+  const foreign = await createCertificateAuthority('c-test0001', Date.now());
   const pair = await issueCertificate(foreign, peerLeafRequest('n-test0002', '127.0.0.1'), Date.now());
-  await expectRefused(pair, encodeFrame(hello), /its certificate is not of this cluster/);
+  await expectRefused(pair, encodePeerFrame(hello), /its certificate is not of this cluster/);
 });
 
 test('a certificate of the cluster that is no node’s does not come in', async () => {
   const operator = await issueCertificate(cluster.authority, operatorLeafRequest(), Date.now());
-  await expectRefused(operator, encodeFrame(hello), /its certificate is for no node/);
+  await expectRefused(operator, encodePeerFrame(hello), /its certificate is for no node/);
 });
 
 test('a node that says it is another, or of another cluster, or of another protocol is refused', async () => {
-  await expectRefused(ofMember(3), encodeFrame(hello), /says it is n-test0002 but its certificate is for n-test0003/);
-  await expectRefused(ofMember(2), encodeFrame({ ...hello, clusterId: 'c-other001' }), /clusterId is c-other001 there/);
-  await expectRefused(ofMember(2), encodeFrame({ ...hello, memberSlot: 3 }), /memberSlot is 3 there/);
-  await expectRefused(ofMember(2), encodeFrame({ ...hello, protocolVersion: 7 }), /protocolVersion is 7 there/);
+  await expectRefused(
+    ofMember(3),
+    encodePeerFrame(hello),
+    /says it is n-test0002 but its certificate is for n-test0003/,
+  );
   await expectRefused(
     ofMember(2),
-    encodeFrame({ ...hello, nodeId: 'n-nobody01' }),
+    encodePeerFrame({ ...hello, clusterId: 'c-other001' }),
+    /clusterId is c-other001 there/,
+  );
+  await expectRefused(ofMember(2), encodePeerFrame({ ...hello, memberSlot: 3 }), /memberSlot is 3 there/);
+  await expectRefused(ofMember(2), encodePeerFrame({ ...hello, protocolVersion: 7 }), /protocolVersion is 7 there/);
+  await expectRefused(
+    ofMember(2),
+    encodePeerFrame({ ...hello, nodeId: 'n-nobody01' }),
     /says it is n-nobody01 but its certificate is for n-test0002/,
   );
 });
 
 test('frames that break the protocol end the connection and nothing else', async () => {
-  await expectRefused(ofMember(2), encodeFrame({ kind: 'ping', syncedUpTo: 0 }), /a ping came before the hello/);
+  await expectRefused(ofMember(2), encodePeerFrame({ kind: 'ping', syncedUpTo: 0 }), /a ping came before the hello/);
   await expectRefused(ofMember(2), Buffer.from([1, 0, 0, 0, 250]), /frame type 250 is unknown/);
   await expectRefused(
     ofMember(2),

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { formatLeaseId } from '../../../cluster-node/shared/contract/clients/inspection.ts';
 import { LEASE_GRANTORS_FILE } from '../../../cluster-node/storage/notes.ts';
-import { runRevocation } from '../../../electron/contract/client-leases.ts';
-import { runUndo } from '../../../electron/contract/key-undo.ts';
+import { runLeaseRevocation } from '../../../electron/contract/client-leases.ts';
+import { runKeyUndo } from '../../../electron/contract/key-undo.ts';
 import { putOp } from '../../../electron/engine/changes/kv/guarded-change.ts';
 import { nodeBundle } from '../../fixtures/built.ts';
 import { failOverTo } from '../../fixtures/crash/partition.ts';
@@ -52,7 +52,7 @@ async function undoBesideLeases({ kv, clients: [client] }: Console, prefix: stri
   });
   const liveLease = { count: 2, keys: [`${prefix}leader`, `${prefix}member`] };
   let last: unknown;
-  for await (const progress of runUndo((step) => kv.undo(step), { clusterId, plan: preview.plan, why: null }))
+  for await (const progress of runKeyUndo((step) => kv.undo(step), { clusterId, plan: preview.plan, why: null }))
     last = progress;
   expect(last).toMatchObject({ next: null, tallies: { changes: { count: 1 }, liveLease } });
   const values: string[] = [];
@@ -88,7 +88,9 @@ it.runIf(hasReleased()).for([{ recordChanges: true } as const, {}])(
       return new Set(known.map(({ unattributed }) => unattributed)).size === 1;
     });
     const { plan } = await console.leases.previewRevokeBy({ clusterId, by });
-    const last = await lastOf(runRevocation((step) => console.leases.revokeBy(step), { clusterId, plan, why: null }));
+    const last = await lastOf(
+      runLeaseRevocation((step) => console.leases.revokeBy(step), { clusterId, plan, why: null }),
+    );
     expect(last?.revoked).toBeGreaterThan(1024);
 
     // The downgraded nodes execute those entries from their logs, and compare their next snapshot with that of node-1.
@@ -132,7 +134,7 @@ it('keeps a lease that gained a key after the preview, even if the next leader l
   await grantUntilSnapshot(cluster, console);
   await restart(cluster, cluster.nodes);
   const order = { clusterId, plan, why: null };
-  const revocation = lastOf(runRevocation((step) => console.leases.revokeBy(step), order));
+  const revocation = lastOf(runLeaseRevocation((step) => console.leases.revokeBy(step), order));
   await expect(revocation).rejects.toThrow('Revoked 1 of 2 leases. Kept 1 lease');
   expect(await console.leases.previewRevokeBy({ clusterId, by })).toMatchObject({
     plan: { total: 1025 },

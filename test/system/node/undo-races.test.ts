@@ -7,9 +7,9 @@ import { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { RevisionSpans } from '../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import type { KeyValue } from '../../../cluster-node/shared/contract/etcd/kv.ts';
 import { CompactionRequest, type RequestOp } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { runUndo } from '../../../electron/contract/key-undo.ts';
+import { runKeyUndo } from '../../../electron/contract/key-undo.ts';
 import { deleteOp, putOp } from '../../../electron/engine/changes/kv/guarded-change.ts';
-import { DEFAULT_TIMEOUTS, EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
+import { DEFAULT_ETCD_TIMEOUTS, EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { failureOf } from '../../../electron/engine/state/failures/failure.ts';
 import { COMMIT_OF, hasReleased, releasedBundle } from '../../fixtures/released-bundle.ts';
 import { createTestCluster } from '../../fixtures/test-cluster.ts';
@@ -102,7 +102,7 @@ async function undo({ kv, cluster }: Site, random: Random, spans: RevisionSpans)
       const question = { clusterId, prefix: '', target: { kind: 'revisions', spans } } as const;
       const { plan }: Awaited<ReturnType<typeof kv.previewUndo>> = await kv.previewUndo({ ...question, seen });
       ({ seen } = plan);
-      for await (const { next } of runUndo((step) => kv.undo(step), { clusterId, plan, why: null })) {
+      for await (const { next } of runKeyUndo((step) => kv.undo(step), { clusterId, plan, why: null })) {
         if (next === null) return 'complete';
         if (random.chance(0.15)) break;
       }
@@ -155,7 +155,7 @@ async function changeLeader({ cluster, bundle }: Site, random: Random): Promise<
 }
 
 async function compact({ routes }: Site, revision: number): Promise<void> {
-  const channel = EtcdClient.openChannel(routes[0] as Site['routes'][number], DEFAULT_TIMEOUTS);
+  const channel = EtcdClient.openChannel(routes[0] as Site['routes'][number], DEFAULT_ETCD_TIMEOUTS);
   const request = CompactionRequest.encode({ revision: BigInt(revision), physical: false }).finish();
   await channel.unary('/etcdserverpb.KV/Compact', request).finally(() => channel.close());
 }

@@ -10,8 +10,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { listPackage } from '@electron/asar';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { addRuntimes, keepElectronLicences } from '../../../electron/build/after-pack.ts';
-import { runtimeResources } from '../../../electron/cli/resources.ts';
+import { addNodeJsRuntimes, keepElectronLicences } from '../../../electron/build/after-pack.ts';
+import { nodeJsRuntimeResources } from '../../../electron/cli/resources.ts';
 import { HostRuntimes } from '../../../electron/engine/changes/install/host/runtimes.ts';
 import { hostRuntimes } from '../../../electron/engine/state/computer/host-runtime.ts';
 import { findProgram } from '../../../electron/engine/state/computer/programs.ts';
@@ -42,7 +42,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     const targets = canInstall ? ['deb', 'rpm', 'tar.gz'] : ['dir'];
     const PATH = pathWithQuick7zip(join(output, 'tools'));
     // Once the runtimes are here, the build needs no network.
-    const runtimes = new HostRuntimes(runtimeResources(join(root, 'dist')));
+    const runtimes = new HostRuntimes(nodeJsRuntimeResources(join(root, 'dist')));
     for (const machine of ['x86_64', 'aarch64']) await runtimes.pathFor(machine, 'A host');
     const offline = canInstall ? ['unshare', '--net'] : [];
     await promisify(execFile)(
@@ -89,7 +89,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
       writeFileSync(join(cache, `${name}-${version}.tgz`), 'no archive');
     vi.stubEnv('XDG_CACHE_HOME', output);
     onTestFinished(() => void vi.unstubAllEnvs());
-    const built = addRuntimes(join(output, 'arm64'), { platform: 'linux', architecture: 'arm64' });
+    const built = addNodeJsRuntimes(join(output, 'arm64'), { platform: 'linux', architecture: 'arm64' });
     await expect(built).rejects.toThrow('the Node runtime for it is not available');
   });
 

@@ -3,7 +3,7 @@ import { closeSync, cpSync, openSync, readFileSync, rmSync, symlinkSync, writeFi
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { nodeExitCodes } from '../../../cluster-node/shared/contract/common/exit-codes.ts';
-import { KNOWN_DISKS_FILE } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import { PEER_DISKS_FILE } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Runbook } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
@@ -100,7 +100,7 @@ async function diverge({ site }: Testbed, [keeper, forgetful, absent]: readonly 
     cpSync(join(platter, folder), join(dataOf(forgetful), folder), { recursive: true });
   }
   rmSync(platter, { recursive: true });
-  rmSync(join(dataOf(keeper), KNOWN_DISKS_FILE));
+  rmSync(join(dataOf(keeper), PEER_DISKS_FILE));
   await Promise.all([start(forgetful), start(absent)]);
   await write('bob');
 }

@@ -12,7 +12,7 @@ import { PromptQueue } from '../../../electron/engine/hosts/registry/prompts.ts'
 import { memorySecretStore } from '../../../electron/engine/hosts/registry/secrets.ts';
 import type { SshError } from '../../../electron/engine/hosts/ssh/basics/ssh-error.ts';
 import type { SshTarget } from '../../../electron/engine/hosts/ssh/basics/target.ts';
-import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
+import { generateSshKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
 import { type ConfiguredHome, configuredHome, knownLines } from './configured-place.ts';
 import {
@@ -154,7 +154,7 @@ describe.runIf(canRun)('logging in', { timeout: 60_000 }, () => {
 
 describe('questions of a host', () => {
   it('reach a person, each with its text', async () => {
-    const hostKey = newKeyPair();
+    const hostKey = generateSshKeyPair();
     const server = new ssh2.Server({ hostKeys: [hostKey.private] }, (client) => {
       client.on('error', () => {});
       client.on('authentication', (context) => {

@@ -2,30 +2,37 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LoginSecrets, SshTarget } from '../../../electron/engine/hosts/ssh/basics/target.ts';
-import type { TargetRequest } from '../../../electron/engine/hosts/ssh/config/configured-target.ts';
-import { configuredTarget } from '../../../electron/engine/hosts/ssh/config/configured-target.ts';
-import { type SshConfigEnvironment, realWorld } from '../../../electron/engine/hosts/ssh/config/world.ts';
+import type { SshTargetRequest } from '../../../electron/engine/hosts/ssh/config/configured-target.ts';
+import { resolveSshTarget } from '../../../electron/engine/hosts/ssh/config/configured-target.ts';
+import {
+  type SshConfigEnvironment,
+  localSshConfigEnvironment,
+} from '../../../electron/engine/hosts/ssh/config/world.ts';
 import { nobody, type SshServer } from '../../fixtures/ssh/places.ts';
 
 export interface ConfiguredHome {
   world: SshConfigEnvironment;
   knownHostsPath: string;
   write: (config: string) => void;
-  target: (alias: string, parts?: { secrets?: LoginSecrets; wish?: Partial<TargetRequest> }) => Promise<SshTarget>;
+  target: (alias: string, parts?: { secrets?: LoginSecrets; wish?: Partial<SshTargetRequest> }) => Promise<SshTarget>;
 }
 
 /** `config` is written after lines that keep ssh's own files out. The home's known_hosts is `known_hosts` in it. */
 export function configuredHome(folder: string, environment: Record<string, string> = {}): ConfiguredHome {
   const path = join(folder, 'ssh_config');
   const knownHostsPath = join(folder, 'known_hosts');
-  const world = realWorld({ home: folder, files: [{ path, kind: 'user' }], environment: { ...environment } });
+  const world = localSshConfigEnvironment({
+    home: folder,
+    files: [{ path, kind: 'user' }],
+    environment: { ...environment },
+  });
   return {
     world,
     knownHostsPath,
     write: (config) =>
       writeFileSync(path, `${config}\nHost *\n UserKnownHostsFile ${knownHostsPath}\n GlobalKnownHostsFile none\n`),
     target: async (alias, { secrets = nobody, wish = {} } = {}) =>
-      await configuredTarget(
+      await resolveSshTarget(
         {
           alias,
           name: alias,

@@ -18,7 +18,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { scriptFromStdin, sh } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import type { HostConnection } from '../../../electron/engine/hosts/ssh/connection.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
-import { type UploadRequest, upload } from '../../../electron/engine/hosts/ssh/upload.ts';
+import { type UploadRequest, uploadOverSsh } from '../../../electron/engine/hosts/ssh/upload.ts';
 import {
   eventually,
   hasSsh,
@@ -185,7 +185,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     };
 
     it('puts a file in place with its mode, and the second time does nothing', async () => {
-      const first = await upload(connection, request('plain'));
+      const first = await uploadOverSsh(connection, request('plain'));
       expect(first).toMatchObject({ outcome: 'uploaded', totalBytes: content.length, resumedFromBytes: 0 });
       const path = request('plain').remotePath;
       expect(readFileSync(path).equals(content)).toBe(true);
@@ -193,24 +193,24 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       expect(existsSync(`${path}.part`)).toBe(false);
       const { dev, ino, size } = statSync(path);
       expect(first.identity).toMatch(new RegExp(`^${dev}:${ino}:${size}:.* \\+0000$`));
-      expect(await upload(connection, request('plain'))).toMatchObject({ outcome: 'unchanged' });
+      expect(await uploadOverSsh(connection, request('plain'))).toMatchObject({ outcome: 'unchanged' });
     });
 
     it('replaces another file of the same size', async () => {
-      await upload(connection, request('other', Buffer.alloc(content.length)));
-      expect(await upload(connection, request('other'))).toMatchObject({ outcome: 'uploaded' });
+      await uploadOverSsh(connection, request('other', Buffer.alloc(content.length)));
+      expect(await uploadOverSsh(connection, request('other'))).toMatchObject({ outcome: 'uploaded' });
       expect(readFileSync(request('other').remotePath).equals(content)).toBe(true);
     });
 
     it('takes an empty file', async () => {
-      await upload(connection, request('empty', Buffer.alloc(0)));
+      await uploadOverSsh(connection, request('empty', Buffer.alloc(0)));
       expect(statSync(request('empty').remotePath).size).toBe(0);
     });
 
     it('goes on where an interrupted one stopped', async () => {
       const other = new SshPool({ knownHostsPaths: [] });
       const doomed = await other.connection(place.target);
-      const cut = upload(doomed, {
+      const cut = uploadOverSsh(doomed, {
         ...request('resumed'),
         onProgress: ({ sentBytes }) => sentBytes > 6_000_000 && other.close(),
       });
@@ -223,7 +223,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       );
       const before = statSync(part).size;
       const progress: number[] = [];
-      const resumed = await upload(connection, {
+      const resumed = await uploadOverSsh(connection, {
         ...request('resumed'),
         onProgress: ({ sentBytes }) => progress.push(sentBytes),
       });
@@ -238,9 +238,12 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       const order: UploadRequest = { ...request('shortened', text), compress: true };
       const other = new SshPool({ knownHostsPaths: [] });
       const doomed = await other.connection(place.target);
-      const cut = upload(doomed, { ...order, onProgress: ({ sentBytes }) => sentBytes > 6_000_000 && other.close() });
+      const cut = uploadOverSsh(doomed, {
+        ...order,
+        onProgress: ({ sentBytes }) => sentBytes > 6_000_000 && other.close(),
+      });
       await expect(cut).rejects.toMatchObject({ kind: 'outcomeUnknown' });
-      expect(await upload(connection, order)).toMatchObject({ outcome: 'uploaded' });
+      expect(await uploadOverSsh(connection, order)).toMatchObject({ outcome: 'uploaded' });
       expect(readFileSync(order.remotePath).equals(text)).toBe(true);
     });
 
@@ -254,7 +257,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
         writeFileSync(part, content, { flag: 'r+' });
         renameSync(part, order.remotePath);
       };
-      expect(await upload(connection, { ...order, onProgress: finishEarlier })).toMatchObject({
+      expect(await uploadOverSsh(connection, { ...order, onProgress: finishEarlier })).toMatchObject({
         resumedFromBytes: 1000,
       });
       expect(readFileSync(order.remotePath).equals(content)).toBe(true);
@@ -269,7 +272,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       ] as const) {
         writeFileSync(alsoAt, there);
         const order = { ...request(`from-${resumedFromBytes}`), alsoAt };
-        expect(await upload(connection, order)).toMatchObject({ outcome: 'uploaded', resumedFromBytes });
+        expect(await uploadOverSsh(connection, order)).toMatchObject({ outcome: 'uploaded', resumedFromBytes });
         expect(readFileSync(order.remotePath).equals(content)).toBe(true);
       }
     });
@@ -278,7 +281,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       const { remotePath } = request('corrupted');
       await connection.exec(sh`mkdir -p ${join(remotePath, '..')}`);
       writeFileSync(`${remotePath}.part`, randomBytes(1000));
-      expect(await upload(connection, request('corrupted'))).toMatchObject({
+      expect(await uploadOverSsh(connection, request('corrupted'))).toMatchObject({
         outcome: 'uploaded',
         resumedFromBytes: 0,
       });
@@ -286,7 +289,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     });
 
     it('puts nothing in place whose digest is wrong', async () => {
-      const wrong = upload(connection, { ...request('wrong'), sha256: '0'.repeat(64) });
+      const wrong = uploadOverSsh(connection, { ...request('wrong'), sha256: '0'.repeat(64) });
       await expect(wrong).rejects.toMatchObject({ kind: 'uploadCorrupted' });
       const { remotePath } = request('wrong');
       expect([existsSync(remotePath), existsSync(`${remotePath}.part`)]).toEqual([false, false]);
@@ -299,7 +302,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       if (mounted.exitCode !== 0) return skip('skipped: no right to mount a small disk to fill');
       try {
         const remotePath = join(disk, 'file');
-        await expect(upload(connection, { ...request('full'), remotePath })).rejects.toMatchObject({
+        await expect(uploadOverSsh(connection, { ...request('full'), remotePath })).rejects.toMatchObject({
           kind: 'diskFull',
         });
         expect(existsSync(`${remotePath}.part`)).toBe(false);
@@ -309,7 +312,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     });
 
     it('names a local file that is not there', async () => {
-      const missing = upload(connection, {
+      const missing = uploadOverSsh(connection, {
         ...request('missing'),
         localPath: join(place.folder, 'nowhere'),
       });

@@ -14,7 +14,7 @@ import type { SshError } from '../../../electron/engine/hosts/ssh/basics/ssh-err
 import type { SshTarget } from '../../../electron/engine/hosts/ssh/basics/target.ts';
 import type { HostConnectionState } from '../../../electron/engine/hosts/ssh/connection.ts';
 import { trustHostKey } from '../../../electron/engine/hosts/ssh/keys/host-keys.ts';
-import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
+import { generateSshKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
 import {
   eventually,
@@ -333,7 +333,7 @@ describe('after sleep or a change of network', () => {
 
 /** Lets everybody in and says goodbye in the same packet, like an sshd that has too many connections. */
 async function startHastyServer() {
-  const pair = newKeyPair();
+  const pair = generateSshKeyPair();
   const server = new ssh2.Server({ hostKeys: [pair.private] }, (client) => {
     client.on('error', () => {});
     client.on('authentication', (context) => {
@@ -357,7 +357,7 @@ async function startHastyServer() {
 const SSH_DISCONNECT_TOO_MANY_CONNECTIONS = 12;
 
 async function startPasswordServer(method: 'password' | 'keyboard-interactive') {
-  const hostKey = newKeyPair().private;
+  const hostKey = generateSshKeyPair().private;
   const server = new ssh2.Server({ hostKeys: [hostKey] }, (client) => {
     client.on('error', () => {});
     client.on('authentication', (context) => {

@@ -8,7 +8,7 @@ import { sh } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import type { SshError } from '../../../electron/engine/hosts/ssh/basics/ssh-error.ts';
 import { trustHostKey } from '../../../electron/engine/hosts/ssh/keys/host-keys.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
-import { connectOnce } from '../../../electron/engine/hosts/ssh/ssh2/connect.ts';
+import { connectSsh2 } from '../../../electron/engine/hosts/ssh/ssh2/connect.ts';
 import { type ConfiguredHome, configuredHome, hostLines, knownLines } from './configured-place.ts';
 import {
   eventually,
@@ -187,7 +187,7 @@ describe.runIf(hasSshd)('a ProxyCommand', { timeout: 60_000 }, () => {
     const stream = new PassThrough().on('error', () => {});
     stream.destroy(new Error('no way'));
     const options = { knownHostsPaths: [], connectTimeoutMs: 60_000, keepaliveIntervalMs: 5000, stream };
-    await expect(connectOnce(place.target, options)).rejects.toMatchObject({
+    await expect(connectSsh2(place.target, options)).rejects.toMatchObject({
       problem: expect.stringContaining('no way') as string,
     });
   });

@@ -9,11 +9,11 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { hostLayout, nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
-import { SOCKET_PATH_MAX_BYTES } from '../../../cluster-node/programs/supervisor/control.ts';
+import { MAX_UNIX_SOCKET_PATH_BYTES } from '../../../cluster-node/programs/supervisor/control.ts';
 import { labDown, labStatus, labUp } from '../../../electron/engine/hosts/lab/lab.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { findLabProcesses } from '../../../electron/engine/hosts/lab/lab-processes.ts';
-import { type LabState, MAX_ROOT_BYTES, labLayout } from '../../../electron/engine/hosts/lab/lab-state.ts';
+import { type LabState, MAX_LAB_ROOT_PATH_BYTES, labLayout } from '../../../electron/engine/hosts/lab/lab-state.ts';
 import { labResidue } from '../../../electron/engine/hosts/lab/residue.ts';
 import { sh } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
@@ -193,12 +193,12 @@ describe('what is left behind', () => {
     for (let length = 1; length < 80; length++) {
       const home = labLayout(labRootFor(`/${'s'.repeat(length)}`)).home('host-99');
       const socket = join(home, hostLayout.nodeDir('n-aaaaaaaa'), nodeLayout.supervisorSocket);
-      expect(socket.length, socket).toBeLessThanOrEqual(SOCKET_PATH_MAX_BYTES);
+      expect(socket.length, socket).toBeLessThanOrEqual(MAX_UNIX_SOCKET_PATH_BYTES);
     }
   });
 
   it('stays in the longer folder where an earlier release has made it', async () => {
-    const stateDir = `${folder}/`.padEnd(MAX_ROOT_BYTES - '/lab'.length, 's');
+    const stateDir = `${folder}/`.padEnd(MAX_LAB_ROOT_PATH_BYTES - '/lab'.length, 's');
     await mkdir(join(stateDir, 'lab'), { recursive: true });
     expect(labRootFor(stateDir)).toBe(join(stateDir, 'lab'));
   });
@@ -207,7 +207,7 @@ describe('what is left behind', () => {
     const long = join(folder, 'a-home-with-a-long-name'.repeat(3));
     await mkdir(long, { recursive: true });
     const place = labRootFor(long);
-    expect(Buffer.byteLength(place)).toBeLessThanOrEqual(MAX_ROOT_BYTES);
+    expect(Buffer.byteLength(place)).toBeLessThanOrEqual(MAX_LAB_ROOT_PATH_BYTES);
     expect(labRootFor(long)).toBe(place);
     expect(labRootFor(`${long}r`)).not.toBe(place);
     expect(labRootFor(folder)).toBe(root);

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { HostRegistry } from '../../../electron/engine/hosts/registry/hosts.ts';
 import { PromptQueue } from '../../../electron/engine/hosts/registry/prompts.ts';
 import { memorySecretStore } from '../../../electron/engine/hosts/registry/secrets.ts';
-import { realWorld } from '../../../electron/engine/hosts/ssh/config/world.ts';
+import { localSshConfigEnvironment } from '../../../electron/engine/hosts/ssh/config/world.ts';
 import { failureOf } from '../../../electron/engine/state/failures/failure.ts';
 import { FleetStore } from '../../../electron/engine/state/store/store.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
@@ -17,7 +17,7 @@ it('tries the new address of a host to which something connected while it was ch
   const hosts = new HostRegistry({
     store,
     prompts: new PromptQueue(),
-    world: realWorld({ home }),
+    world: localSshConfigEnvironment({ home }),
     secrets: memorySecretStore(),
     knownHostsPath: join(home, 'known_hosts'),
     labKnownHostsPath: null,

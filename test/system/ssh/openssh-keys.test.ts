@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import ssh2, { type AuthContext } from 'ssh2';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { Prompt } from '../../../electron/contract/login.ts';
+import type { OperatorPrompt } from '../../../electron/contract/login.ts';
 import { loginSecrets } from '../../../electron/engine/hosts/registry/login-secrets.ts';
 import { PromptQueue } from '../../../electron/engine/hosts/registry/prompts.ts';
 import { memorySecretStore } from '../../../electron/engine/hosts/registry/secrets.ts';
@@ -19,7 +19,7 @@ import type {
   SshTarget,
   SshTransport,
 } from '../../../electron/engine/hosts/ssh/basics/target.ts';
-import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
+import { generateSshKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
 import { Askpass } from '../../../electron/engine/hosts/ssh/openssh/askpass.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
 import { type ConfiguredHome, configuredHome, knownLines } from './configured-place.ts';
@@ -194,10 +194,10 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
 });
 
 /** A person at the console, and the secrets of a login that come from there. */
-function answering(answer: (prompt: Prompt) => string) {
+function answering(answer: (prompt: OperatorPrompt) => string) {
   const prompts = new PromptQueue();
   const watching = new AbortController();
-  const seen: Prompt[] = [];
+  const seen: OperatorPrompt[] = [];
   const done = (async () => {
     for await (const open of prompts.watch(watching.signal))
       for (const prompt of open) {
@@ -215,7 +215,7 @@ function answering(answer: (prompt: Prompt) => string) {
 
 /** A server that lets nobody in who does not satisfy `authenticate`. */
 async function startAsking(authenticate: (context: AuthContext) => void) {
-  const hostKey = newKeyPair();
+  const hostKey = generateSshKeyPair();
   const clients = new Set<ssh2.Connection>();
   const server = new ssh2.Server({ hostKeys: [hostKey.private] }, (client) => {
     clients.add(client);

@@ -8,7 +8,7 @@ import { sh } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import type { SshError } from '../../../electron/engine/hosts/ssh/basics/ssh-error.ts';
 import type { SshTarget, SshTransport } from '../../../electron/engine/hosts/ssh/basics/target.ts';
 import { trustHostKey } from '../../../electron/engine/hosts/ssh/keys/host-keys.ts';
-import { sshClient } from '../../../electron/engine/hosts/ssh/openssh/client-program.ts';
+import { findSshProgram } from '../../../electron/engine/hosts/ssh/openssh/client-program.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
 import { type ConfiguredHome, configuredHome, hostLines, knownLines } from './configured-place.ts';
 import {
@@ -212,7 +212,7 @@ describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000
   });
 
   it('is told from a computer without ssh', async () => {
-    await expect(sshClient('db1', folder)).rejects.toMatchObject({
+    await expect(findSshProgram('db1', folder)).rejects.toMatchObject({
       kind: 'noSshClient',
       nextStep: expect.stringContaining('openssh-client') as string,
     });

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { HostRuntimes } from '../../../electron/engine/changes/install/host/runtimes.ts';
 import { ProgramUploader } from '../../../electron/engine/changes/install/host/program-uploader.ts';
 import { sshSession } from '../../../electron/engine/hosts/port/ssh-transport.ts';
-import type { Upload } from '../../../electron/engine/hosts/port/transport.ts';
+import type { FileUpload } from '../../../electron/engine/hosts/port/transport.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
 import type { EngineResources } from '../../../electron/engine/state/computer/resources.ts';
 import { startEmbedded } from '../../fixtures/ssh/places.ts';
@@ -34,7 +34,7 @@ it('sends them once, however many clusters want them at the same time', async ()
     const architecture = process.arch === 'x64' ? 'x86_64' : 'aarch64';
     const { digest, bytes } = (await shipping.describe(architecture, 'here')).release;
     const session = sshSession(await pool.connection(place.target));
-    const port = { upload: (file: Upload) => session.upload(file) };
+    const port = { upload: (file: FileUpload) => session.upload(file) };
     const at = { host: 'here', login: { hostId: 'h-1', asRoot: false } };
     const path = join(place.folder, 'releases/0/synod-node.cjs');
     const access = { owner: null, group: null, mode: 0o755 };

@@ -1,27 +1,27 @@
 /** The form of each change of users, roles and authentication. */
 import { type ReactNode, useState } from 'react';
 import { clientName } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type AccessChange,
   type AccessState,
   type AffectedCaller,
   needsPassword,
-  ROOT_NAME,
+  ROOT_USER_AND_ROLE_NAME,
 } from '../../../../electron/contract/access.ts';
-import { verdictNames } from '../../../../electron/contract/access-words.ts';
-import type { Columns } from '../../../../electron/contract/tables.ts';
-import { ChangeDialog, type ChangedCluster } from '../../../dialogs/change-dialog.tsx';
-import { OrderedSteps } from '../../../dialogs/ordered-steps.tsx';
-import { calls, refreshQueries } from '../../../state/calls.ts';
-import { CheckField } from '../../../ui/check-field.tsx';
+import { callerVerdictLabels } from '../../../../electron/contract/access-words.ts';
+import type { TableColumns } from '../../../../electron/contract/tables.ts';
+import { ChangeDialog, type TargetCluster } from '../../../dialogs/change-dialog.tsx';
+import { ChangeStepList } from '../../../dialogs/ordered-steps.tsx';
+import { engineCalls, refreshQueries } from '../../../state/calls.ts';
+import { CheckboxField } from '../../../ui/check-field.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { TextField } from '../../../ui/field.tsx';
 import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { formatCount } from '../../../words/format.ts';
-import { RoleChoice, usePassword, usePermission } from './access-fields.tsx';
+import { RoleChoice, usePasswordFields, usePermissionFields } from './access-fields.tsx';
 
 /** A change before its form is filled in. */
 export type AccessChangeDraft =
@@ -86,7 +86,7 @@ export function AccessChangeDialog({ request, state, ...frame }: FormProps & { r
 function Enable({ state, ...frame }: FormProps) {
   const form = useForm({ hasPassword: false });
   const { hasPassword } = form.values;
-  const [password, fields] = usePassword();
+  const [password, fields] = usePasswordFields();
   return (
     <PreviewedChange
       {...frame}
@@ -95,8 +95,8 @@ function Enable({ state, ...frame }: FormProps) {
       change={{ kind: 'authEnable', hasPassword }}
       password={password}
     >
-      {!state.users.some(({ name }) => name === ROOT_NAME) && (
-        <CheckField
+      {!state.users.some(({ name }) => name === ROOT_USER_AND_ROLE_NAME) && (
+        <CheckboxField
           label="Set a password for the new root user"
           hint="Authentication requires a root user, so Synod creates one. If you set no password, root logs in with a certificate, which this console can issue."
           {...form.check('hasPassword')}
@@ -110,7 +110,7 @@ function Enable({ state, ...frame }: FormProps) {
 function AddUser({ state, ...frame }: FormProps) {
   const form = useForm({ user: '', hasPassword: true, roles: [] as string[] });
   const { user, hasPassword, roles } = form.values;
-  const [password, fields] = usePassword();
+  const [password, fields] = usePasswordFields();
   return (
     <PreviewedChange
       {...frame}
@@ -120,7 +120,7 @@ function AddUser({ state, ...frame }: FormProps) {
       password={password}
     >
       <TextField label="Name" maxLength={1024} {...form.field('user')} />
-      <CheckField
+      <CheckboxField
         label="Set a password"
         hint="A user without a password logs in with a certificate, and cannot be given a password later."
         {...form.check('hasPassword')}
@@ -149,7 +149,7 @@ function ChangeRoles({ state, user, ...frame }: FormProps & { user: string }) {
 }
 
 function NewPassword({ user, ...frame }: Frame & { user: string }) {
-  const [password, fields] = usePassword();
+  const [password, fields] = usePasswordFields();
   return (
     <PreviewedChange
       {...frame}
@@ -166,7 +166,7 @@ function NewPassword({ user, ...frame }: Frame & { user: string }) {
 function AddRole(frame: Frame) {
   const form = useForm({ role: '' });
   const { role } = form.values;
-  const [permission, fields] = usePermission();
+  const [permission, fields] = usePermissionFields();
   const change = { kind: 'roleAdd' as const, role, permissions: permission ? [permission] : [] };
   return (
     <PreviewedChange
@@ -182,7 +182,7 @@ function AddRole(frame: Frame) {
 }
 
 function Grant({ role, ...frame }: Frame & { role: string }) {
-  const [permission, fields] = usePermission();
+  const [permission, fields] = usePermissionFields();
   return (
     <PreviewedChange
       {...frame}
@@ -196,7 +196,7 @@ function Grant({ role, ...frame }: Frame & { role: string }) {
 }
 
 interface Frame {
-  readonly cluster: ChangedCluster;
+  readonly cluster: TargetCluster;
   readonly onClose: () => void;
 }
 
@@ -226,14 +226,14 @@ function PreviewedChange(
       note={isTurnedOn ? 'This console, its backups and its drills keep working with authentication on.' : ''}
       order={change && { clusterId: props.cluster.clusterId, change }}
       preview={{
-        ask: calls.access.preview.call,
+        ask: engineCalls.access.preview.call,
         follows: 'typing',
         terms: ({ callers, runs }) => {
           const refused = callers.filter(({ verdict }) => verdict === 'refused' || verdict === 'partlyRefused').length;
           return {
             mayRun: runs.length > 0 && (!hasPassword || password !== null),
             ...(refused > 0 && {
-              verb: `${props.verb}, refusing ${plural(refused, 'client')}`,
+              verb: `${props.verb}, refusing ${pluralizeWithCommas(refused, 'client')}`,
               variant: 'dangerSolid',
             }),
           };
@@ -241,7 +241,7 @@ function PreviewedChange(
         render: ({ runs, callers, ...objections }) => (
           <div className="grid grid-cols-[minmax(0,1fr)] gap-3" data-testid="access-preview">
             {objections.refusals.length === 0 &&
-              (runs.length > 0 ? <OrderedSteps runs={runs} /> : <p className="text-dim">This changes nothing.</p>)}
+              (runs.length > 0 ? <ChangeStepList runs={runs} /> : <p className="text-dim">This changes nothing.</p>)}
             {callers.length > 0 && <Callers callers={callers} />}
             {isTurnedOn && runs.length > 0 && objections.refusals.length + callers.length === 0 && (
               <p>
@@ -254,9 +254,9 @@ function PreviewedChange(
         ),
       }}
       run={(order, { why }) =>
-        calls.access.change
+        engineCalls.access.change
           .call({ ...order, password: hasPassword ? password : null, why })
-          .finally(() => refreshQueries(calls.access.get))
+          .finally(() => refreshQueries(engineCalls.access.get))
       }
     />
   );
@@ -264,11 +264,11 @@ function PreviewedChange(
 
 const tones = { refused: 'text-bad', partlyRefused: 'text-warn', limited: 'text-text', admitted: 'text-ok' };
 
-const callerColumns: Columns<AffectedCaller, ReactNode> = {
+const callerColumns: TableColumns<AffectedCaller, ReactNode> = {
   client: (one) => <bdi>{clientName(one.client)}</bdi>,
   requests: (one) => formatCount(one.calls),
   afterwards: ({ verdict }) => (
-    <b className={cn('font-semibold text-nowrap', tones[verdict])}>{verdictNames[verdict]}</b>
+    <b className={cn('font-semibold text-nowrap', tones[verdict])}>{callerVerdictLabels[verdict]}</b>
   ),
   why: (one) => one.reason,
 };

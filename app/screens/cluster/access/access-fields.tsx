@@ -4,17 +4,17 @@ import {
   type AccessState,
   type Permission,
   passwordProblem,
-  ROOT_NAME,
+  ROOT_USER_AND_ROLE_NAME,
   accessRights,
 } from '../../../../electron/contract/access.ts';
-import { permissionName, rightNames } from '../../../../electron/contract/access-words.ts';
-import { CheckField } from '../../../ui/check-field.tsx';
+import { describePermission, accessRightLabels } from '../../../../electron/contract/access-words.ts';
+import { CheckboxField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
 import { useForm } from '../../../ui/use-form.ts';
-import { keyProblem } from '../data/key-problem.ts';
+import { keyInputProblem } from '../data/key-problem.ts';
 
 /** Returns the password, which is null until it is typed twice, and its fields. */
-export function usePassword(): [string | null, ReactNode] {
+export function usePasswordFields(): [string | null, ReactNode] {
   const form = useForm({ first: '', second: '' }, ({ first, second }, reject) => {
     if (!first.startsWith(second)) reject('second', 'The passwords do not match.');
     if (first === '') return null;
@@ -39,7 +39,7 @@ const kinds = [
 ] as const;
 
 /** Returns the permission and its fields. null: no key is typed. undefined: what is typed is not valid. */
-export function usePermission(): [Permission | null | undefined, ReactNode] {
+export function usePermissionFields(): [Permission | null | undefined, ReactNode] {
   const initial = {
     right: 'readwrite' as Permission['right'],
     kind: 'prefix' as (typeof kinds)[number]['value'],
@@ -48,8 +48,8 @@ export function usePermission(): [Permission | null | undefined, ReactNode] {
   };
   const form = useForm(initial, ({ right, kind, key, end }, reject): Permission => {
     if (kind === 'all') return { right, scope: { kind: 'prefix', key: '' } };
-    reject('key', keyProblem(key));
-    if (kind === 'range') reject('end', keyProblem(end));
+    reject('key', keyInputProblem(key));
+    if (kind === 'range') reject('end', keyInputProblem(end));
     return { right, scope: kind === 'range' ? { kind, key, end: end || null } : { kind, key } };
   });
   const { kind, key } = form.values;
@@ -57,7 +57,7 @@ export function usePermission(): [Permission | null | undefined, ReactNode] {
     <div className="grid grid-cols-2 gap-3">
       <SelectField
         label="Permission"
-        options={accessRights.map((value) => ({ value, label: rightNames[value] }))}
+        options={accessRights.map((value) => ({ value, label: accessRightLabels[value] }))}
         {...form.field('right')}
       />
       <SelectField label="Which keys" options={kinds} {...form.field('kind')} />
@@ -85,21 +85,21 @@ export function RoleChoice(props: {
   const { value: chosen } = props;
   const roles = [
     ...props.state.roles
-      .filter(({ name }) => name !== ROOT_NAME)
+      .filter(({ name }) => name !== ROOT_USER_AND_ROLE_NAME)
       .map(({ name, permissions }) => ({
         name,
         hint:
-          permissions.slice(0, 3).map(permissionName).join('; ') + (permissions.length > 3 ? '; …' : '') ||
+          permissions.slice(0, 3).map(describePermission).join('; ') + (permissions.length > 3 ? '; …' : '') ||
           'no permissions',
       })),
-    { name: ROOT_NAME, hint: 'full access, including users, roles and members' },
+    { name: ROOT_USER_AND_ROLE_NAME, hint: 'full access, including users, roles and members' },
   ];
   return (
     <fieldset className="min-w-0">
       <legend className="mb-1 text-xs font-medium text-dim">Roles</legend>
       <div className="grid max-h-48 gap-1.5 overflow-y-auto p-0.5 [overflow-wrap:anywhere]">
         {roles.map(({ name, hint }) => (
-          <CheckField
+          <CheckboxField
             key={name}
             label={name}
             hint={hint}

@@ -4,13 +4,13 @@ import { ShieldCheck, ShieldOff } from 'lucide-react';
 import { useState } from 'react';
 import type { AccessState } from '../../../../electron/contract/access.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
-import { SourceNotices } from '../data/no-majority.tsx';
+import { ReadSourceNotices } from '../data/no-majority.tsx';
 import { refetchEvery } from '../data/read-again.ts';
 import { CertificatesCard } from './certificates-card.tsx';
-import { ConnectCard, UserCertificateDialog } from './connect-card.tsx';
+import { ClientConnectionCard, UserCertificateDialog } from './connect-card.tsx';
 import { type AccessChangeDraft, AccessChangeDialog } from './access-change-dialog.tsx';
 import { RolesCard, UsersCard } from './user-cards.tsx';
 
@@ -24,7 +24,7 @@ export function AccessTab({ cluster }: { cluster: ClusterView }) {
   const [open, setOpen] = useState<{ request: AccessChangeDraft; state: AccessState } | null>(null);
   const [certificateOf, setCertificateOf] = useState<string | null>(null);
   const { data, error, refetch } = useQuery(
-    calls.access.get.queryOptions({ input: { clusterId, asKnownBy }, refetchInterval: refetchEvery(AGAIN_MS) }),
+    engineCalls.access.get.queryOptions({ input: { clusterId, asKnownBy }, refetchInterval: refetchEvery(AGAIN_MS) }),
   );
   const state = error === null ? data : undefined;
   const onRequest =
@@ -32,11 +32,11 @@ export function AccessTab({ cluster }: { cluster: ClusterView }) {
   return (
     <div className="grid items-start gap-3.5 min-[1100px]:grid-cols-2">
       <div className="col-span-full grid">
-        <ConnectCard cluster={cluster} onCertificate={() => setCertificateOf('')} />
+        <ClientConnectionCard cluster={cluster} onCertificate={() => setCertificateOf('')} />
       </div>
       <div className="grid min-w-0 grid-cols-[minmax(0,1fr)] gap-3.5">
         <section aria-label="Authentication" className="surface overflow-hidden">
-          <SourceNotices {...{ cluster, asKnownBy, onNode, error }} onAgain={() => void refetch()} />
+          <ReadSourceNotices {...{ cluster, asKnownBy, onNode, error }} onAgain={() => void refetch()} />
           {state === undefined && error === null && (
             <BusyIndicator className="h-16 px-4">Reading users and roles…</BusyIndicator>
           )}

@@ -3,11 +3,11 @@
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import type { ListedCertificate } from '../../../../electron/contract/access.ts';
-import { certificateStates } from '../../../../electron/contract/access-words.ts';
+import { certificateStateLabels } from '../../../../electron/contract/access-words.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { type Columns, certificateColumns } from '../../../../electron/contract/tables.ts';
+import { type TableColumns, certificateColumns } from '../../../../electron/contract/tables.ts';
 import { openClusterDialog } from '../../../dialogs/requests.ts';
-import { calls, refetchOnChange } from '../../../state/calls.ts';
+import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
@@ -15,7 +15,7 @@ import { UnknownValue } from '../../../ui/figures.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatDate } from '../../../words/format.ts';
-import { TrustPanel } from './trust.tsx';
+import { CertificateTrustPanel } from './trust.tsx';
 
 const replacements = {
   none: null,
@@ -61,7 +61,7 @@ export function CertificatesCard({ cluster }: { cluster: ClusterView }) {
         {replacements[keys?.replacement ?? 'none']} {authorityKeys[keys?.authorityKey ?? 'copied']}
       </p>
       <CertificateTable cluster={cluster} />
-      <TrustPanel cluster={cluster} />
+      <CertificateTrustPanel cluster={cluster} />
     </Card>
   );
 }
@@ -80,7 +80,7 @@ function CertificateTable({ cluster }: { cluster: ClusterView }) {
   const { clusterId, keys, certificatesExpireAtUnixMs, nodes } = cluster;
   const occasion = JSON.stringify([keys, certificatesExpireAtUnixMs, nodes.length]);
   const { data = [], error } = useQuery(
-    refetchOnChange(occasion, calls.access.certificates.queryOptions({ input: { clusterId } })),
+    refetchOnChange(occasion, engineCalls.access.certificates.queryOptions({ input: { clusterId } })),
   );
   if (error !== null) return <FailureNote failure={error} />;
   // A console without the CA key may have no certificate files, but the nodes still report theirs.
@@ -104,11 +104,11 @@ function CertificateTable({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-const dateColumns: Columns<ListedCertificate, ReactNode> = {
+const dateColumns: TableColumns<ListedCertificate, ReactNode> = {
   certificate: (one) => <span title={one.path}>{certificateColumns.certificate(one)}</span>,
   'valid until': ({ state, validity }) => (
     <span className={tones[state]} title={validity ? `Valid from ${formatDate(validity.fromUnixMs)}` : undefined}>
-      {validity && formatDate(validity.untilUnixMs)} {state !== 'valid' && certificateStates[state]}
+      {validity && formatDate(validity.untilUnixMs)} {state !== 'valid' && certificateStateLabels[state]}
     </span>
   ),
 };

@@ -4,9 +4,9 @@ import { Fragment } from 'react';
 import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { AccessState } from '../../../../electron/contract/access.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { type ClientAccess, etcdctlCall } from '../../../../electron/shared/client-call.ts';
+import { type ClientAccess, etcdctlStatusCommand } from '../../../../electron/shared/client-call.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { calls, refetchOnChange, refreshQueries } from '../../../state/calls.ts';
+import { engineCalls, refetchOnChange, refreshQueries } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { CopyButton } from '../../../ui/copy-button.tsx';
@@ -15,11 +15,11 @@ import { TextField } from '../../../ui/field.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 
-export function ConnectCard({ cluster, onCertificate }: { cluster: ClusterView; onCertificate?: () => void }) {
+export function ClientConnectionCard({ cluster, onCertificate }: { cluster: ClusterView; onCertificate?: () => void }) {
   const { clusterId, nodes, keys } = cluster;
   const occasion = JSON.stringify([keys, nodes.map(clientEndpointOf)]);
   const { data, error } = useQuery(
-    refetchOnChange(occasion, calls.clusters.access.queryOptions({ input: { clusterId } })),
+    refetchOnChange(occasion, engineCalls.clusters.access.queryOptions({ input: { clusterId } })),
   );
   const endpoints = nodes.map((node) => `https://${clientEndpointOf(node)}`);
   const issue = onCertificate && (
@@ -56,7 +56,7 @@ function Connection({ access }: { access: ClientAccess }) {
         endpoints <CopyButton label="Copy the endpoints" text={rows.endpoints} />
         {tls && (
           <>
-            etcdctl <CopyButton label="Copy an etcdctl command" text={etcdctlCall(access)} />
+            etcdctl <CopyButton label="Copy an etcdctl command" text={etcdctlStatusCommand(access)} />
           </>
         )}
       </p>
@@ -82,7 +82,9 @@ export function UserCertificateDialog(props: {
       description={`With this certificate, a client of ${cluster.name} authenticates as the user below without a password. You can revoke the certificate later.`}
       verb="Issue"
       order={user === '' ? null : { clusterId: cluster.clusterId, user }}
-      run={(order) => calls.clusters.access.call(order).finally(() => refreshQueries(calls.access.certificates))}
+      run={(order) =>
+        engineCalls.clusters.access.call(order).finally(() => refreshQueries(engineCalls.access.certificates))
+      }
       renderResult={(access) => (
         <div>
           <Connection access={access} />

@@ -3,18 +3,18 @@ import { useState } from 'react';
 import { passphraseSchema } from '../../../../electron/contract/adoption.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { saveFile } from '../../../ui/save-file.ts';
 import { useForm } from '../../../ui/use-form.ts';
 
 /** Exports the CA key. The passphrase is deleted from the form when it is sent. */
-export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
+export function ExportCaKeyDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
   const [isDownloaded, setDownloaded] = useState(false);
   const { clusterId } = cluster;
   // The operator confirms that the file was saved, because a page cannot detect a cancelled or failed download.
-  const noting = useMutation(calls.clusters.noteKeysSaved.mutationOptions({ onSuccess: onClose }));
+  const noting = useMutation(engineCalls.clusters.noteKeysSaved.mutationOptions({ onSuccess: onClose }));
   const blank = { passphrase: '', again: '' };
   const form = useForm(blank, ({ passphrase, again }, reject) => {
     if (!passphrase.startsWith(again)) reject('again', 'the passphrases do not match');
@@ -36,7 +36,7 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
       order={form.order}
       run={(order) => {
         form.set(blank);
-        return calls.clusters.exportKeys.call(order);
+        return engineCalls.clusters.exportKeys.call(order);
       }}
       renderResult={(exported) => (
         <div className="grid gap-2" data-testid="exported">

@@ -1,20 +1,20 @@
 import { type ReactNode, useState } from 'react';
-import type { RotationRequest } from '../../../../electron/contract/certificates.ts';
+import type { CertificateRotationRequest } from '../../../../electron/contract/certificates.ts';
 import { consentToRestarts } from '../../../../electron/contract/consent.ts';
 import { CaChoice } from '../../../dialogs/cas/ca-choice.tsx';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
-import { stepsPreview } from '../../../dialogs/steps-preview.tsx';
+import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';
 import { formatRoute } from '../../../route/route.ts';
-import { calls } from '../../../state/calls.ts';
-import { CheckField } from '../../../ui/check-field.tsx';
+import { engineCalls } from '../../../state/calls.ts';
+import { CheckboxField } from '../../../ui/check-field.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { RollingRestartNotice } from '../rolling-restart-notice.tsx';
 
 /** Replaces certificates. What it offers depends on the state of the keys when it opens. */
-export function RotateDialog(props: ClusterDialogProps) {
+export function RotateCertificatesDialog(props: ClusterDialogProps) {
   const [keys] = useState(props.cluster.keys);
   if (keys?.authorityKey === 'missing') return <ReplaceLost {...props} />;
   if (keys?.replacement === 'paused' || keys?.replacement === 'keepsFormer')
@@ -38,20 +38,20 @@ function Renew(props: ClusterDialogProps) {
         no quorum and works even if the certificates have expired. By default, client certificates are replaced only if
         they expire within 30 days. If an earlier replacement was interrupted, Synod resumes it.
       </p>
-      <CheckField
+      <CheckboxField
         label="Replace the clients' certificates too"
         hint="The old certificates stay valid until they expire."
         {...form.check('clients')}
         checked={clients || authority}
         disabled={authority}
       />
-      <CheckField
+      <CheckboxField
         label="Replace the CA too"
         hint="Certificates issued by the old CA are refused afterwards, so clients need new certificate files."
         checked={authority}
         onChange={(checked) => form.set({ authority: checked, hold: checked })}
       />
-      <CheckField
+      <CheckboxField
         label="Pause while the old and new CAs are both trusted"
         hint="Distribute the new certificate files to clients during the pause. Then finish the replacement here."
         disabled={!authority}
@@ -83,7 +83,7 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
         </a>
         .
       </p>
-      <CheckField
+      <CheckboxField
         label="All clients have their new files: stop trusting the old CA"
         hint="With this option, clients that still use old certificates are refused. Without it, the old CA stays trusted, and Synod only installs the new certificates on hosts that still lack them."
         checked={finish}
@@ -123,13 +123,13 @@ function Rotation(
     title: string;
     verb: string;
     confirm?: { name: string };
-    order: Omit<RotationRequest, 'why'>;
+    order: Omit<CertificateRotationRequest, 'why'>;
     children: ReactNode;
   },
 ) {
   const { cluster, order, children, ...dialog } = props;
   const { clusterId, nodes } = cluster;
-  const [ca, setCa] = useState<RotationRequest['ca']>();
+  const [ca, setCa] = useState<CertificateRotationRequest['ca']>();
   const isEarlier = nodes.some(({ sample }) => sample !== null && sample.certificates === undefined);
   return (
     <ChangeDialog
@@ -143,9 +143,9 @@ function Rotation(
         clusterId,
         consent: consentToRestarts(cluster),
       }}
-      preview={stepsPreview}
+      preview={stepsPreviewConfig}
       run={({ confirmName: _onlyForThePreview, ...order }, { confirmName, why }) =>
-        calls.clusters.rotateCertificates.call({ ...order, why, ...(confirmName !== '' && { confirmName }) })
+        engineCalls.clusters.rotateCertificates.call({ ...order, why, ...(confirmName !== '' && { confirmName }) })
       }
     >
       {children}

@@ -5,9 +5,9 @@ import type { ClusterTrust, TrustChange } from '../../../../electron/contract/ca
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { CertificateFilesField } from '../../../dialogs/cas/certificate-files-field.tsx';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { OrderedSteps } from '../../../dialogs/ordered-steps.tsx';
+import { ChangeStepList } from '../../../dialogs/ordered-steps.tsx';
 import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
@@ -19,11 +19,11 @@ import { formatDate } from '../../../words/format.ts';
 /** Polled because commands and other dialogs also change the trust. It is read from this computer's files. */
 const AGAIN_MS = 3000;
 
-export function TrustPanel({ cluster }: { cluster: ClusterView }) {
+export function CertificateTrustPanel({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
   const [request, setRequest] = useState<TrustRequest | null>(null);
   const { data, error } = useQuery(
-    calls.cas.ofCluster.queryOptions({ input: { clusterId }, refetchInterval: AGAIN_MS }),
+    engineCalls.cas.ofCluster.queryOptions({ input: { clusterId }, refetchInterval: AGAIN_MS }),
   );
   return (
     <div data-testid="trust">
@@ -146,17 +146,17 @@ function TrustDialog({ cluster, request, onClose }: ClusterDialogProps & { reque
       asksWhy
       order={change && { clusterId, change }}
       preview={{
-        ask: calls.cas.preview.call,
+        ask: engineCalls.cas.preview.call,
         follows: 'typing',
         render: (preview) => (
           <div className="grid gap-2 [overflow-wrap:anywhere]" data-testid="trust-preview">
             <p className="font-medium">{preview.title}</p>
-            <OrderedSteps runs={preview.runs} />
+            <ChangeStepList runs={preview.runs} />
             <RefusalsAndWarnings {...preview} />
           </div>
         ),
       }}
-      run={(order, { why }) => calls.cas.change.call({ ...order, why })}
+      run={(order, { why }) => engineCalls.cas.change.call({ ...order, why })}
     >
       {request === 'addClientCa' && (
         <CertificateFilesField

@@ -1,9 +1,14 @@
 /** The users with their roles, and the roles with their permissions. */
 import { EllipsisVertical, X } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
-import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type AccessState, ROOT_NAME } from '../../../../electron/contract/access.ts';
-import { loginName, permissionName, rightNames, scopeName } from '../../../../electron/contract/access-words.ts';
+import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { type AccessState, ROOT_USER_AND_ROLE_NAME } from '../../../../electron/contract/access.ts';
+import {
+  loginMethodLabel,
+  describePermission,
+  accessRightLabels,
+  describeKeyScope,
+} from '../../../../electron/contract/access-words.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FilterField } from '../../../ui/filter-field.tsx';
@@ -38,7 +43,7 @@ export function UsersCard({ state, onRequest, onCertificate }: CardProps & { onC
           <div className="min-w-0 flex-1">
             <Name text={user} />
             <p className="text-xs text-dim">
-              {hasPassword === null ? 'password status unknown' : loginName(hasPassword)}
+              {hasPassword === null ? 'password status unknown' : loginMethodLabel(hasPassword)}
             </p>
           </div>
           <div className="flex min-w-0 flex-1 flex-wrap justify-end gap-1">
@@ -83,7 +88,7 @@ export function RolesCard({ state, onRequest }: CardProps) {
           <div className="flex items-center gap-3">
             <Name text={role} />
             <span className="ml-auto shrink-0 text-xs text-faint">
-              {plural(state.users.filter(({ roles }) => roles.includes(role)).length, 'user')}
+              {pluralizeWithCommas(state.users.filter(({ roles }) => roles.includes(role)).length, 'user')}
             </span>
             <RowMenu label={`Change the role ${role}`}>
               <MenuItem {...item({ kind: 'roleGrant', role })}>Add a permission…</MenuItem>
@@ -92,15 +97,17 @@ export function RolesCard({ state, onRequest }: CardProps) {
               </MenuItem>
             </RowMenu>
           </div>
-          {(role === ROOT_NAME || permissions.length === 0) && (
-            <p className="text-xs text-dim">{role === ROOT_NAME ? 'has full access' : 'no permissions'}</p>
+          {(role === ROOT_USER_AND_ROLE_NAME || permissions.length === 0) && (
+            <p className="text-xs text-dim">
+              {role === ROOT_USER_AND_ROLE_NAME ? 'has full access' : 'no permissions'}
+            </p>
           )}
           <ul>
             {permissions.map((permission) => (
-              <li key={permissionName(permission)} className="flex items-center gap-2 text-xs">
-                <span className="w-24 shrink-0 text-dim">{rightNames[permission.right]}</span>
-                <span className="min-w-0 flex-1 truncate" title={scopeName(permission.scope)}>
-                  {scopeName(permission.scope)}
+              <li key={describePermission(permission)} className="flex items-center gap-2 text-xs">
+                <span className="w-24 shrink-0 text-dim">{accessRightLabels[permission.right]}</span>
+                <span className="min-w-0 flex-1 truncate" title={describeKeyScope(permission.scope)}>
+                  {describeKeyScope(permission.scope)}
                 </span>
                 <Button
                   needsEngine
@@ -108,7 +115,7 @@ export function RolesCard({ state, onRequest }: CardProps) {
                   size="icon"
                   className="h-6"
                   disabled={onRequest === null}
-                  aria-label={`Revoke from ${role}: ${permissionName(permission)}`}
+                  aria-label={`Revoke from ${role}: ${describePermission(permission)}`}
                   title="Revoke this permission"
                   onClick={() => onRequest?.({ kind: 'roleRevoke', role, scope: permission.scope })}
                 >
@@ -145,7 +152,7 @@ function NamedList<Row extends { name: string }>(props: {
       {hasFilter && (
         <FilterField
           className="mb-2"
-          label={`Filter ${plural(all.length, noun)}`}
+          label={`Filter ${pluralizeWithCommas(all.length, noun)}`}
           value={typed}
           onChange={(event) => setTyped(event.target.value)}
         />
@@ -162,7 +169,7 @@ function NamedList<Row extends { name: string }>(props: {
           {rows.length === 0 && <p className="text-dim">No {noun} matches.</p>}
           {rows.length > MAX_ROWS && (
             <p className="pt-2 text-xs text-faint">
-              {plural(rows.length - MAX_ROWS, noun)} not shown. Use the filter to narrow the list.
+              {pluralizeWithCommas(rows.length - MAX_ROWS, noun)} not shown. Use the filter to narrow the list.
             </p>
           )}
         </ScrollRegion>

@@ -1,11 +1,11 @@
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { joinLocalPath } from '../../../../electron/shared/local-paths.ts';
-import { FolderView, useFolderBrowser } from '../../../dialogs/backup/folder-view.tsx';
-import { RecipientsField, parseAgeRecipients } from '../../../dialogs/backup/recipients-field.tsx';
+import { FolderBrowser, useFolderBrowser } from '../../../dialogs/backup/folder-view.tsx';
+import { AgeRecipientsField, parseAgeRecipients } from '../../../dialogs/backup/recipients-field.tsx';
 import { useVerifiedBackup, VerifiedBackupView } from '../../../dialogs/backup/verified-view.tsx';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { calls } from '../../../state/calls.ts';
-import { CheckField } from '../../../ui/check-field.tsx';
+import { engineCalls } from '../../../state/calls.ts';
+import { CheckboxField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { formatDateTime } from '../../../words/format.ts';
@@ -43,10 +43,10 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
       runsOnEnter
       mayRun={!isThere || force}
       order={path === null || recipients === null ? null : { clusterId, path, force, recipients, ...content }}
-      run={(order, { why }) => calls.backups.take.call({ ...order, why })}
+      run={(order, { why }) => engineCalls.backups.take.call({ ...order, why })}
       renderResult={() => path !== null && !isEncrypted && <Proof path={path} />}
     >
-      <FolderView folder={folder} />
+      <FolderBrowser folder={folder} />
       <TextField
         label="File"
         hint={
@@ -57,7 +57,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
         {...form.field('named')}
         problem={problem}
       />
-      {isThere && <CheckField label={`Replace the existing ${file}`} {...form.check('force')} />}
+      {isThere && <CheckboxField label={`Replace the existing ${file}`} {...form.check('force')} />}
       <SelectField
         label="Content"
         options={
@@ -71,7 +71,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
         }
         {...form.field('from')}
       />
-      <RecipientsField {...form.field('keys')} />
+      <AgeRecipientsField {...form.field('keys')} />
     </ChangeDialog>
   );
 }

@@ -2,25 +2,25 @@ import { History } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import type { Columns } from '../../../../electron/contract/tables.ts';
+import type { TableColumns } from '../../../../electron/contract/tables.ts';
 import { openClusterDialog } from '../../../dialogs/requests.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { IconAction } from '../../../ui/icon-action.tsx';
+import { IconActionButton } from '../../../ui/icon-action.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatCount, formatDateTime } from '../../../words/format.ts';
 import { BackupDetailsDialog } from './check-dialog.tsx';
 import { RestoreCard } from './restore-card.tsx';
-import { RestoreFileDialog } from './restore-dialog.tsx';
-import { ScheduleCard } from './schedule-card.tsx';
+import { RestoreBackupDialog } from './restore-dialog.tsx';
+import { BackupScheduleCard } from './schedule-card.tsx';
 import { useAllBackups } from './use-backups.ts';
 
 export function BackupsTab({ cluster }: { cluster: ClusterView }) {
   return (
     <>
-      <ScheduleCard cluster={cluster} />
+      <BackupScheduleCard cluster={cluster} />
       <RestoreCard cluster={cluster} />
       <BackupList cluster={cluster} />
     </>
@@ -56,13 +56,13 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
             keyOf={({ file }) => file}
             renderActions={({ file, defect }) =>
               defect ?? (
-                <IconAction
+                <IconActionButton
                   needsEngine
                   label="Restore this backup…"
                   onClick={() => setOpen({ dialog: 'restore', file })}
                 >
                   <History aria-hidden className="size-4" />
-                </IconAction>
+                </IconActionButton>
               )
             }
           />
@@ -74,14 +74,14 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
         </p>
       ))}
       {open?.dialog === 'details' && <BackupDetailsDialog file={open.file} onClose={onClose} />}
-      {open?.dialog === 'restore' && <RestoreFileDialog cluster={cluster} file={open.file} onClose={onClose} />}
+      {open?.dialog === 'restore' && <RestoreBackupDialog cluster={cluster} file={open.file} onClose={onClose} />}
     </Card>
   );
 }
 
 type Backup = ReturnType<typeof useAllBackups>['backups'][number];
 
-function columnsOf(onOpen: (file: string) => void): Columns<Backup, ReactNode> {
+function columnsOf(onOpen: (file: string) => void): TableColumns<Backup, ReactNode> {
   return {
     taken: ({ file, createdAtUnixMs, defect }) => (
       <button

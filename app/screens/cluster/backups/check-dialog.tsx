@@ -7,14 +7,14 @@ import { awaitReplayResult } from '../../../../electron/contract/restore.ts';
 import { takesBackups } from '../../../../electron/contract/scheduled-backups.ts';
 import { isLocalPath, joinLocalPath } from '../../../../electron/shared/local-paths.ts';
 import { BackupSourcePicker, BackupSourceProgress, useBackupSource } from '../../../dialogs/backup/backup-source.tsx';
-import { FolderView, useFolderBrowser } from '../../../dialogs/backup/folder-view.tsx';
+import { FolderBrowser, useFolderBrowser } from '../../../dialogs/backup/folder-view.tsx';
 import { AgeIdentityField, isCompleteAgeIdentity } from '../../../dialogs/backup/place-fields.tsx';
 import { useVerifiedBackup, VerifiedBackupView } from '../../../dialogs/backup/verified-view.tsx';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { StartedOperation, useWatchedOperation } from '../../../dialogs/operation-progress.tsx';
+import { StartedOperationView, useWatchedOperation } from '../../../dialogs/operation-progress.tsx';
 import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
-import { isRunning, useOperation } from '../../../live/operations.ts';
-import { calls, refreshQueries } from '../../../state/calls.ts';
+import { isOperationRunning, useOperation } from '../../../live/operations.ts';
+import { engineCalls, refreshQueries } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { Dialog } from '../../../ui/dialog.tsx';
@@ -23,15 +23,15 @@ import { formatTimestamp } from '../../../words/format.ts';
 import { ListedBackups } from './restore-dialog.tsx';
 
 /** Verifies a selected backup, rehearses a restore from the destination, or has the nodes take a new backup. */
-export function CheckDialog({ cluster, onClose }: ClusterDialogProps) {
+export function VerifyBackupDialog({ cluster, onClose }: ClusterDialogProps) {
   const { clusterId, name, backups } = cluster;
   /** Counts the rehearsals that were asked for. 0: none is shown. */
   const [attempt, setAttempt] = useState(0);
   const [identity, setIdentity] = useState('');
-  const test = useMutation(calls.backups.test.mutationOptions());
+  const test = useMutation(engineCalls.backups.test.mutationOptions());
   const operation = useOperation(test.data?.operationId ?? null);
   useWatchedOperation(operation?.state === 'succeeded' ? operation.operationId : '');
-  const isTesting = test.isPending || (test.isSuccess && (operation === null || isRunning(operation)));
+  const isTesting = test.isPending || (test.isSuccess && (operation === null || isOperationRunning(operation)));
   const isChoosing = test.isIdle && attempt === 0;
   const show = (next: number) => {
     test.reset();
@@ -41,7 +41,11 @@ export function CheckDialog({ cluster, onClose }: ClusterDialogProps) {
     if (isChoosing) return <FileCheck cluster={cluster} />;
     if (test.isError) return <FailureNote failure={test.error} />;
     if (!test.isIdle)
-      return operation?.state === 'succeeded' ? <p>{operation.outcome}</p> : <StartedOperation operation={operation} />;
+      return operation?.state === 'succeeded' ? (
+        <p>{operation.outcome}</p>
+      ) : (
+        <StartedOperationView operation={operation} />
+      );
     if (backups?.loss?.kind === 'everything' && backups.loss.cause === 'nothingSent')
       return <p>The destination has no backup of this data yet.</p>;
     const isEncrypted = backups?.settings.recipients !== undefined;
@@ -101,11 +105,11 @@ export function BackupDetailsDialog({ file, onClose }: { file: string; onClose: 
       verb="Save in this directory"
       closeLabel="Close"
       order={folder.shown?.folder ?? null}
-      run={(at) => calls.backups.save.call({ from: file, to: joinLocalPath(at, file) })}
+      run={(at) => engineCalls.backups.save.call({ from: file, to: joinLocalPath(at, file) })}
       renderResult={({ path }) => <p className="[overflow-wrap:anywhere]">Saved to {path}.</p>}
     >
       <FileCheck file={file} />
-      <FolderView folder={folder} />
+      <FolderBrowser folder={folder} />
     </ChangeDialog>
   );
 }
@@ -131,9 +135,9 @@ function DestinationCheck({ clusterId, identity, attempt }: { clusterId: string;
   const { data, error, isFetching } = useQuery({
     queryKey: ['rehearsal', clusterId, identity, attempt],
     queryFn: ({ signal }) => {
-      const events = calls.restores.rehearse.call({ cluster: clusterId, identity }, { signal });
+      const events = engineCalls.restores.rehearse.call({ cluster: clusterId, identity }, { signal });
       return awaitReplayResult(events, ({ text }) => setProgress(text)).finally(() =>
-        refreshQueries(calls.restores.lastRehearsals),
+        refreshQueries(engineCalls.restores.lastRehearsals),
       );
     },
   });

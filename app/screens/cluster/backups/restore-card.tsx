@@ -1,25 +1,28 @@
 /** What the backup destination alone can restore, and what a loss of all hosts would cost. */
 import { useQuery } from '@tanstack/react-query';
-import { firstSecondOf, type RestorableRanges } from '../../../../cluster-node/shared/contract/services/periods.ts';
+import {
+  firstRestorableUnixMs,
+  type RestorableRanges,
+} from '../../../../cluster-node/shared/contract/services/periods.ts';
 import { MOUNT_SHARE_ADVICE } from '../../../../cluster-node/shared/contract/services/verification.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import {
   couldArchiveLog,
-  describeGap,
+  describeRestoreGap,
   describeDataAtRisk,
-  describeOrigin,
+  restorablePeriodSuffix,
   type DataAtRisk,
   ENABLE_ARCHIVING_ADVICE,
 } from '../../../../electron/contract/scheduled-backups.ts';
 import { openClusterDialog } from '../../../dialogs/requests.ts';
-import { calls, refetchOnChange } from '../../../state/calls.ts';
+import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
 import { useDerivedFromNow } from '../../../state/clock.ts';
 import { useEngineConnected } from '../../../state/connection.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { UnknownValue } from '../../../ui/figures.tsx';
-import { Prose } from '../../../ui/prose.tsx';
+import { TextWithInlineCode } from '../../../ui/prose.tsx';
 import { RunbookLink } from '../../../ui/runbook-link.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatCount, formatTimestamp } from '../../../words/format.ts';
@@ -79,7 +82,7 @@ export function RestoreCard({ cluster }: { cluster: ClusterView }) {
         {/* The cluster's header reports a problem that lasts. */}
         {problem && !trouble && (
           <p>
-            <span className="font-medium text-warn">{problem.text}</span> <Prose text={problem.nextStep} />
+            <span className="font-medium text-warn">{problem.text}</span> <TextWithInlineCode text={problem.nextStep} />
           </p>
         )}
         {backups?.settings.store && <LastCheck cluster={cluster} />}
@@ -113,7 +116,10 @@ function Cost({ loss }: { loss: DataAtRisk }) {
 }
 
 function LastCheck({ cluster: { clusterId, backups, generationNumber } }: { cluster: ClusterView }) {
-  const options = calls.restores.lastRehearsals.queryOptions({ input: { clusterId }, refetchInterval: REFRESH_MS });
+  const options = engineCalls.restores.lastRehearsals.queryOptions({
+    input: { clusterId },
+    refetchInterval: REFRESH_MS,
+  });
   const { data, error } = useQuery(refetchOnChange(JSON.stringify([backups?.settings, generationNumber]), options));
   if (data === undefined) return <FailureNote failure={error} />;
   const { succeeded, failed, isOutdated } = data;
@@ -143,9 +149,9 @@ function Periods({ periods, gaps }: RestorableRanges) {
     ...periods.map((period) => ({
       ...period,
       isGap: false,
-      text: `${formatCount(period.from.revision)} to ${formatCount(period.to.revision)}${describeOrigin(period)}`,
+      text: `${formatCount(period.from.revision)} to ${formatCount(period.to.revision)}${restorablePeriodSuffix(period)}`,
     })),
-    ...gaps.map((gap) => ({ ...gap, isGap: true, text: `gap: ${describeGap(gap)}` })),
+    ...gaps.map((gap) => ({ ...gap, isGap: true, text: `gap: ${describeRestoreGap(gap)}` })),
   ];
   return (
     <div className="mt-2 max-h-60 overflow-y-auto">
@@ -153,8 +159,9 @@ function Periods({ periods, gaps }: RestorableRanges) {
         className="whitespace-nowrap"
         rows={rows.sort((a, b) => a.from.atUnixMs - b.from.atUnixMs).reverse()}
         columns={{
-          'restorable from': ({ from, isGap }) => formatTimestamp(isGap ? from.atUnixMs : firstSecondOf(from)),
-          to: ({ to, isGap }) => (to === null ? 'now' : formatTimestamp(isGap ? firstSecondOf(to) : to.atUnixMs)),
+          'restorable from': ({ from, isGap }) => formatTimestamp(isGap ? from.atUnixMs : firstRestorableUnixMs(from)),
+          to: ({ to, isGap }) =>
+            to === null ? 'now' : formatTimestamp(isGap ? firstRestorableUnixMs(to) : to.atUnixMs),
           revisions: ({ text }) => text,
         }}
         classes={{ revisions: 'w-full whitespace-normal' }}

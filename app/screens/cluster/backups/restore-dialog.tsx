@@ -8,7 +8,7 @@ import {
   BackupSourceProgress,
   useBackupSource,
 } from '../../../dialogs/backup/backup-source.tsx';
-import { FolderRow } from '../../../dialogs/backup/folder-view.tsx';
+import { FolderBrowserRow } from '../../../dialogs/backup/folder-view.tsx';
 import {
   SelectedRestorePoint,
   RestoreKindSwitch,
@@ -17,16 +17,16 @@ import {
 } from '../../../dialogs/backup/restore-point-picker.tsx';
 import { useRestorePoint } from '../../../dialogs/backup/use-restore-point.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { OrderedSteps } from '../../../dialogs/ordered-steps.tsx';
+import { ChangeStepList } from '../../../dialogs/ordered-steps.tsx';
 import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
 import { formatCount, formatDateTime } from '../../../words/format.ts';
 import { useAllBackups } from './use-backups.ts';
 
 /** `file`: the initially selected backup. Defaults to the source of an unfinished restore. */
-export function RestoreFileDialog(props: ClusterDialogProps & { file?: string; first?: RestoreKind }) {
+export function RestoreBackupDialog(props: ClusterDialogProps & { file?: string; first?: RestoreKind }) {
   const { cluster, onClose, file, first = 'backup' } = props;
   const command = cluster.remedies?.find((remedy) => remedy.command)?.command;
   const unfinished = file === undefined && command?.kind === 'restore' ? command : null;
@@ -85,14 +85,14 @@ export function ListedBackups({
       aria-label={`Backups of ${cluster.name}`}
     >
       {usable.map(({ file, createdAtUnixMs, revision }) => (
-        <FolderRow
+        <FolderBrowserRow
           key={file}
           icon={FileArchive}
           aside={`revision ${formatCount(revision)}`}
           onClick={() => onPick(file)}
         >
           {formatDateTime(createdAtUnixMs)}
-        </FolderRow>
+        </FolderBrowserRow>
       ))}
     </ul>
   );
@@ -129,9 +129,9 @@ function RestoreDialog(
       confirm={{ name: cluster.name, that: 'its data will be replaced' }}
       asksWhy
       order={source && { clusterId: cluster.clusterId, source }}
-      preview={{ ask: calls.restores.preview.call, render: (preview) => <PreviewView preview={preview} /> }}
+      preview={{ ask: engineCalls.restores.preview.call, render: (preview) => <PreviewView preview={preview} /> }}
       run={(order, { shown: { consent, downgrade }, confirmName, why }) =>
-        calls.restores.run.call({ ...order, consent, acceptDowngrade: downgrade, confirmName, why })
+        engineCalls.restores.run.call({ ...order, consent, acceptDowngrade: downgrade, confirmName, why })
       }
     />
   );
@@ -148,7 +148,7 @@ function PreviewView({ preview }: { preview: RestorePreview }) {
         ))}
       </ul>
       <RefusalsAndWarnings refusals={preview.refusals} warnings={preview.warnings} remedies={preview.remedies} />
-      <OrderedSteps runs={preview.runs} />
+      <ChangeStepList runs={preview.runs} />
     </div>
   );
 }

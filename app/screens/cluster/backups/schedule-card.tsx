@@ -1,17 +1,20 @@
 /** The backups that a cluster's nodes take by themselves. */
 import { useState } from 'react';
-import { backupDestinationSchema, locationOf } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import {
+  backupDestinationSchema,
+  formatBackupDestination,
+} from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import {
-  describeActiveSchedule,
-  describeSchedule,
+  describeActiveBackupSchedule,
+  describeBackupSchedule,
   formatRetention,
   parseRetention,
   RETENTION_FORMATS,
   takesBackups,
 } from '../../../../electron/contract/scheduled-backups.ts';
-import { readSetting, settingTexts } from '../../../../electron/contract/settings.ts';
-import { parseAgeRecipients, RecipientsField } from '../../../dialogs/backup/recipients-field.tsx';
+import { parseSetting, settingTexts } from '../../../../electron/contract/settings.ts';
+import { parseAgeRecipients, AgeRecipientsField } from '../../../dialogs/backup/recipients-field.tsx';
 import {
   EMPTY_S3_LOGIN,
   isS3Location,
@@ -22,14 +25,14 @@ import {
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
 import { PendingSettingsNotice } from '../../../dialogs/rollout/apply.tsx';
-import { stepsPreview } from '../../../dialogs/steps-preview.tsx';
-import { calls } from '../../../state/calls.ts';
+import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';
+import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 
-export function ScheduleCard({ cluster }: { cluster: ClusterView }) {
+export function BackupScheduleCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId, backups = { settings: {} } } = cluster;
   const isOn = takesBackups(backups);
   const buttons = (
@@ -56,10 +59,10 @@ export function ScheduleCard({ cluster }: { cluster: ClusterView }) {
   return (
     <Card title="Schedule" aside={buttons} testId="scheduled-backups">
       <p className="[overflow-wrap:anywhere] first-letter:uppercase">
-        {isOn ? describeActiveSchedule(backups) : 'off'}.
+        {isOn ? describeActiveBackupSchedule(backups) : 'off'}.
       </p>
       {backups.notApplied && (
-        <PendingSettingsNotice clusterId={clusterId} what={describeSchedule(backups.notApplied)} />
+        <PendingSettingsNotice clusterId={clusterId} what={describeBackupSchedule(backups.notApplied)} />
       )}
       {backups.warning && <p className="mt-2 text-warn [overflow-wrap:anywhere]">{backups.warning}</p>}
     </Card>
@@ -73,7 +76,7 @@ export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialo
   const [before] = useState({ interval: show(settings), keep: formatRetention(backups?.settings.keep) });
   const isOff = settings.backupEveryMs === undefined;
   const form = useForm(turnsOn && isOff ? { ...before, interval: '6h' } : before, (values, reject) => {
-    const interval = readSetting('backupEveryMs', values.interval);
+    const interval = parseSetting('backupEveryMs', values.interval);
     const keep = parseRetention(values.keep) ?? reject('keep', `enter ${RETENTION_FORMATS}`);
     return typeof interval === 'string' ? reject('interval', interval) : { interval, keep };
   });
@@ -89,11 +92,11 @@ export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialo
       asksWhy={changesKeep}
       mayRun={changesInterval || changesKeep}
       order={form.order && { kind: 'backupSettings' as const, clusterId, ...form.order }}
-      {...(changesKeep && { preview: stepsPreview })}
+      {...(changesKeep && { preview: stepsPreviewConfig })}
       run={async ({ interval, keep }, { why }) => {
         if (changesInterval)
-          await calls.clusters.configure.call({ clusterId, heartbeatMs, electionTimeoutMs, settings: interval });
-        return changesKeep ? calls.backups.configure.call({ clusterId, keep, why }) : null;
+          await engineCalls.clusters.configure.call({ clusterId, heartbeatMs, electionTimeoutMs, settings: interval });
+        return changesKeep ? engineCalls.backups.configure.call({ clusterId, keep, why }) : null;
       }}
       onDone={(operation) => operation === null && showPlan()}
       resultButtons={() => [changesInterval && { label: 'Apply the interval…', variant: 'primary', onClick: showPlan }]}
@@ -114,7 +117,7 @@ export function BackupDestinationDialog({ cluster, onClose }: ClusterDialogProps
   const savedLogin: S3LoginForm =
     before?.kind === 's3' ? { ...EMPTY_S3_LOGIN, ...before, ca: before.ca ?? '' } : EMPTY_S3_LOGIN;
   const form = useForm(
-    { ...savedLogin, keys: keys.join(' '), place: before ? locationOf(before) : '' },
+    { ...savedLogin, keys: keys.join(' '), place: before ? formatBackupDestination(before) : '' },
     (values, reject) => {
       const recipients = parseAgeRecipients(values.keys);
       const location = values.place.trim().replace(/\/+$/, '');
@@ -143,8 +146,8 @@ export function BackupDestinationDialog({ cluster, onClose }: ClusterDialogProps
       verb="Save"
       asksWhy
       order={form.order && { kind: 'backupSettings' as const, clusterId: cluster.clusterId, ...form.order }}
-      preview={stepsPreview}
-      run={(order, { why }) => calls.backups.configure.call({ ...order, why })}
+      preview={stepsPreviewConfig}
+      run={(order, { why }) => engineCalls.backups.configure.call({ ...order, why })}
     >
       <TextField
         label="Backup destination"
@@ -159,7 +162,7 @@ export function BackupDestinationDialog({ cluster, onClose }: ClusterDialogProps
           {...(before?.kind === 's3' && { secretHint: 'Leave empty to keep the current secret key.' })}
         />
       )}
-      <RecipientsField {...form.field('keys')} />
+      <AgeRecipientsField {...form.field('keys')} />
     </ChangeDialog>
   );
 }

@@ -4,9 +4,9 @@ import { useState } from 'react';
 import { formatBytes, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { stepsPreview } from '../../../dialogs/steps-preview.tsx';
-import { isRunning, useOperations } from '../../../live/operations.ts';
-import { calls, refetchOnChange } from '../../../state/calls.ts';
+import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';
+import { isOperationRunning, useOperations } from '../../../live/operations.ts';
+import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { ValueActionRow } from '../../../ui/value-action-row.tsx';
@@ -17,12 +17,12 @@ import { UndoRestoreDialog } from './restore-dialog.tsx';
 export function SetAsideDataList({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
   const [open, setOpen] = useState<number | 'delete' | 'save' | null>(null);
-  const ended = useOperations().filter((one) => one.clusterId === clusterId && !isRunning(one));
+  const ended = useOperations().filter((one) => one.clusterId === clusterId && !isOperationRunning(one));
   const occasion = String(Math.max(0, ...ended.map(({ endedAtUnixMs }) => endedAtUnixMs ?? 0)));
   const { data: found = null, error: failure } = useQuery(
     refetchOnChange(
       occasion,
-      calls.restores.setAside.queryOptions({ input: { clusterId }, placeholderData: keepPreviousData }),
+      engineCalls.restores.setAside.queryOptions({ input: { clusterId }, placeholderData: keepPreviousData }),
     ),
   );
   const generations = found?.generations ?? [];
@@ -86,8 +86,8 @@ function DeleteDialog(props: { cluster: ClusterView; generations: number[]; onCl
       confirm={{ name, that: 'the data kept for rollback will be deleted' }}
       asksWhy
       order={{ kind: 'deleteSetAside' as const, clusterId, generations }}
-      preview={stepsPreview}
-      run={(order, { confirmName, why }) => calls.restores.deleteSetAside.call({ ...order, confirmName, why })}
+      preview={stepsPreviewConfig}
+      run={(order, { confirmName, why }) => engineCalls.restores.deleteSetAside.call({ ...order, confirmName, why })}
     />
   );
 }

@@ -1,9 +1,9 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { DAY_MS } from '../../../../electron/contract/period.ts';
-import { describeBackupSettings, describeCopies } from '../../../../electron/contract/scheduled-backups.ts';
-import { isRunning, useOperations } from '../../../live/operations.ts';
-import { calls, refetchOnChange } from '../../../state/calls.ts';
+import { describeBackupSettings, describeBackupCopies } from '../../../../electron/contract/scheduled-backups.ts';
+import { isOperationRunning, useOperations } from '../../../live/operations.ts';
+import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
 
 /** The polling interval. Backup files may be moved or deleted at any time. */
 const RECHECK_MS = 60_000;
@@ -14,7 +14,7 @@ const MORE_FOR_EACH_DAY_MS = 20_000;
 
 /** The backups that the nodes have taken, and the periods that their destination can restore. */
 export function useScheduledBackups({ clusterId, backups }: ClusterView) {
-  const options = calls.backups.scheduled.queryOptions({
+  const options = engineCalls.backups.scheduled.queryOptions({
     input: { clusterId },
     placeholderData: keepPreviousData,
     refetchInterval: ({ state }) => {
@@ -31,9 +31,9 @@ export function useScheduledBackups({ clusterId, backups }: ClusterView) {
 }
 
 /** The backups that this console has taken of a cluster, newest first. Asks again when another one has ended. */
-export function useBackups(clusterId: string) {
-  const ended = useOperations().find((one) => one.kind === 'clusterBackup' && !isRunning(one));
-  const options = calls.backups.list.queryOptions({
+export function useManualBackups(clusterId: string) {
+  const ended = useOperations().find((one) => one.kind === 'clusterBackup' && !isOperationRunning(one));
+  const options = engineCalls.backups.list.queryOptions({
     input: { clusterId },
     placeholderData: keepPreviousData,
     refetchInterval: RECHECK_MS,
@@ -44,12 +44,12 @@ export function useBackups(clusterId: string) {
 /** Scheduled and manual backups in one list, newest first. `file` is the name or path by which the engine opens one. */
 export function useAllBackups(cluster: ClusterView) {
   const scheduled = useScheduledBackups(cluster);
-  const manual = useBackups(cluster.clusterId);
+  const manual = useManualBackups(cluster.clusterId);
   const backups = [
     ...(scheduled.data?.backups ?? []).map((one) => ({
       ...one,
       file: one.name,
-      location: describeCopies(one),
+      location: describeBackupCopies(one),
       note: one.isEncrypted && 'encrypted',
       defect: null,
     })),

@@ -5,26 +5,26 @@ import {
   clientKey,
   clientName,
   isConsoleClient,
-  totalOf,
+  sumCounts,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { describeLimitEffect } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
-import { activeLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
-import type { TrafficQuery, TrafficReport } from '../../../../electron/contract/clients.ts';
+import { describeClientLimitEffect } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
+import { activeClientLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import type { ClientTrafficQuery, ClientTrafficReport } from '../../../../electron/contract/clients.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import type { Columns } from '../../../../electron/contract/tables.ts';
+import type { TableColumns } from '../../../../electron/contract/tables.ts';
 import {
-  type ClientTable,
+  type ClientReportTable,
   topTrafficRows,
   topPrefixSizes,
   type TrafficRanking,
-  rankingNames,
-  sizesTable,
+  trafficRankingNames,
+  prefixSizesTable,
   trafficTables,
 } from '../../../../electron/shared/client-tables.ts';
-import { openActionDialog, openLimitDialog } from '../../../dialogs/requests.ts';
+import { openActionDialog, openClientLimitDialog } from '../../../dialogs/requests.ts';
 import { parsePeriodChoice } from '../../../live/period-choice.ts';
 import { useRouteQuery } from '../../../route/router.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { toEngineTime } from '../../../state/clock.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
@@ -35,7 +35,7 @@ import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { SegmentedControl } from '../../../ui/segmented.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatClock, formatCount, formatTimestamp } from '../../../words/format.ts';
-import { LazyCharts } from '../lazy-charts.tsx';
+import { LazyClusterCharts } from '../lazy-charts.tsx';
 
 const ROWS = 10;
 const REQUEST_ROWS = 5;
@@ -72,7 +72,10 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
         <SegmentedControl
           label="Sort by"
           value={by}
-          options={rankingNames.map((value) => ({ value, label: `Most ${value === 'calls' ? 'requests' : value}` }))}
+          options={trafficRankingNames.map((value) => ({
+            value,
+            label: `Most ${value === 'calls' ? 'requests' : value}`,
+          }))}
           onChange={setBy}
         />
       </div>
@@ -88,20 +91,23 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
         !failure && <BusyIndicator className="surface h-28 justify-center">Loading…</BusyIndicator>
       )}
       <Sizes clusterId={clusterId} />
-      <LazyCharts cluster={cluster} only="clients" />
+      <LazyClusterCharts cluster={cluster} only="clients" />
     </>
   );
 }
 
 /** Polls the last minute's traffic, and keeps the previous result on the screen meanwhile. */
-function useTraffic(question: TrafficQuery) {
+function useTraffic(question: ClientTrafficQuery) {
   const live = question.period === undefined && { refetchInterval: AGAIN_MS, placeholderData: keepPreviousData };
-  const { data = null, error } = useQuery({ ...calls.clients.traffic.queryOptions({ input: question }), ...live });
+  const { data = null, error } = useQuery({
+    ...engineCalls.clients.traffic.queryOptions({ input: question }),
+    ...live,
+  });
   // After a failed request, drop the previous report, which is out of date.
   return { report: error === null ? data : null, failure: error };
 }
 
-function Lists({ report, clusterId }: { report: TrafficReport; clusterId: string }) {
+function Lists({ report, clusterId }: { report: ClientTrafficReport; clusterId: string }) {
   const { clients, holdings, methods, prefixes, slowest, largest } = trafficTables(report, (at) => formatClock(at));
   const empty = report.countedBy.length > 0 ? 'None.' : 'Unknown.';
   return (
@@ -122,10 +128,13 @@ function Lists({ report, clusterId }: { report: TrafficReport; clusterId: string
 }
 
 /** Adds a column with requests per second, the unit in which limits are set. */
-function withRates(table: ClientTable, { clients, fromUnixMs, toUnixMs }: TrafficReport): ClientTable {
+function withRates(
+  table: ClientReportTable,
+  { clients, fromUnixMs, toUnixMs }: ClientTrafficReport,
+): ClientReportTable {
   const column = table.headers.indexOf('requests') + 1;
   const rates = clients.map((client) =>
-    formatCount(Math.ceil((totalOf(client.calls) * 1000) / Math.max(1000, toUnixMs - fromUnixMs))),
+    formatCount(Math.ceil((sumCounts(client.calls) * 1000) / Math.max(1000, toUnixMs - fromUnixMs))),
   );
   return {
     ...table,
@@ -142,13 +151,13 @@ function Sizes({ clusterId }: { clusterId: string }) {
     isFetching,
     dataUpdatedAt,
     refetch,
-  } = useQuery(calls.clients.sizes.queryOptions({ input: { clusterId } }));
+  } = useQuery(engineCalls.clients.sizes.queryOptions({ input: { clusterId } }));
   const value = failure === null ? data : undefined;
   const unknown = ['Unknown.', ...(value?.notKnown ?? []), failure?.message ?? ''].join(' ');
   const empty = value?.sizes ? 'No keys.' : unknown;
   return (
     <ListCard
-      table={sizesTable(topPrefixSizes(value?.sizes ?? [], ROWS))}
+      table={prefixSizesTable(topPrefixSizes(value?.sizes ?? [], ROWS))}
       empty={isFetching ? 'Counting…' : empty}
       aside={
         <>
@@ -194,7 +203,7 @@ const classes = {
 };
 
 /** `empty` is shown in place of a table without rows. With `clusterId`, each client has a button to limit it. */
-function ListCard(props: { table: ClientTable; empty: string; aside?: ReactNode; clusterId?: string }) {
+function ListCard(props: { table: ClientReportTable; empty: string; aside?: ReactNode; clusterId?: string }) {
   const { title, rows } = props.table;
   return (
     <Card title={title} aside={props.aside}>
@@ -215,14 +224,14 @@ function ListCard(props: { table: ClientTable; empty: string; aside?: ReactNode;
   );
 }
 
-function columnsOf({ headers, rows, hasErrors = [] }: ClientTable): Columns<number, ReactNode> {
+function columnsOf({ headers, rows, hasErrors = [] }: ClientReportTable): TableColumns<number, ReactNode> {
   const renderCell = (at: number, row: number) => (
     <bdi className={cn(hasErrors[row] && at === headers.length - 1 && 'text-bad')}>{rows[row]?.[at]}</bdi>
   );
   return Object.fromEntries(headers.map((title, at) => [title, (row: number) => renderCell(at, row)]));
 }
 
-function limitButtons({ clients = [] }: ClientTable, clusterId: string) {
+function limitButtons({ clients = [] }: ClientReportTable, clusterId: string) {
   const renderActions = (row: number) => {
     const client = clients[row];
     if (client === undefined || client.address === '' || isConsoleClient(client)) return null;
@@ -234,7 +243,7 @@ function limitButtons({ clients = [] }: ClientTable, clusterId: string) {
         size="sm"
         className="-my-1.5"
         aria-label={`Limit ${name}`}
-        onClick={() => openLimitDialog(clusterId, name)}
+        onClick={() => openClientLimitDialog(clusterId, name)}
       >
         Limit…
       </Button>
@@ -246,12 +255,12 @@ function limitButtons({ clients = [] }: ClientTable, clusterId: string) {
 /** The operator's limits on clients, each with a button that removes it. Omits the one that the header offers to remove. */
 function ActiveLimits({ cluster: { clusterId, nodes, wayOut } }: { cluster: ClusterView }) {
   const [advised] = wayOut?.remedies ?? [];
-  const limits = activeLimitsIn(nodes.map(({ sample }) => sample?.serving)).filter(
+  const limits = activeClientLimitsIn(nodes.map(({ sample }) => sample?.serving)).filter(
     ({ client }) => advised?.kind !== 'unlimitClient' || advised.client !== client,
   );
   return limits.map((limit) => (
     <div key={limit.client} className="flex items-center justify-between gap-3 rounded-md bg-warnwash px-3.5 py-1.5">
-      <p className="[overflow-wrap:anywhere]">{describeLimitEffect(limit)}</p>
+      <p className="[overflow-wrap:anywhere]">{describeClientLimitEffect(limit)}</p>
       <Button
         needsEngine
         size="sm"

@@ -4,7 +4,7 @@ import { History } from 'lucide-react';
 import { createContext, type ReactNode, use, useMemo, useState, useSyncExternalStore } from 'react';
 import type { ArchiveAccess, MissingHistory } from '../../../../electron/contract/kv.ts';
 import { AgeIdentityField, isCompleteAgeIdentity } from '../../../dialogs/backup/place-fields.tsx';
-import { calls, debouncedQuery, queryClient } from '../../../state/calls.ts';
+import { engineCalls, debouncedQuery, queryClient } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
@@ -25,10 +25,10 @@ export function ArchiveAccessProvider({ children }: { children: ReactNode }) {
 }
 
 /** The field `archive` of a call that may read compacted history. */
-export const useArchive = (): ArchiveAccess => use(ArchiveContext).archive;
+export const useArchiveAccess = (): ArchiveAccess => use(ArchiveContext).archive;
 
 /** Renders nothing unless a query is waiting for the archive, or needs its key. */
-export function ArchiveStatus({ clusterId }: { clusterId: string }) {
+export function ArchiveQueryStatus({ clusterId }: { clusterId: string }) {
   const isWaiting = useIsFetching({ predicate: ({ queryKey }) => queryKey[0] !== 'archiveProgress' }) > 0;
   const isLocked = useSyncExternalStore(onQueries, needsIdentity);
   return (
@@ -61,7 +61,7 @@ export function MissingHistoryNotice(props: {
 }
 
 function Progress({ clusterId }: { clusterId: string }) {
-  const queryFn = () => calls.kv.archiveProgress.call({ clusterId });
+  const queryFn = () => engineCalls.kv.archiveProgress.call({ clusterId });
   const { data } = useQuery(
     debouncedQuery(POLL_MS, { queryKey: ['archiveProgress', clusterId], queryFn, refetchInterval: POLL_MS }),
   );

@@ -2,19 +2,19 @@
 import { Download, Upload } from 'lucide-react';
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { dataViews, dataViewIn } from '../../../route/data-places.ts';
+import { dataTabViews, dataTabViewInQuery } from '../../../route/data-places.ts';
 import { goToQuery, useRouteQuery } from '../../../route/router.ts';
 import { Button } from '../../../ui/button.tsx';
 import { SegmentedControl } from '../../../ui/segmented.tsx';
-import { ArchiveAccessProvider, ArchiveStatus } from './archive.tsx';
-import { ChangesView } from './changes/changes-view.tsx';
-import { ExportDialog } from './files/export-dialog.tsx';
-import { ImportDialog } from './files/import-dialog.tsx';
+import { ArchiveAccessProvider, ArchiveQueryStatus } from './archive.tsx';
+import { KeyChangesView } from './changes/changes-view.tsx';
+import { ExportKeyValuesDialog } from './files/export-dialog.tsx';
+import { ImportKeyValuesDialog } from './files/import-dialog.tsx';
 import { KeysView, type ShownKeys } from './keys-view.tsx';
 import { LeasesView } from './leases/leases-view.tsx';
 import { LocksView } from './leases/locks-view.tsx';
 import { ReadSourceSelect } from './no-majority.tsx';
-import { SizesView } from './sizes-view.tsx';
+import { KeySizesView } from './sizes-view.tsx';
 
 export function DataTab({ cluster }: { cluster: ClusterView }) {
   return (
@@ -25,7 +25,7 @@ export function DataTab({ cluster }: { cluster: ClusterView }) {
 }
 
 function Views({ cluster }: { cluster: ClusterView }) {
-  const view = dataViewIn(useRouteQuery());
+  const view = dataTabViewInQuery(useRouteQuery());
   const [shown, onShown] = useState<ShownKeys | null>(null);
   const [asKnownBy, onNode] = useState<string | null>(null);
   const [open, setOpen] = useState<'export' | 'import' | null>(null);
@@ -37,7 +37,7 @@ function Views({ cluster }: { cluster: ClusterView }) {
         <SegmentedControl
           label="Show"
           value={view}
-          options={dataViews}
+          options={dataTabViews}
           onChange={(next) => goToQuery({ view: next === 'keys' ? null : next, lease: null, lock: null })}
         />
         <ReadSourceSelect {...source} className="ml-auto" />
@@ -54,14 +54,16 @@ function Views({ cluster }: { cluster: ClusterView }) {
           <Upload aria-hidden className="size-3.5" /> Import…
         </Button>
       </div>
-      <ArchiveStatus clusterId={cluster.clusterId} />
+      <ArchiveQueryStatus clusterId={cluster.clusterId} />
       {view === 'keys' && <KeysView {...source} onShown={onShown} />}
-      {view === 'changes' && <ChangesView {...source} />}
-      {view === 'sizes' && <SizesView {...source} />}
+      {view === 'changes' && <KeyChangesView {...source} />}
+      {view === 'sizes' && <KeySizesView {...source} />}
       {view === 'leases' && <LeasesView {...source} />}
       {view === 'locks' && <LocksView {...source} />}
-      {open === 'export' && <ExportDialog {...about} {...{ asKnownBy, shown }} onClose={() => setOpen(null)} />}
-      {open === 'import' && <ImportDialog {...about} onClose={() => setOpen(null)} />}
+      {open === 'export' && (
+        <ExportKeyValuesDialog {...about} {...{ asKnownBy, shown }} onClose={() => setOpen(null)} />
+      )}
+      {open === 'import' && <ImportKeyValuesDialog {...about} onClose={() => setOpen(null)} />}
     </div>
   );
 }

@@ -1,15 +1,15 @@
 import { useState } from 'react';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type ChangedCluster, ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { calls } from '../../../state/calls.ts';
+import { type TargetCluster, ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { engineCalls } from '../../../state/calls.ts';
 import { formatCount } from '../../../words/format.ts';
 import type { KeyAsRead } from './key-detail.tsx';
 import { keyChangeDialogProps, refetchKeyData } from './read-again.ts';
 
-export type DeleteTarget = KeyAsRead & ChangedCluster;
+export type KeyDeleteTarget = KeyAsRead & TargetCluster;
 
 /** Keeps the `target` from when it was opened, even if the screen behind it changes. */
-export function DeleteDialog(props: { target: DeleteTarget; onClose: () => void }) {
+export function DeleteKeyDialog(props: { target: KeyDeleteTarget; onClose: () => void }) {
   const [target] = useState(props.target);
   const { clusterId, key, seen } = target;
   return (
@@ -23,7 +23,7 @@ export function DeleteDialog(props: { target: DeleteTarget; onClose: () => void 
       confirm={{ name: key, called: 'the key' }}
       order={{ clusterId, key, seenRevision: seen.modRevision }}
       run={(order, { confirmName: confirmKey, why }) =>
-        calls.kv.delete.call({ ...order, confirmKey, why }).then(refetchKeyData)
+        engineCalls.kv.delete.call({ ...order, confirmKey, why }).then(refetchKeyData)
       }
     >
       <p>

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import { breaksJson, bytesOfDraft, convertDraft, valueDraftOf } from './draft.ts';
+import { draftBreaksJson, bytesOfDraft, convertKeyValueDraft, keyValueDraftOf } from './draft.ts';
 
 it('keeps every byte, even those that a text field would change', () => {
   for (const value of ['', 'größe\n', 'two\r\nlines', '\0\x01']) {
     const bytes = new TextEncoder().encode(value);
-    const draft = valueDraftOf(btoa(String.fromCharCode(...bytes)));
+    const draft = keyValueDraftOf(btoa(String.fromCharCode(...bytes)));
     expect(draft.form).toBe(/[\r\0]/.test(value) ? 'base64' : 'text');
     expect(bytesOfDraft(draft)).toEqual(bytes);
-    expect(bytesOfDraft(convertDraft(draft, 'text'))).toEqual(bytes);
-    expect(bytesOfDraft(convertDraft(draft, 'base64'))).toEqual(bytes);
+    expect(bytesOfDraft(convertKeyValueDraft(draft, 'text'))).toEqual(bytes);
+    expect(bytesOfDraft(convertKeyValueDraft(draft, 'base64'))).toEqual(bytes);
   }
   expect(bytesOfDraft({ form: 'base64', text: 'a b?' })).toBeNull();
 });
@@ -22,7 +22,7 @@ it('notices if a change makes JSON invalid', () => {
     version: 1,
     lease: null,
   };
-  expect(breaksJson(seen, { form: 'text', text: '{"most":10' })).toBe(true);
-  expect(breaksJson(seen, { form: 'text', text: '[]' })).toBe(false);
-  expect(breaksJson(null, { form: 'text', text: 'new' })).toBe(false);
+  expect(draftBreaksJson(seen, { form: 'text', text: '{"most":10' })).toBe(true);
+  expect(draftBreaksJson(seen, { form: 'text', text: '[]' })).toBe(false);
+  expect(draftBreaksJson(null, { form: 'text', text: 'new' })).toBe(false);
 });

@@ -2,19 +2,19 @@
 import type { KeyValue } from '../../../../electron/contract/kv.ts';
 import { base64OfBytes, bytesOfBase64, isJson, decodeIfText } from '../../../../electron/shared/value-text.ts';
 
-export interface ValueDraft {
+export interface KeyValueDraft {
   readonly form: 'text' | 'base64';
   readonly text: string;
 }
 
 /** `value` is base64. */
-export function valueDraftOf(value: string): ValueDraft {
+export function keyValueDraftOf(value: string): KeyValueDraft {
   const text = editableText(bytesOfBase64(value));
   return text === null ? { form: 'base64', text: value } : { form: 'text', text };
 }
 
 /** null: invalid base64. */
-export function bytesOfDraft({ form, text }: ValueDraft): Uint8Array | null {
+export function bytesOfDraft({ form, text }: KeyValueDraft): Uint8Array | null {
   if (form === 'text') return new TextEncoder().encode(text);
   try {
     return bytesOfBase64(text.trim());
@@ -24,12 +24,12 @@ export function bytesOfDraft({ form, text }: ValueDraft): Uint8Array | null {
 }
 
 /** Invalid base64 gives an empty value. `problemOf` prevents it from being sent. */
-export function base64OfDraft(draft: ValueDraft): string {
+export function base64OfDraft(draft: KeyValueDraft): string {
   return base64OfBytes(bytesOfDraft(draft) ?? new Uint8Array(0));
 }
 
 /** Converts the draft to another form. Returns it unchanged if the bytes have no such form. */
-export function convertDraft(draft: ValueDraft, form: ValueDraft['form']): ValueDraft {
+export function convertKeyValueDraft(draft: KeyValueDraft, form: KeyValueDraft['form']): KeyValueDraft {
   const bytes = bytesOfDraft(draft);
   if (bytes === null || form === draft.form) return draft;
   if (form === 'base64') return { form, text: base64OfBytes(bytes) };
@@ -37,7 +37,7 @@ export function convertDraft(draft: ValueDraft, form: ValueDraft['form']): Value
   return text === null ? draft : { form, text };
 }
 
-export function breaksJson(seen: KeyValue | null, { form, text }: ValueDraft): boolean {
+export function draftBreaksJson(seen: KeyValue | null, { form, text }: KeyValueDraft): boolean {
   if (seen === null || form !== 'text') return false;
   return isJson(decodeIfText(bytesOfBase64(seen.value)) ?? '') && !isJson(text);
 }

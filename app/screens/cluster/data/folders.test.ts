@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { folderOf, parentPrefix } from './folders.ts';
+import { keyFolderOf, parentPrefix } from './folders.ts';
 
 it.each([
   ['', '', ''],
@@ -9,7 +9,7 @@ it.each([
   ['config/db/', 'config/db/', 'config/'],
   ['a//', 'a//', 'a/'],
 ])('%s lies in %s, and above it is %s', (prefix, folder, parent) => {
-  expect(folderOf(prefix, '/')).toBe(folder);
+  expect(keyFolderOf(prefix, '/')).toBe(folder);
   expect(parentPrefix(prefix, '/')).toBe(parent);
-  expect([folderOf(prefix, null), parentPrefix(prefix, null)]).toEqual(['', '']);
+  expect([keyFolderOf(prefix, null), parentPrefix(prefix, null)]).toEqual(['', '']);
 });

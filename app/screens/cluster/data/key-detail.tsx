@@ -4,22 +4,22 @@ import { History, Pencil, Trash2 } from 'lucide-react';
 import { useState } from 'react';
 import type { KeyVersion } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type KeyValue, MAX_STORED_BYTES } from '../../../../electron/contract/kv.ts';
-import type { ChangedCluster } from '../../../dialogs/change-dialog.tsx';
+import { type KeyValue, MAX_STORED_VALUE_BYTES } from '../../../../electron/contract/kv.ts';
+import type { TargetCluster } from '../../../dialogs/change-dialog.tsx';
 import { linkToLease } from '../../../route/data-places.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { CopyButton } from '../../../ui/copy-button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { MissingHistoryNotice, useArchive } from './archive.tsx';
+import { MissingHistoryNotice, useArchiveAccess } from './archive.tsx';
 import { PropertyList } from './panes.tsx';
 import { isLatestRead, type KeyReadOptions } from './reading.ts';
-import { ValueView } from './value-view.tsx';
-import { VersionDiff } from './versions/difference.tsx';
+import { KeyValueView } from './value-view.tsx';
+import { KeyVersionDiff } from './versions/difference.tsx';
 import { RestoreKeyDialog, type KeyRestoreTarget } from './versions/restore-dialog.tsx';
-import { VersionList } from './versions/version-list.tsx';
+import { KeyVersionList } from './versions/version-list.tsx';
 
 /** How many bytes of a value, and how many versions, are read initially. */
 const AT_FIRST_BYTES = 64 * 1024;
@@ -33,7 +33,7 @@ export interface KeyAsRead {
 }
 
 export function KeyDetail(props: {
-  cluster: ChangedCluster;
+  cluster: TargetCluster;
   /** In the notation of contract/key-text.ts. */
   name: string;
   reading: KeyReadOptions;
@@ -46,11 +46,11 @@ export function KeyDetail(props: {
   /** The revisions of the version that is shown and of the one that it is compared with. */
   const [[chosen, other], setChosen] = useState<[number | null, number | null]>([null, null]);
   const [restoring, setRestoring] = useState<KeyRestoreTarget | null>(null);
-  const archive = useArchive();
+  const archive = useArchiveAccess();
   const [isArchiveWanted, setArchiveWanted] = useState(reading.revision !== null);
   const at = { clusterId: cluster.clusterId, key: name, asKnownBy: reading.asKnownBy };
   const history = useQuery(
-    calls.kv.versions.queryOptions({
+    engineCalls.kv.versions.queryOptions({
       input: { ...at, revision: reading.revision, limit, ...(isArchiveWanted && { archive }) },
       placeholderData: keepPreviousData,
     }),
@@ -64,9 +64,9 @@ export function KeyDetail(props: {
     ...at,
     archive,
     revision: earlier?.readAt ?? reading.revision,
-    valueBytesUpTo: isWhole ? MAX_STORED_BYTES : AT_FIRST_BYTES,
+    valueBytesUpTo: isWhole ? MAX_STORED_VALUE_BYTES : AT_FIRST_BYTES,
   };
-  const value = useQuery(calls.kv.get.queryOptions({ input, placeholderData: keepPreviousData }));
+  const value = useQuery(engineCalls.kv.get.queryOptions({ input, placeholderData: keepPreviousData }));
   const error = value.error ?? history.error;
   const shown = error === null ? (value.data?.found ?? null) : null;
   const isCut = shown !== null && !isWhole && shown.valueBytes > AT_FIRST_BYTES;
@@ -131,7 +131,7 @@ export function KeyDetail(props: {
               </p>
             )}
             {compared === undefined ? (
-              <ValueView value={shown.value} isCut={isCut} className="flex-1" />
+              <KeyValueView value={shown.value} isCut={isCut} className="flex-1" />
             ) : (
               <Between
                 clusterId={cluster.clusterId}
@@ -142,7 +142,7 @@ export function KeyDetail(props: {
               />
             )}
           </div>
-          <VersionList
+          <KeyVersionList
             {...{ versions, compared }}
             shown={version}
             hasMore={history.data?.hasMore === true}
@@ -233,7 +233,10 @@ function Between(props: {
           Show the value
         </Button>
       </div>
-      <VersionDiff asked={{ clusterId, asKnownBy, key: name, from: from.readAt, to: to.readAt }} className="flex-1" />
+      <KeyVersionDiff
+        asked={{ clusterId, asKnownBy, key: name, from: from.readAt, to: to.readAt }}
+        className="flex-1"
+      />
     </>
   );
 }

@@ -13,7 +13,7 @@ interface KeyGroup {
 }
 
 /** The keys of a preview in three groups, by what happens to them, with some examples. */
-export function KeyGroups({ groups, testId }: { groups: readonly KeyGroup[]; testId: string }) {
+export function PreviewKeyGroups({ groups, testId }: { groups: readonly KeyGroup[]; testId: string }) {
   return (
     <div className="grid grid-cols-3 gap-3" data-testid={testId}>
       {groups.map(({ title, effect, count, keys }) => {

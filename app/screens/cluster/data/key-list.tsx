@@ -1,7 +1,7 @@
 /** The list of keys and folders. Right or Enter opens a folder, Left or Backspace leaves it. */
 import { Folder, KeyRound, Trash2 } from 'lucide-react';
 import { useCallback, useMemo } from 'react';
-import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { KeyEntry } from '../../../../electron/contract/kv.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { formatCount } from '../../../words/format.ts';
@@ -70,7 +70,7 @@ function Row({ entry, within }: { entry: KeyEntry; within: string }) {
       <KeyRowName text={keyEntryName(entry).slice(within.length) || '(no name)'} />
       <span className="shrink-0 text-xs text-faint">
         {entry.kind === 'folder'
-          ? plural(entry.keys, 'key')
+          ? pluralizeWithCommas(entry.keys, 'key')
           : `${isDeleted ? 'deleted at ' : ''}revision ${formatCount(entry.modRevision)}`}
       </span>
     </>

@@ -2,10 +2,10 @@
 import { Plus } from 'lucide-react';
 import { useState } from 'react';
 import { Button } from '../../../ui/button.tsx';
-import { CheckField } from '../../../ui/check-field.tsx';
+import { CheckboxField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
 import { keyDelimiters } from './folders.ts';
-import { keyProblem } from './key-problem.ts';
+import { keyInputProblem } from './key-problem.ts';
 import type { KeySearchInput } from './use-keys.ts';
 
 const EVERY_KEY = 'none';
@@ -13,7 +13,7 @@ const EVERY_KEY = 'none';
 /** An empty field and 0 mean the latest revision, as in etcd. Revisions are displayed with commas. */
 const REVISION = /^\s*(\d,?){0,15}\s*$/;
 
-export function KeysBar(props: {
+export function KeysToolbar(props: {
   prefix: string;
   search: KeySearchInput;
   delimiter: string | null;
@@ -34,7 +34,7 @@ export function KeysBar(props: {
         label="Keys that start with"
         placeholder="all keys; press / to filter"
         className="flex-1 [&>input]:font-mono"
-        problem={keyProblem(props.prefix)}
+        problem={keyInputProblem(props.prefix)}
         data-testid="key-prefix"
         value={props.prefix}
         onChange={(event) => props.onPrefix(event.target.value)}
@@ -44,18 +44,18 @@ export function KeysBar(props: {
         label="and contain"
         placeholder="search at any depth"
         className="flex-1 [&>input]:font-mono"
-        problem={keyProblem(search.text)}
+        problem={keyInputProblem(search.text)}
         data-testid="key-search"
         value={search.text}
         onChange={(event) => onSearch({ ...search, text: event.target.value })}
       />
       <div className="grid shrink-0 gap-1.5 pt-2">
-        <CheckField
+        <CheckboxField
           label="Search values too"
           checked={search.inValues}
           onChange={(inValues) => onSearch({ ...search, inValues })}
         />
-        <CheckField
+        <CheckboxField
           label="Deleted keys"
           checked={search.deleted}
           onChange={(deleted) => onSearch({ ...search, deleted })}

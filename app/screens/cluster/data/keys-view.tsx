@@ -1,29 +1,29 @@
 /** The keys of a cluster in folders, or those that a search finds, and the selected key. */
 import { KeyRound, RotateCw } from 'lucide-react';
 import { useLayoutEffect, useRef, useState } from 'react';
-import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { keyBytes } from '../../../../electron/contract/key-text.ts';
 import type { KeyEntry } from '../../../../electron/contract/kv.ts';
-import { linkToChanges } from '../../../route/data-places.ts';
+import { linkToKeyChanges } from '../../../route/data-places.ts';
 import { parseRoute } from '../../../route/route.ts';
 import { replaceRoute, useRouteQuery } from '../../../route/router.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { TimeAgo } from '../../../ui/figures.tsx';
-import { IconAction } from '../../../ui/icon-action.tsx';
+import { IconActionButton } from '../../../ui/icon-action.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { useArchive } from './archive.tsx';
-import { DeleteDialog, type DeleteTarget } from './delete-dialog.tsx';
-import { keyDelimiters, folderOf, parentPrefix } from './folders.ts';
+import { useArchiveAccess } from './archive.tsx';
+import { DeleteKeyDialog, type KeyDeleteTarget } from './delete-dialog.tsx';
+import { keyDelimiters, keyFolderOf, parentPrefix } from './folders.ts';
 import { KeyDetail } from './key-detail.tsx';
 import { KeyList, keyEntryName } from './key-list.tsx';
-import { KeysBar } from './keys-bar.tsx';
-import { type DataSource, SourceNotices } from './no-majority.tsx';
+import { KeysToolbar } from './keys-bar.tsx';
+import { type KeyReadSource, ReadSourceNotices } from './no-majority.tsx';
 import { PaneFooter, NothingSelected, ListDetailPanes } from './panes.tsx';
 import { refetchKeyData } from './read-again.ts';
 import { isLatestRead } from './reading.ts';
-import { isSearchActive, type KeyListState, emptyKeySearch, type KeySearchInput, useKeys } from './use-keys.ts';
+import { isSearchActive, type KeyListState, emptyKeySearch, type KeySearchInput, useKeyList } from './use-keys.ts';
 import { useDebounced } from './use-debounced.ts';
-import { WriteDialog, type WriteTarget } from './write-dialog.tsx';
+import { WriteKeyDialog, type KeyWriteTarget } from './write-dialog.tsx';
 
 export interface ShownKeys {
   readonly prefix: string;
@@ -32,10 +32,10 @@ export interface ShownKeys {
   readonly isFiltered: boolean;
 }
 
-type Open = { kind: 'write'; target: WriteTarget } | { kind: 'delete'; target: DeleteTarget } | null;
+type Open = { kind: 'write'; target: KeyWriteTarget } | { kind: 'delete'; target: KeyDeleteTarget } | null;
 
 /** `onShown` is called with the listed keys, and with null when the view closes. */
-export function KeysView({ onShown, ...source }: DataSource & { onShown: (shown: ShownKeys | null) => void }) {
+export function KeysView({ onShown, ...source }: KeyReadSource & { onShown: (shown: ShownKeys | null) => void }) {
   const { clusterId, name: clusterName } = source.cluster;
   const [{ prefix, selected }, setSelection] = useKeySelection(clusterId);
   const [delimiter, setDelimiter] = useState<string | null>(keyDelimiters[0]);
@@ -53,8 +53,8 @@ export function KeysView({ onShown, ...source }: DataSource & { onShown: (shown:
   const asked = keyBytes(typed) === null ? '' : typed;
   const settled = useDebounced(typedSearch, 250);
   const search = keyBytes(settled.text) === null ? emptyKeySearch : settled;
-  const archive = useArchive();
-  const keys = useKeys(
+  const archive = useArchiveAccess();
+  const keys = useKeyList(
     { clusterId, prefix: asked, delimiter, ...reading, ...(revision !== null && { archive }) },
     search,
   );
@@ -70,7 +70,7 @@ export function KeysView({ onShown, ...source }: DataSource & { onShown: (shown:
   const about = { clusterId, clusterName };
   const list = (
     <>
-      <SourceNotices {...source} error={keys.error} onAgain={refetchKeyData} />
+      <ReadSourceNotices {...source} error={keys.error} onAgain={refetchKeyData} />
       {keys.read === null && keys.error === null && <BusyIndicator className="p-4">Reading the keys…</BusyIndicator>}
       {keys.read !== null && keys.entries.length === 0 && !keys.hasMore && (
         <p className="p-4 text-dim">{nothingText(asked, search)}</p>
@@ -80,12 +80,12 @@ export function KeysView({ onShown, ...source }: DataSource & { onShown: (shown:
         <KeyList
           entries={keys.entries}
           subject={JSON.stringify([asked, search])}
-          within={folderOf(asked, delimiter)}
+          within={keyFolderOf(asked, delimiter)}
           selected={selected?.name ?? null}
           onSelect={(entry) => select({ kind: entry.kind, name: keyEntryName(entry) })}
           onOpen={goTo}
           onLeave={() => {
-            const left = { kind: 'folder', name: folderOf(prefix, delimiter) } as const;
+            const left = { kind: 'folder', name: keyFolderOf(prefix, delimiter) } as const;
             setSelection({ prefix: parentPrefix(prefix, delimiter), selected: left });
           }}
           onNearEnd={keys.more}
@@ -107,14 +107,14 @@ export function KeysView({ onShown, ...source }: DataSource & { onShown: (shown:
     ) : (
       <NothingSelected icon={KeyRound}>
         Select a key to see its value and its earlier versions.
-        <a className="mt-2 block text-accent underline" href={linkToChanges(clusterId, asked)}>
+        <a className="mt-2 block text-accent underline" href={linkToKeyChanges(clusterId, asked)}>
           Keys missing or wrong? See who changed them, and undo the changes.
         </a>
       </NothingSelected>
     );
   return (
     <>
-      <KeysBar
+      <KeysToolbar
         {...{ prefix, delimiter }}
         search={typedSearch}
         mayChange={isLatestRead(reading)}
@@ -122,23 +122,26 @@ export function KeysView({ onShown, ...source }: DataSource & { onShown: (shown:
         onSearch={setSearch}
         onDelimiter={setDelimiter}
         onRevision={setRevision}
-        onNew={() => setOpen({ kind: 'write', target: { ...about, key: folderOf(asked, delimiter), seen: null } })}
+        onNew={() => setOpen({ kind: 'write', target: { ...about, key: keyFolderOf(asked, delimiter), seen: null } })}
       />
       <ListDetailPanes list={list} detail={detail} />
       {open?.kind === 'write' && (
-        <WriteDialog
+        <WriteKeyDialog
           target={open.target}
           onClose={() => setOpen(null)}
           onWritten={(key) => {
             setOpen(null);
             const isNew = open.target.seen === null;
             if (isNew) setSearch(emptyKeySearch);
-            setSelection({ prefix: isNew ? folderOf(key, delimiter) : prefix, selected: { kind: 'key', name: key } });
+            setSelection({
+              prefix: isNew ? keyFolderOf(key, delimiter) : prefix,
+              selected: { kind: 'key', name: key },
+            });
           }}
         />
       )}
       {/* The key stays selected, so that it can be brought back. */}
-      {open?.kind === 'delete' && <DeleteDialog target={open.target} onClose={() => setOpen(null)} />}
+      {open?.kind === 'delete' && <DeleteKeyDialog target={open.target} onClose={() => setOpen(null)} />}
     </>
   );
 }
@@ -159,15 +162,15 @@ function KeysFoot({ keys }: { keys: KeyListState }) {
     <PaneFooter>
       <span data-testid="keys-count" className="whitespace-nowrap text-dim">
         {keys.isSearch
-          ? `${rows} found${hasMore ? ` in the first ${plural(read.keys, 'key')}` : ''}`
-          : `${plural(read.keys, 'key')}${hasMore ? `, ${rows} rows loaded` : ''}`}
+          ? `${rows} found${hasMore ? ` in the first ${pluralizeWithCommas(read.keys, 'key')}` : ''}`
+          : `${pluralizeWithCommas(read.keys, 'key')}${hasMore ? `, ${rows} rows loaded` : ''}`}
       </span>
       <span className="ml-auto truncate">
         revision {formatCount(read.revision)}, <TimeAgo at={read.atUnixMs} />
       </span>
-      <IconAction label="Refresh" needsEngine disabled={isAsking} onClick={refetchKeyData}>
+      <IconActionButton label="Refresh" needsEngine disabled={isAsking} onClick={refetchKeyData}>
         <RotateCw aria-hidden className="size-3.5" />
-      </IconAction>
+      </IconActionButton>
     </PaneFooter>
   );
 }
@@ -193,7 +196,7 @@ const [usual] = keyDelimiters;
 function useKeySelection(clusterId: string): [KeySelection, (selection: KeySelection) => void] {
   const [selection, setSelection] = useState(() => placeOf(namedKey() ?? ''));
   const { prefix, selected } = useDebounced(selection, 300);
-  const key = selected?.kind === 'key' ? selected.name : folderOf(prefix, usual);
+  const key = selected?.kind === 'key' ? selected.name : keyFolderOf(prefix, usual);
   /** The key in the address when address and selection last agreed. */
   const agreed = useRef(namedKey());
   // A layout effect runs before the first paint. Otherwise it could undo a link that was clicked right after the screen
@@ -226,7 +229,7 @@ function namedKey(): string | null {
 
 function placeOf(key: string): KeySelection {
   return {
-    prefix: folderOf(key, usual),
+    prefix: keyFolderOf(key, usual),
     selected: key === '' || key.endsWith(usual) ? null : { kind: 'key', name: key },
   };
 }

@@ -1,24 +1,24 @@
 /** Offers to read from a single node if no majority answers. While that is active, a banner says so. */
 import { CircleHelp, TriangleAlert } from 'lucide-react';
 import { useEffect, useEffectEvent, useRef } from 'react';
-import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { failureOf } from '../../../state/failure.ts';
 import { Button } from '../../../ui/button.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { Swatch } from '../../../ui/swatch.tsx';
+import { NodeColourSwatch } from '../../../ui/swatch.tsx';
 import { formatCount } from '../../../words/format.ts';
 
 /** Where data is read from. */
-export interface DataSource {
+export interface KeyReadSource {
   readonly cluster: ClusterView;
   /** null: the whole cluster. */
   readonly asKnownBy: string | null;
   readonly onNode: (nodeId: string | null) => void;
 }
 
-export function ReadSourceSelect({ cluster, asKnownBy, onNode, className }: DataSource & { className?: string }) {
+export function ReadSourceSelect({ cluster, asKnownBy, onNode, className }: KeyReadSource & { className?: string }) {
   return (
     <label className={cn('flex items-center gap-2 text-xs text-dim', className)}>
       Read from
@@ -39,13 +39,13 @@ export function ReadSourceSelect({ cluster, asKnownBy, onNode, className }: Data
 }
 
 /** Says that data is from one node only, or why there is none. */
-export function SourceNotices({
+export function ReadSourceNotices({
   cluster,
   asKnownBy,
   onNode,
   error,
   onAgain,
-}: DataSource & { error: Error | null; onAgain: () => void }) {
+}: KeyReadSource & { error: Error | null; onAgain: () => void }) {
   const isWithoutMajority = error !== null && failureOf(error).kind === 'noAnswer' && asKnownBy === null;
   return (
     <>
@@ -85,7 +85,7 @@ function NoMajority(props: { cluster: ClusterView; onAgain: () => void; onNode: 
         {alive.map((node) => (
           <li key={node.nodeId} className="flex items-center gap-2">
             <Button needsEngine onClick={() => props.onNode(node.nodeId)}>
-              <Swatch memberSlot={node.memberSlot} /> Read from {node.name}
+              <NodeColourSwatch memberSlot={node.memberSlot} /> Read from {node.name}
             </Button>
             {node.sample !== null && (
               <span className="text-xs text-faint">
@@ -96,7 +96,9 @@ function NoMajority(props: { cluster: ClusterView; onAgain: () => void; onNode: 
         ))}
       </ul>
       {alive.length < nodes.length && (
-        <p className="text-xs text-faint">{plural(nodes.length - alive.length, 'node')} cannot be reached.</p>
+        <p className="text-xs text-faint">
+          {pluralizeWithCommas(nodes.length - alive.length, 'node')} cannot be reached.
+        </p>
       )}
       <Button needsEngine className="justify-self-start" onClick={onAgain}>
         Try the whole cluster again

@@ -1,13 +1,14 @@
 import type { InfiniteData } from '@tanstack/react-query';
-import { calls, queryClient } from '../../../state/calls.ts';
+import { engineCalls, queryClient } from '../../../state/calls.ts';
 
 /** Refetches all keys and leases on the screen. A long list keeps and refetches only its first page. */
 export function refetchKeyData(): void {
   queryClient.setQueriesData<InfiniteData<unknown>>(
-    { queryKey: calls.kv.key({ type: 'infinite' }) },
+    { queryKey: engineCalls.kv.key({ type: 'infinite' }) },
     (list) => list && { pages: list.pages.slice(0, 1), pageParams: list.pageParams.slice(0, 1) },
   );
-  for (const queryKey of [calls.kv.key(), calls.leases.key()]) void queryClient.invalidateQueries({ queryKey });
+  for (const queryKey of [engineCalls.kv.key(), engineCalls.leases.key()])
+    void queryClient.invalidateQueries({ queryKey });
 }
 
 /**

@@ -2,30 +2,35 @@
 import { useQuery } from '@tanstack/react-query';
 import { ChevronRight, Folder, RotateCw } from 'lucide-react';
 import { type ComponentProps, type ReactNode, useState } from 'react';
-import { formatBytes, plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { KeySizes } from '../../../../electron/contract/key-search.ts';
-import { type Columns, type SizeRow, sizeColumns, sizeRows } from '../../../../electron/contract/tables.ts';
+import {
+  type TableColumns,
+  type KeySizeRow,
+  keySizeColumns,
+  keySizeRows,
+} from '../../../../electron/contract/tables.ts';
 import { linkToKey } from '../../../route/data-places.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
-import { IconAction } from '../../../ui/icon-action.tsx';
+import { IconActionButton } from '../../../ui/icon-action.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { SegmentedControl } from '../../../ui/segmented.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatCount } from '../../../words/format.ts';
 import { keyDelimiters } from './folders.ts';
-import { type DataSource, SourceNotices } from './no-majority.tsx';
+import { type KeyReadSource, ReadSourceNotices } from './no-majority.tsx';
 import { PaneFooter, KeyRowName } from './panes.tsx';
 
-export function SizesView(source: DataSource) {
+export function KeySizesView(source: KeyReadSource) {
   const { clusterId } = source.cluster;
   /** The folders that were opened, each with its whole prefix. */
   const [path, setPath] = useState<readonly string[]>([]);
   const [delimiter, setDelimiter] = useState<string>(keyDelimiters[0]);
   const prefix = path.at(-1) ?? '';
   const input = { clusterId, asKnownBy: source.asKnownBy, revision: null, prefix, delimiter };
-  const { data, error, isFetching, refetch } = useQuery(calls.kv.sizes.queryOptions({ input }));
+  const { data, error, isFetching, refetch } = useQuery(engineCalls.kv.sizes.queryOptions({ input }));
   const sizes = error === null ? data : undefined;
   return (
     <div className="surface flex min-h-0 flex-1 flex-col overflow-hidden" data-testid="key-sizes">
@@ -57,7 +62,7 @@ export function SizesView(source: DataSource) {
           }}
         />
       </div>
-      <SourceNotices {...source} error={error} onAgain={() => void refetch()} />
+      <ReadSourceNotices {...source} error={error} onAgain={() => void refetch()} />
       {sizes === undefined && error === null && <BusyIndicator className="p-4">Calculating sizes…</BusyIndicator>}
       {sizes?.total.keys === 0 && <p className="p-4 text-dim">There are no keys here.</p>}
       {sizes !== undefined && sizes.total.keys > 0 && (
@@ -66,14 +71,14 @@ export function SizesView(source: DataSource) {
       {sizes !== undefined && (
         <PaneFooter>
           <span className="text-dim">
-            {formatBytes(sizes.total.bytes)} in {plural(sizes.total.keys, 'key')}
+            {formatBytes(sizes.total.bytes)} in {pluralizeWithCommas(sizes.total.keys, 'key')}
           </span>
           <span className="ml-auto truncate">
             Sizes at revision {formatCount(sizes.revision)}. They exclude history, which also counts towards the quota.
           </span>
-          <IconAction label="Recalculate" needsEngine disabled={isFetching} onClick={() => void refetch()}>
+          <IconActionButton label="Recalculate" needsEngine disabled={isFetching} onClick={() => void refetch()}>
             <RotateCw aria-hidden className="size-3.5" />
-          </IconAction>
+          </IconActionButton>
         </PaneFooter>
       )}
     </div>
@@ -84,7 +89,7 @@ function SizeTable(props: { sizes: KeySizes; prefix: string; clusterId: string; 
   return (
     <ScrollRegion label="Sizes by prefix" className="min-h-0 overflow-y-auto px-3.5 -outline-offset-2">
       <Table
-        rows={sizeRows(props.sizes)}
+        rows={keySizeRows(props.sizes)}
         columns={columnsOf(props)}
         classes={{ prefix: 'w-1/3 max-w-0', size: 'w-24 font-medium', 'per key': 'w-24 text-dim', keys: 'w-32' }}
         figures={['size', 'per key', 'keys']}
@@ -99,7 +104,7 @@ function columnsOf({
   prefix,
   clusterId,
   onOpen,
-}: ComponentProps<typeof SizeTable>): Columns<SizeRow, ReactNode> {
+}: ComponentProps<typeof SizeTable>): TableColumns<KeySizeRow, ReactNode> {
   return {
     prefix: (one) =>
       one.prefix === undefined ? (
@@ -114,12 +119,12 @@ function columnsOf({
           <KeyRowName text={one.prefix.slice(prefix.length)} />
         </button>
       ),
-    size: sizeColumns.size,
+    size: keySizeColumns.size,
     share: (one) => <ShareBar share={one.bytes / sizes.total.bytes} />,
     'per key': (one) => formatBytes(Math.round(one.bytes / one.keys)),
     keys: (one) => (
       <a className="text-accent underline" href={linkToKey(clusterId, one.prefix ?? prefix)}>
-        {plural(one.keys, 'key')}
+        {pluralizeWithCommas(one.keys, 'key')}
       </a>
     ),
   };

@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from 'react';
 import { refetchKeyData } from './read-again.ts';
 
 /** Writes to the cluster in batches. `stop`, or closing the dialog, takes effect after the running batch. */
-export function useBatches<T>() {
+export function useBatchedWrites<T>() {
   /** The result of the latest batch. It remains after a failure, because the batches before that are written. */
   const [last, setLast] = useState<T | null>(null);
   const isStopped = useRef(false);

@@ -3,7 +3,7 @@ import { type InfiniteData, type UseInfiniteQueryResult, useInfiniteQuery } from
 import { useCallback, useMemo } from 'react';
 import type { KeySearch } from '../../../../electron/contract/key-search.ts';
 import type { KeyEntry, KeyListRequest } from '../../../../electron/contract/kv.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { engineNow } from '../../../state/clock.ts';
 
 export type KeySearchInput = Pick<KeySearch, 'text' | 'inValues' | 'deleted'>;
@@ -39,10 +39,10 @@ const FIRST_PAGE = 500;
 /** Processing one page must fit into an animation frame. */
 const PAGE = 1000;
 
-export function useKeys(wanted: Wanted, search: KeySearchInput): KeyListState {
+export function useKeyList(wanted: Wanted, search: KeySearchInput): KeyListState {
   const searching = isSearchActive(search) ? search : null;
   const query: UseInfiniteQueryResult<InfiniteData<Page>> = useInfiniteQuery({
-    queryKey: [...calls.kv.list.key({ type: 'infinite' }), wanted, searching],
+    queryKey: [...engineCalls.kv.list.key({ type: 'infinite' }), wanted, searching],
     queryFn: ({ pageParam }) => readPage(wanted, searching, pageParam),
     initialPageParam: null as Cursor,
     getNextPageParam: ({ next, revision }): Cursor => (next === null ? null : { from: next, revision }),
@@ -64,8 +64,8 @@ export function useKeys(wanted: Wanted, search: KeySearchInput): KeyListState {
 async function readPage(wanted: Wanted, search: KeySearchInput | null, cursor: Cursor): Promise<Page> {
   const part = { from: cursor?.from ?? null, limit: cursor === null ? FIRST_PAGE : PAGE };
   if (search === null)
-    return { ...(await calls.kv.list.call({ ...wanted, ...part, ...cursor })), atUnixMs: engineNow() };
-  const { found, looked, revision, next } = await calls.kv.find.call({ ...wanted, ...search, ...part });
+    return { ...(await engineCalls.kv.list.call({ ...wanted, ...part, ...cursor })), atUnixMs: engineNow() };
+  const { found, looked, revision, next } = await engineCalls.kv.find.call({ ...wanted, ...search, ...part });
   return {
     entries: found.map((key) => ({ kind: 'key', ...key })),
     keys: looked,

@@ -4,7 +4,7 @@ import {
   hexDump,
   prettyJson,
   decodeIfText,
-  type ValueForm,
+  type ValueDisplayFormat,
 } from '../../../../electron/shared/value-text.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { CopyButton } from '../../../ui/copy-button.tsx';
@@ -12,12 +12,12 @@ import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { SegmentedControl } from '../../../ui/segmented.tsx';
 
 /** Shows a value as JSON, text or bytes. */
-export function ValueView({ value, isCut, className }: { value: string; isCut: boolean; className?: string }) {
-  const [wanted, setWanted] = useState<ValueForm | null>(null);
+export function KeyValueView({ value, isCut, className }: { value: string; isCut: boolean; className?: string }) {
+  const [wanted, setWanted] = useState<ValueDisplayFormat | null>(null);
   const bytes = bytesOfBase64(value);
   const text = decodeIfText(bytes, isCut);
   const json = text === null || isCut ? null : prettyJson(text);
-  const forms: { value: ValueForm; label: string }[] = [
+  const forms: { value: ValueDisplayFormat; label: string }[] = [
     ...(json === null ? [] : [{ value: 'json', label: 'JSON' } as const]),
     ...(text === null ? [] : [{ value: 'text', label: 'Text' } as const]),
     { value: 'hex', label: 'Bytes' },

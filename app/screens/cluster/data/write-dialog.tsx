@@ -1,22 +1,29 @@
 /** Creates or changes a key. It overwrites only the revision that the operator has seen. */
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
-import { formatBytes, formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type KeyValue, MAX_STORED_BYTES, MAX_VALUE_BYTES } from '../../../../electron/contract/kv.ts';
-import { type ChangedCluster, ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { calls } from '../../../state/calls.ts';
+import { formatBytes, formatDistinctByteSizes } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { type KeyValue, MAX_STORED_VALUE_BYTES, MAX_VALUE_BYTES } from '../../../../electron/contract/kv.ts';
+import { type TargetCluster, ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextAreaField, TextField } from '../../../ui/field.tsx';
 import { SegmentedControl } from '../../../ui/segmented.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { base64OfDraft, breaksJson, bytesOfDraft, convertDraft, type ValueDraft, valueDraftOf } from './draft.ts';
-import { keyProblem } from './key-problem.ts';
+import {
+  base64OfDraft,
+  draftBreaksJson,
+  bytesOfDraft,
+  convertKeyValueDraft,
+  type KeyValueDraft,
+  keyValueDraftOf,
+} from './draft.ts';
+import { keyInputProblem } from './key-problem.ts';
 import { keyChangeDialogProps, refetchKeyData } from './read-again.ts';
 import { latestReadOptions } from './reading.ts';
-import { ValueView } from './value-view.tsx';
+import { KeyValueView } from './value-view.tsx';
 
-export interface WriteTarget extends ChangedCluster {
+export interface KeyWriteTarget extends TargetCluster {
   /** The key, or the start of a new one. */
   readonly key: string;
   /** null: a new key. */
@@ -24,13 +31,17 @@ export interface WriteTarget extends ChangedCluster {
 }
 
 /** Keeps the `target` from when it was opened, even if the screen behind it changes. */
-export function WriteDialog(props: { target: WriteTarget; onClose: () => void; onWritten: (key: string) => void }) {
+export function WriteKeyDialog(props: {
+  target: KeyWriteTarget;
+  onClose: () => void;
+  onWritten: (key: string) => void;
+}) {
   const [target] = useState(props.target);
   const { clusterId, clusterName } = target;
   const [key, setKey] = useState(target.key);
   const [seen, setSeen] = useState(target.seen);
-  const [value, setValue] = useState(() => valueDraftOf(target.seen?.value ?? ''));
-  const lookup = useMutation(calls.kv.get.mutationOptions({ onSuccess: ({ found }) => setSeen(found) }));
+  const [value, setValue] = useState(() => keyValueDraftOf(target.seen?.value ?? ''));
+  const lookup = useMutation(engineCalls.kv.get.mutationOptions({ onSuccess: ({ found }) => setSeen(found) }));
   const isNew = target.seen === null;
   const isGone = target.seen !== null && seen === null;
   const isOther = seen !== null && seen.modRevision !== target.seen?.modRevision;
@@ -45,11 +56,11 @@ export function WriteDialog(props: { target: WriteTarget; onClose: () => void; o
       description={seen && `${clusterName} · last written at revision ${formatCount(seen.modRevision)}`}
       verb={isOther ? `Overwrite revision ${formatCount(seen.modRevision)}` : 'Write'}
       variant={isOther ? 'dangerSolid' : 'primary'}
-      mayRun={problemOf(value) === null && keyProblem(key) === null && key !== '' && !lookup.isPending}
+      mayRun={problemOf(value) === null && keyInputProblem(key) === null && key !== '' && !lookup.isPending}
       order={{ clusterId, key, seenRevision: seen?.modRevision ?? 0 }}
       run={async (order, { why }) => {
         lookup.reset();
-        await calls.kv.put.call({ ...order, value: base64OfDraft(value), why });
+        await engineCalls.kv.put.call({ ...order, value: base64OfDraft(value), why });
         refetchKeyData();
         return order.key;
       }}
@@ -60,7 +71,10 @@ export function WriteDialog(props: { target: WriteTarget; onClose: () => void; o
             needsEngine
             className="justify-self-start"
             onClick={() =>
-              lookup.mutate({ clusterId, key, ...latestReadOptions, valueBytesUpTo: MAX_STORED_BYTES }, { onSuccess })
+              lookup.mutate(
+                { clusterId, key, ...latestReadOptions, valueBytesUpTo: MAX_STORED_VALUE_BYTES },
+                { onSuccess },
+              )
             }
           >
             Show the current value
@@ -72,7 +86,7 @@ export function WriteDialog(props: { target: WriteTarget; onClose: () => void; o
       {isOther && (
         <section aria-label="Current value" className="grid gap-2 rounded-lg border border-warn/50 bg-warnwash p-3">
           <h3 className="font-medium">Current value, written at revision {formatCount(seen.modRevision)}</h3>
-          <ValueView value={seen.value} isCut={false} className="max-h-48" />
+          <KeyValueView value={seen.value} isCut={false} className="max-h-48" />
         </section>
       )}
       {isGone && (
@@ -82,7 +96,7 @@ export function WriteDialog(props: { target: WriteTarget; onClose: () => void; o
         <TextField
           label="Key"
           className="[&>input]:font-mono"
-          problem={keyProblem(key)}
+          problem={keyInputProblem(key)}
           value={key}
           onChange={(event) => {
             setKey(event.target.value);
@@ -96,16 +110,16 @@ export function WriteDialog(props: { target: WriteTarget; onClose: () => void; o
 }
 
 /** null: the value can be written. */
-function problemOf(draft: ValueDraft): string | null {
+function problemOf(draft: KeyValueDraft): string | null {
   const bytes = bytesOfDraft(draft);
   if (bytes === null) return 'This is not valid base64.';
   if (bytes.length <= MAX_VALUE_BYTES) return null;
-  const [size, limit] = formatBytesApart(bytes.length, MAX_VALUE_BYTES);
+  const [size, limit] = formatDistinctByteSizes(bytes.length, MAX_VALUE_BYTES);
   return `The value is ${size}. The limit is ${limit}.`;
 }
 
 /** The editor for a value. `seen`: the previous value. */
-function ValueField(props: { draft: ValueDraft; seen: KeyValue | null; onChange: (draft: ValueDraft) => void }) {
+function ValueField(props: { draft: KeyValueDraft; seen: KeyValue | null; onChange: (draft: KeyValueDraft) => void }) {
   const { draft, seen, onChange } = props;
   const bytes = bytesOfDraft(draft);
   return (
@@ -124,10 +138,12 @@ function ValueField(props: { draft: ValueDraft; seen: KeyValue | null; onChange:
             { value: 'text', label: 'Text' },
             { value: 'base64', label: 'Base64' },
           ]}
-          onChange={(form) => onChange(convertDraft(draft, form))}
+          onChange={(form) => onChange(convertKeyValueDraft(draft, form))}
         />
         {bytes !== null && formatBytes(bytes.length)}
-        {breaksJson(seen, draft) && <span className="text-warn">The old value was JSON. The new value is not.</span>}
+        {draftBreaksJson(seen, draft) && (
+          <span className="text-warn">The old value was JSON. The new value is not.</span>
+        )}
       </div>
     </>
   );

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { DrillGrammar } from '../../../../electron/contract/drills.ts';
-import { completionsAt } from './completion.ts';
+import { drillCompletionsAt } from './completion.ts';
 
 const entry = (name: string, ...values: string[]) => ({ name, about: '', values });
 const grammar: DrillGrammar = {
@@ -18,7 +18,7 @@ const grammar: DrillGrammar = {
     { ...entry('repeat', '3'), settings: [entry('steps')] },
   ],
 };
-const offers = (before: string) => completionsAt(before, { grammar, nodes: ['node-1'], hosts: ['db-1'] });
+const offers = (before: string) => drillCompletionsAt(before, { grammar, nodes: ['node-1'], hosts: ['db-1'] });
 
 it.each([
   ['na', 2, ['name', 'steps']],

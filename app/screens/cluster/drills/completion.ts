@@ -2,30 +2,30 @@
  * What may be written at the cursor, by the engine's grammar. It reads indentation, because unfinished text rarely
  * parses.
  */
-import type { DrillEntry, DrillGrammar } from '../../../../electron/contract/drills.ts';
+import type { DrillGrammarEntry, DrillGrammar } from '../../../../electron/contract/drills.ts';
 
-export interface CompletionVocabulary {
+export interface DrillVocabulary {
   readonly grammar: DrillGrammar;
   readonly nodes: readonly string[];
   readonly hosts: readonly string[];
 }
 
-export interface Completions {
+export interface DrillCompletions {
   /** The number of characters before the cursor that an offer replaces. */
   readonly typed: number;
   /** `template` is a snippet of CodeMirror: `#{…}` is a field, and a tab is one level of indentation. */
   readonly options: readonly { label: string; detail?: string; template: string }[];
 }
 
-type Entry = DrillEntry & { readonly settings?: readonly DrillEntry[] };
+type Entry = DrillGrammarEntry & { readonly settings?: readonly DrillGrammarEntry[] };
 
 /** `before`: the text up to the cursor. */
-export function completionsAt(before: string, vocabulary: CompletionVocabulary): Completions {
+export function drillCompletionsAt(before: string, vocabulary: DrillVocabulary): DrillCompletions {
   const lines = before.split('\n').map(readLine);
   const line = lines.pop() ?? readLine('');
   if (line.hasComment) return { typed: 0, options: [] };
   const { entries, needsDash } = placeOf(line, lines, vocabulary.grammar);
-  const valuesOf = ({ values, names }: DrillEntry) => [...values, ...(names ? vocabulary[names] : [])];
+  const valuesOf = ({ values, names }: DrillGrammarEntry) => [...values, ...(names ? vocabulary[names] : [])];
   if (line.value !== null) {
     const entry = entries.find(({ name }) => isSame(name, line.key));
     const typed = line.value.split(',').at(-1)?.trimStart() ?? '';
@@ -35,7 +35,7 @@ export function completionsAt(before: string, vocabulary: CompletionVocabulary):
       options: (entry ? valuesOf(entry) : []).map((label) => ({ label, template: space + label })),
     };
   }
-  const written = (entry: DrillEntry, indent: string) => {
+  const written = (entry: DrillGrammarEntry, indent: string) => {
     if (entry.name === 'steps') return `steps:\n${indent}\t- #{}`;
     if (entry.name === 'probes') return 'probes:\n\t- name: #{}';
     return ['expect', 'abort', 'load'].includes(entry.name)

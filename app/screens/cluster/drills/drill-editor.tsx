@@ -10,7 +10,7 @@ import { lintGutter, setDiagnostics } from '@codemirror/lint';
 import { EditorView, highlightActiveLineGutter, keymap, lineNumbers } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
 import { useEffect, useEffectEvent, useRef } from 'react';
-import { completionsAt, type CompletionVocabulary } from './completion.ts';
+import { drillCompletionsAt, type DrillVocabulary } from './completion.ts';
 
 export interface EditorDiagnostic {
   readonly line: number;
@@ -21,7 +21,7 @@ export interface EditorDiagnostic {
 export default function DrillEditor(props: {
   text: string;
   /** null: not loaded yet. */
-  vocabulary: CompletionVocabulary | null;
+  vocabulary: DrillVocabulary | null;
   marks: readonly EditorDiagnostic[];
   onChange: (text: string) => void;
 }) {
@@ -31,7 +31,7 @@ export default function DrillEditor(props: {
   const onChange = useEffectEvent(props.onChange);
   const complete = useEffectEvent<CompletionSource>(({ state, pos }) => {
     if (props.vocabulary === null) return null;
-    const { typed, options } = completionsAt(state.sliceDoc(0, pos), props.vocabulary);
+    const { typed, options } = drillCompletionsAt(state.sliceDoc(0, pos), props.vocabulary);
     return { from: pos - typed, options: options.map(({ template, ...shown }) => snippetCompletion(template, shown)) };
   });
   useEffect(() => {

@@ -1,11 +1,16 @@
 /** Starts a drill on the cluster, with the consent that its steps need. */
 import { useState } from 'react';
-import { type DrillPreview, type DrillInput, MAX_REPEATS, MAX_SEED } from '../../../../electron/contract/drills.ts';
+import {
+  type DrillPreview,
+  type DrillInput,
+  MAX_DRILL_REPETITIONS,
+  MAX_DRILL_SEED,
+} from '../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { startDrillSeries } from '../../../dialogs/drills/series.ts';
 import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { remedyHints } from '../../../ui/hints.tsx';
@@ -15,21 +20,21 @@ import type { FormFields } from '../../../ui/use-form.ts';
 import type { DrillValidation } from './use-check.ts';
 
 /** As typed. "": a random seed; one run. */
-export interface SeedFields {
+export interface DrillSeedFields {
   readonly seed: string;
   readonly runs: string;
 }
 
 /** null: a field is not a whole number within the limits. */
-export function parseSeedFields(
-  { seed, runs }: SeedFields,
+export function parseDrillSeedFields(
+  { seed, runs }: DrillSeedFields,
   randomSeed: number,
 ): { seed: number | null; runs: number | null } {
   const whole = (text: string, min: number, max: number) =>
     /^\d+$/.test(text) && Number(text) >= min && Number(text) <= max ? Number(text) : null;
   return {
-    seed: whole(seed.trim() || String(randomSeed), 0, MAX_SEED),
-    runs: whole(runs.trim() || '1', 1, MAX_REPEATS),
+    seed: whole(seed.trim() || String(randomSeed), 0, MAX_DRILL_SEED),
+    runs: whole(runs.trim() || '1', 1, MAX_DRILL_REPETITIONS),
   };
 }
 
@@ -37,12 +42,12 @@ export function DrillForm(props: {
   cluster: ClusterView;
   given: DrillInput;
   check: DrillValidation;
-  seeds: FormFields<SeedFields>;
+  seeds: FormFields<DrillSeedFields>;
 }) {
   const { cluster, given, seeds } = props;
   const { preview, isCurrent } = props.check;
   const [isAsking, setAsking] = useState(false);
-  const { seed, runs } = parseSeedFields(seeds.values, given.seed);
+  const { seed, runs } = parseDrillSeedFields(seeds.values, given.seed);
   const mayRun = isCurrent && seed !== null && runs !== null && preview?.refusals.length === 0;
   return (
     <div className="grid content-start gap-3">
@@ -52,14 +57,14 @@ export function DrillForm(props: {
           placeholder={String(given.seed)}
           inputMode="numeric"
           {...seeds.field('seed')}
-          problem={seed === null ? `0 to ${MAX_SEED}` : null}
+          problem={seed === null ? `0 to ${MAX_DRILL_SEED}` : null}
         />
         <TextField
           label="Runs"
           placeholder="1"
           inputMode="numeric"
           {...seeds.field('runs')}
-          problem={runs === null ? `1 to ${MAX_REPEATS}` : null}
+          problem={runs === null ? `1 to ${MAX_DRILL_REPETITIONS}` : null}
         />
 
         <Button
@@ -101,7 +106,7 @@ function DrillDialog({
       asksWhy
       order={given}
       preview={{
-        ask: calls.drills.check.call,
+        ask: engineCalls.drills.check.call,
         follows: 'cluster',
         render: (preview) => <Consequences preview={preview} />,
         terms: (preview) => ({

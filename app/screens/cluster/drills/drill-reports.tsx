@@ -2,16 +2,16 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type DrillRun, verdictLabels } from '../../../../electron/contract/drills.ts';
-import type { Columns } from '../../../../electron/contract/tables.ts';
-import { calls, refetchOnChange } from '../../../state/calls.ts';
+import { type DrillRun, drillVerdictLabels } from '../../../../electron/contract/drills.ts';
+import type { TableColumns } from '../../../../electron/contract/tables.ts';
+import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatDateTime } from '../../../words/format.ts';
-import { verdictTones } from './parts.tsx';
+import { drillVerdictTones } from './parts.tsx';
 
 const MAX_RUNS = 20;
 
@@ -28,7 +28,7 @@ export function DrillReports({
   const { data: value, error } = useQuery(
     refetchOnChange(
       occasion,
-      calls.drills.reports.queryOptions({ input: { clusterId }, placeholderData: keepPreviousData }),
+      engineCalls.drills.reports.queryOptions({ input: { clusterId }, placeholderData: keepPreviousData }),
     ),
   );
   if (value?.length === 0) return null;
@@ -48,7 +48,7 @@ export function DrillReports({
                   onClick={() => onOpen(operationId)}
                 >
                   <b className="font-medium">{drill}</b>
-                  <span className={cn('mr-auto', verdictTones[verdict])}>{verdictLabels[verdict]}</span>
+                  <span className={cn('mr-auto', drillVerdictTones[verdict])}>{drillVerdictLabels[verdict]}</span>
                   <span className="text-faint">{formatDateTime(startedAtUnixMs)}</span>
                 </button>
               </li>
@@ -85,7 +85,7 @@ function DrillTrends({ runs, onOpen }: { runs: readonly DrillRun[]; onOpen: (ope
 function trendColumns(
   isFirst: (one: DrillTrend) => boolean,
   onOpen: (id: string) => void,
-): Columns<DrillTrend, ReactNode> {
+): TableColumns<DrillTrend, ReactNode> {
   return {
     drill: (one) => <span className={isFirst(one) ? '' : 'sr-only'}>{one.drill}</span>,
     passed: (one) =>
@@ -110,7 +110,7 @@ function Bars({
   return (
     <div className="flex flex-wrap">
       {points.map(({ run, ms }) => {
-        const label = `${formatDateTime(run.startedAtUnixMs)}: ${verdictLabels[run.verdict]}, ${figure} ${time(ms)}`;
+        const label = `${formatDateTime(run.startedAtUnixMs)}: ${drillVerdictLabels[run.verdict]}, ${figure} ${time(ms)}`;
         return (
           <button
             key={run.operationId}
@@ -119,7 +119,7 @@ function Bars({
             aria-label={label}
             className={cn(
               'flex h-12 w-6 flex-col justify-end rounded-sm px-1 hover:bg-raise',
-              verdictTones[run.verdict],
+              drillVerdictTones[run.verdict],
             )}
             onClick={() => onOpen(run.operationId)}
           >

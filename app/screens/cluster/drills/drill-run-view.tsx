@@ -4,14 +4,14 @@ import { skipToken, useQuery } from '@tanstack/react-query';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { OperationProgress, useWatchedOperation } from '../../../dialogs/operation-progress.tsx';
 import { DrillChart } from '../../../charts/drill-picture.tsx';
-import { isRunning, useOperation } from '../../../live/operations.ts';
-import { calls } from '../../../state/calls.ts';
+import { isOperationRunning, useOperation } from '../../../live/operations.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { toEngineTime, useNowInSeconds } from '../../../state/clock.ts';
 import { Button } from '../../../ui/button.tsx';
-import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
+import { HeadlineMetric, HeadlineMetricRow } from '../../../ui/key-figure.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { ExpectationsTable, VerdictBadge } from './parts.tsx';
+import { ExpectationsTable, DrillVerdictBadge } from './parts.tsx';
 
 /** Figures older than this are shown as last known, not as current. */
 const CURRENT_MS = 3000;
@@ -23,9 +23,9 @@ export function DrillRunView(props: {
 }) {
   const { operationId } = props;
   const operation = useOperation(operationId);
-  const hasEnded = operation !== null && !isRunning(operation);
+  const hasEnded = operation !== null && !isOperationRunning(operation);
   const { data: report = null } = useQuery(
-    calls.drills.report.queryOptions({ input: hasEnded ? { operationId } : skipToken }),
+    engineCalls.drills.report.queryOptions({ input: hasEnded ? { operationId } : skipToken }),
   );
   // Hide the operation from the tray, which would repeat the verdict.
   useWatchedOperation(report === null ? '' : operationId);
@@ -49,7 +49,7 @@ export function DrillRunView(props: {
         operation !== null && <OperationProgress operation={operation} />
       ) : (
         <>
-          <VerdictBadge {...report} />
+          <DrillVerdictBadge {...report} />
           <ExpectationsTable {...report} />
         </>
       )}
@@ -60,22 +60,22 @@ export function DrillRunView(props: {
 function LiveFigures({ operationId }: { operationId: string }) {
   const second = useNowInSeconds();
   const { data: live, dataUpdatedAt } = useQuery(
-    calls.drills.live.queryOptions({ input: { operationId }, refetchInterval: 1000 }),
+    engineCalls.drills.live.queryOptions({ input: { operationId }, refetchInterval: 1000 }),
   );
   if (!live) return null;
   const atUnixMs = toEngineTime(dataUpdatedAt);
   const exceeded = live.expectations.filter(({ holds }) => holds === false).map(({ name }) => name);
   return (
     <div className="grid gap-3" data-testid="drill-live">
-      <KeyFigureRow isCurrent={second - atUnixMs < CURRENT_MS} knownAtUnixMs={atUnixMs}>
-        <KeyFigure term="Since the last write">{formatDuration(live.gapMs)}</KeyFigure>
-        <KeyFigure term="Longest write downtime">{formatDuration(live.writeGapMs)}</KeyFigure>
-        <KeyFigure term="Writes">{formatCount(live.writes)}</KeyFigure>
-        <KeyFigure term="Failed requests">{formatCount(live.errors)}</KeyFigure>
-        <KeyFigure term="Verdict so far" note={exceeded.join(', ') || 'lost writes are counted at the end'}>
+      <HeadlineMetricRow isCurrent={second - atUnixMs < CURRENT_MS} knownAtUnixMs={atUnixMs}>
+        <HeadlineMetric term="Since the last write">{formatDuration(live.gapMs)}</HeadlineMetric>
+        <HeadlineMetric term="Longest write downtime">{formatDuration(live.writeGapMs)}</HeadlineMetric>
+        <HeadlineMetric term="Writes">{formatCount(live.writes)}</HeadlineMetric>
+        <HeadlineMetric term="Failed requests">{formatCount(live.errors)}</HeadlineMetric>
+        <HeadlineMetric term="Verdict so far" note={exceeded.join(', ') || 'lost writes are counted at the end'}>
           {exceeded.length === 0 ? 'within limits' : <span className="text-bad">over the limit</span>}
-        </KeyFigure>
-      </KeyFigureRow>
+        </HeadlineMetric>
+      </HeadlineMetricRow>
       {/* A fixed height keeps the Stop button in place while the next picture loads. */}
       <ScrollRegion label="Charts of the drill" className="grid max-h-84 gap-3 overflow-y-auto">
         {[live.chart, ...(live.probeCharts ?? [])].map((chart) => (

@@ -3,17 +3,17 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { lazy, Suspense, useEffect, useEffectEvent, useRef, useState } from 'react';
 import type { DrillInput, LibraryDrill } from '../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { labelTargets } from '../../../../electron/shared/targets.ts';
-import { changeDrafts, getDrillDraft, openNewDraft, setDraft } from '../../../dialogs/drills/drafts.ts';
+import { nodeLabelSelectors } from '../../../../electron/shared/targets.ts';
+import { updateDrillDrafts, getDrillDraft, openNewDrillDraft, setDrillDraft } from '../../../dialogs/drills/drafts.ts';
 import { useHosts } from '../../../live/fleet.ts';
-import { calls, queryClient } from '../../../state/calls.ts';
+import { engineCalls, queryClient } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import type { FormFields } from '../../../ui/use-form.ts';
-import { DrillForm, parseSeedFields, type SeedFields } from './drill-form.tsx';
-import { PredictionCard } from './prediction.tsx';
+import { DrillForm, parseDrillSeedFields, type DrillSeedFields } from './drill-form.tsx';
+import { DrillPredictionCard } from './prediction.tsx';
 import { useDrillValidation } from './use-check.ts';
 
 const DrillEditor = lazy(() => import('./drill-editor.tsx'));
@@ -30,7 +30,11 @@ export interface OpenedDrill {
   readonly original: LibraryDrill | undefined;
 }
 
-export function DrillWorkspace(props: { cluster: ClusterView; opened: OpenedDrill; seeds: FormFields<SeedFields> }) {
+export function DrillWorkspace(props: {
+  cluster: ClusterView;
+  opened: OpenedDrill;
+  seeds: FormFields<DrillSeedFields>;
+}) {
   const { cluster, opened } = props;
   const { key, original } = opened;
   const [text, setText] = useState(opened.text);
@@ -38,34 +42,34 @@ export function DrillWorkspace(props: { cluster: ClusterView; opened: OpenedDril
   const [replacements, setReplacements] = useState(0);
   const inEditor = useRef(text);
   const [randomSeed] = useState(() => Date.now() % RANDOM_SEEDS);
-  const { seed, runs } = parseSeedFields(props.seeds.values, randomSeed);
+  const { seed, runs } = parseDrillSeedFields(props.seeds.values, randomSeed);
   // The first measurement is kept, so that preview, prediction and verdict have the same limits.
   const [latencies, setLatencies] = useState<DrillInput['latencies']>();
   const given = { clusterId: cluster.clusterId, text, source: SOURCE, seed: seed ?? randomSeed, latencies };
   const check = useDrillValidation(given, cluster);
   if (latencies === undefined && check.preview?.latencies) setLatencies(check.preview.latencies);
-  const { data: grammar } = useQuery(calls.drills.grammar.queryOptions());
+  const { data: grammar } = useQuery(engineCalls.drills.grammar.queryOptions());
   const hosts = useHosts().map(({ name }) => name);
-  const relist = () => queryClient.invalidateQueries({ queryKey: calls.drills.list.key() });
+  const relist = () => queryClient.invalidateQueries({ queryKey: engineCalls.drills.list.key() });
   const save = useMutation(
-    calls.drills.save.mutationOptions({
+    engineCalls.drills.save.mutationOptions({
       onSuccess: async (saved) => {
         await relist();
         const typed = getDrillDraft(key)?.text ?? saved.text;
         // Text that was typed during the save stays a draft.
         if (typed !== saved.text && saved.name !== key) return;
-        setDraft(key, null);
-        if (typed !== saved.text) setDraft(key, typed, saved.text);
-        changeDrafts({ opened: saved.name });
+        setDrillDraft(key, null);
+        if (typed !== saved.text) setDrillDraft(key, typed, saved.text);
+        updateDrillDrafts({ opened: saved.name });
       },
     }),
   );
   // The text becomes a draft, so an accidental deletion loses nothing.
   const remove = useMutation(
-    calls.drills.delete.mutationOptions({
+    engineCalls.drills.delete.mutationOptions({
       onSuccess: (deleted) => {
-        setDraft(key, null);
-        openNewDraft(deleted.text);
+        setDrillDraft(key, null);
+        openNewDrillDraft(deleted.text);
         return relist();
       },
     }),
@@ -73,11 +77,11 @@ export function DrillWorkspace(props: { cluster: ClusterView; opened: OpenedDril
   const edit = (next: string) => {
     inEditor.current = next;
     setText(next);
-    setDraft(key, next === original?.text ? null : next, original?.text);
+    setDrillDraft(key, next === original?.text ? null : next, original?.text);
     save.reset();
   };
   const discard = () => {
-    if (original === undefined) return setDraft(key, null);
+    if (original === undefined) return setDrillDraft(key, null);
     edit(original.text);
     setReplacements(replacements + 1);
   };
@@ -149,7 +153,7 @@ export function DrillWorkspace(props: { cluster: ClusterView; opened: OpenedDril
                         ? {
                             grammar,
                             hosts,
-                            nodes: [...cluster.nodes.map((node) => node.name), ...labelTargets(cluster.nodes)],
+                            nodes: [...cluster.nodes.map((node) => node.name), ...nodeLabelSelectors(cluster.nodes)],
                           }
                         : null
                     }
@@ -170,7 +174,7 @@ export function DrillWorkspace(props: { cluster: ClusterView; opened: OpenedDril
           <DrillForm {...{ cluster, given, check }} seeds={props.seeds} />
         </div>
       </Card>
-      <PredictionCard given={given} runs={runs ?? 1} isValid={check.isCurrent ? check.preview !== null : null} />
+      <DrillPredictionCard given={given} runs={runs ?? 1} isValid={check.isCurrent ? check.preview !== null : null} />
     </>
   );
 }

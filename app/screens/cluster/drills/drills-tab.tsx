@@ -4,15 +4,15 @@ import { Plus } from 'lucide-react';
 import { useEffect, useState } from 'react';
 import { type DrillReport, type LibraryDrill, seedOfRepetition } from '../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { changeDrafts, drillDrafts, openNewDraft } from '../../../dialogs/drills/drafts.ts';
+import { updateDrillDrafts, drillDrafts, openNewDrillDraft } from '../../../dialogs/drills/drafts.ts';
 import {
   drillSeriesByCluster,
   updateDrillSeries,
-  dismissEndedSeries,
+  dismissEndedDrillSeries,
   type DrillSeries,
 } from '../../../dialogs/drills/series.ts';
-import { isRunning, useOperations } from '../../../live/operations.ts';
-import { calls } from '../../../state/calls.ts';
+import { isOperationRunning, useOperations } from '../../../live/operations.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -20,14 +20,14 @@ import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { DrillWorkspace } from './drill-workspace.tsx';
-import type { SeedFields } from './drill-form.tsx';
+import type { DrillSeedFields } from './drill-form.tsx';
 import { DrillReports } from './drill-reports.tsx';
 import { DrillRunView } from './drill-run-view.tsx';
-import { ReportDialog } from './report-dialog.tsx';
+import { DrillReportDialog } from './report-dialog.tsx';
 
 export function DrillsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
-  const { data: library, error, refetch } = useQuery(calls.drills.list.queryOptions());
+  const { data: library, error, refetch } = useQuery(engineCalls.drills.list.queryOptions());
   // Meanwhile, another window or the command line may have saved or deleted a drill.
   useEffect(() => {
     const relist = () => void refetch();
@@ -36,17 +36,17 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
   }, [refetch]);
   const { opened: wanted, texts } = useStore(drillDrafts);
   const series = useStore(drillSeriesByCluster, (all) => all[clusterId]);
-  const seeds = useForm<SeedFields>({ seed: '', runs: '' });
+  const seeds = useForm<DrillSeedFields>({ seed: '', runs: '' });
   const [seenId, setSeenId] = useState<string | null>(null);
   const [reportId, setReportId] = useState<string | null>(null);
   const runs = useOperations().filter((one) => one.kind === 'drillRun' && one.clusterId === clusterId);
   // The command line or another window may have started the drill.
-  const runningId = runs.find(isRunning)?.operationId ?? null;
+  const runningId = runs.find(isOperationRunning)?.operationId ?? null;
   if (runningId !== null && runningId !== seenId) setSeenId(runningId);
   const followedId = series && series.state !== 'ended' ? series.operationId : (seenId ?? series?.operationId ?? null);
   const leaveRun = () => {
     setSeenId(null);
-    dismissEndedSeries(clusterId);
+    dismissEndedDrillSeries(clusterId);
   };
   const changed = new Map(texts.map(([name, { text }]) => [name, text]));
   const key =
@@ -56,8 +56,8 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
   const original = library?.find(({ name }) => name === key);
   const repeat = ({ text, seed }: DrillReport) => {
     const same = library?.find((drill) => (changed.get(drill.name) ?? drill.text) === text);
-    if (same) changeDrafts({ opened: same.name });
-    else openNewDraft(text);
+    if (same) updateDrillDrafts({ opened: same.name });
+    else openNewDrillDraft(text);
     seeds.set({ seed: String(seed), runs: '' });
     setReportId(null);
     leaveRun();
@@ -89,11 +89,13 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
       {followedId === null && (
         <DrillReports
           clusterId={clusterId}
-          occasion={runs.find((run) => !isRunning(run))?.operationId ?? ''}
+          occasion={runs.find((run) => !isOperationRunning(run))?.operationId ?? ''}
           onOpen={setReportId}
         />
       )}
-      {reportId !== null && <ReportDialog operationId={reportId} onClose={() => setReportId(null)} onRepeat={repeat} />}
+      {reportId !== null && (
+        <DrillReportDialog operationId={reportId} onClose={() => setReportId(null)} onRepeat={repeat} />
+      )}
     </div>
   );
 }
@@ -114,7 +116,7 @@ function DrillLibrary(props: {
   };
   return (
     <nav aria-label="Library of drills" className="grid content-start gap-3">
-      <Button data-testid="drill-new" onClick={() => openNewDraft()}>
+      <Button data-testid="drill-new" onClick={() => openNewDrillDraft()}>
         <Plus aria-hidden className="size-4" /> New drill
       </Button>
       {Object.entries(groups)
@@ -133,7 +135,7 @@ function DrillLibrary(props: {
                       'flex w-full items-center gap-2 rounded-md px-2 py-1 text-left hover:bg-raise',
                       name === opened && 'bg-accentwash font-medium',
                     )}
-                    onClick={() => changeDrafts({ opened: name })}
+                    onClick={() => updateDrillDrafts({ opened: name })}
                   >
                     <span className="min-w-0 flex-1 [overflow-wrap:anywhere]">{question ?? name}</span>
                     {changed.includes(name) && (

@@ -1,10 +1,10 @@
 /** Components shared by the views of running, finished and simulated drills. */
 import { type DrillOutcome, type DrillVerdict, type DrillExpectation } from '../../../../electron/contract/drills.ts';
-import { expectationColumns, stepColumns } from '../../../../electron/contract/tables.ts';
+import { expectationColumns, drillStepColumns } from '../../../../electron/contract/tables.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { Table } from '../../../ui/table.tsx';
 
-export const verdictTones: Record<DrillVerdict, string> = {
+export const drillVerdictTones: Record<DrillVerdict, string> = {
   pass: 'text-ok',
   fail: 'text-bad',
   aborted: 'text-warn',
@@ -12,13 +12,13 @@ export const verdictTones: Record<DrillVerdict, string> = {
   unknown: 'text-unknown',
 };
 
-export function VerdictBadge({
+export function DrillVerdictBadge({
   verdict,
   summary,
   testId = 'drill-verdict',
 }: Pick<DrillOutcome, 'verdict' | 'summary'> & { testId?: string }) {
   return (
-    <p className={cn('font-semibold text-balance', verdictTones[verdict])} data-testid={testId}>
+    <p className={cn('font-semibold text-balance', drillVerdictTones[verdict])} data-testid={testId}>
       {summary}
     </p>
   );
@@ -36,6 +36,11 @@ export function ExpectationsTable({ expectations }: { expectations: readonly Dri
 
 export function DrillStepsTable({ steps }: Pick<DrillOutcome, 'steps'>) {
   return (
-    <Table className="text-xs text-balance" rows={steps} columns={stepColumns} classes={{ at: 'whitespace-nowrap' }} />
+    <Table
+      className="text-xs text-balance"
+      rows={steps}
+      columns={drillStepColumns}
+      classes={{ at: 'whitespace-nowrap' }}
+    />
   );
 }

@@ -7,8 +7,8 @@ import {
   type DrillPrediction,
   seedOfRepetition,
 } from '../../../../electron/contract/drills.ts';
-import { WhatIfPanel } from '../../../dialogs/drills/what-if.tsx';
-import { calls, debouncedQuery } from '../../../state/calls.ts';
+import { DrillWhatIfPanel } from '../../../dialogs/drills/what-if.tsx';
+import { engineCalls, debouncedQuery } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -16,7 +16,7 @@ import { cn } from '../../../ui/class-names.ts';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
-import { ExpectationsTable, DrillStepsTable, VerdictBadge } from './parts.tsx';
+import { ExpectationsTable, DrillStepsTable, DrillVerdictBadge } from './parts.tsx';
 
 /** The debounce delay. It is longer than for the drill's validation, because each prediction starts a process. */
 const TYPING_MS = 400;
@@ -24,7 +24,15 @@ const TYPING_MS = 400;
 const MIN_BARS = 5;
 
 /** `isValid` null: the text is not checked yet. */
-export function PredictionCard({ given, runs, isValid }: { given: DrillInput; runs: number; isValid: boolean | null }) {
+export function DrillPredictionCard({
+  given,
+  runs,
+  isValid,
+}: {
+  given: DrillInput;
+  runs: number;
+  isValid: boolean | null;
+}) {
   const subject = JSON.stringify([given, runs]);
   const [repeated, setRepeated] = useState<{ subject: string; done: number } | null>(null);
   const wanted = repeated?.subject === subject ? runs : 1;
@@ -32,7 +40,7 @@ export function PredictionCard({ given, runs, isValid }: { given: DrillInput; ru
     const { clusterId, ...file } = given;
     for (let done = 1; ; done++) {
       const seed = seedOfRepetition(given.seed, done - 1);
-      const prediction = await calls.drills.simulate.call({ ...file, seed, on: { clusterId } }, { signal });
+      const prediction = await engineCalls.drills.simulate.call({ ...file, seed, on: { clusterId } }, { signal });
       if (done === wanted || prediction.verdict !== 'pass') return { prediction, seed, done };
       setRepeated((before) => before && { ...before, done });
     }
@@ -62,7 +70,7 @@ export function PredictionCard({ given, runs, isValid }: { given: DrillInput; ru
       {isValid === false && <p className="text-dim">Correct the errors in the drill file to see a prediction.</p>}
       {data && isValid !== false && (
         <div className={cn('grid gap-3', isPlaceholderData && 'grayscale')} aria-busy={isPlaceholderData}>
-          <VerdictBadge {...data.prediction} testId="predicted-verdict" />
+          <DrillVerdictBadge {...data.prediction} testId="predicted-verdict" />
           {data.done > 1 && <p className="text-dim">Earlier runs that passed: {data.done - 1}.</p>}
           {runs > 1 && (wanted === 1 || isFetching) && (
             <Button
@@ -141,7 +149,7 @@ function WhatIfButton({ given }: { given: DrillInput }) {
         title="What if"
         description="Simulates this drill with other settings and cluster layouts, so that you can compare the results. No host is affected."
       >
-        <WhatIfPanel given={given} />
+        <DrillWhatIfPanel given={given} />
       </Dialog>
     </>
   );

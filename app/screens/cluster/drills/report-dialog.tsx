@@ -1,23 +1,23 @@
 /** The report of one run. It can be saved as a page or as JSON. */
 import { useQuery } from '@tanstack/react-query';
-import type { DrillPage, DrillReport } from '../../../../electron/contract/drills.ts';
+import type { RenderedDrillReport, DrillReport } from '../../../../electron/contract/drills.ts';
 import { DrillChart } from '../../../charts/drill-picture.tsx';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { saveFile } from '../../../ui/save-file.ts';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../../words/format.ts';
-import { ExpectationsTable, DrillStepsTable, TextTable, VerdictBadge } from './parts.tsx';
+import { ExpectationsTable, DrillStepsTable, TextTable, DrillVerdictBadge } from './parts.tsx';
 
-export function ReportDialog(props: {
+export function DrillReportDialog(props: {
   operationId: string;
   onClose: () => void;
   onRepeat: (report: DrillReport) => void;
 }) {
   const input = { operationId: props.operationId };
-  const { data: report, error } = useQuery(calls.drills.report.queryOptions({ input }));
-  const page = useQuery(calls.drills.page.queryOptions({ input }));
+  const { data: report, error } = useQuery(engineCalls.drills.report.queryOptions({ input }));
+  const page = useQuery(engineCalls.drills.page.queryOptions({ input }));
   const value = report && page.data && { report, page: page.data };
   const junit = page.data?.junit;
   const file = `drill-${report?.drill}-${props.operationId}`;
@@ -58,10 +58,10 @@ export function ReportDialog(props: {
   );
 }
 
-function Report({ report, page }: { report: DrillReport; page: DrillPage }) {
+function Report({ report, page }: { report: DrillReport; page: RenderedDrillReport }) {
   return (
     <ScrollRegion label="Report" className="grid gap-4">
-      <VerdictBadge {...report} />
+      <DrillVerdictBadge {...report} />
       <div className="grid grid-cols-2 items-start gap-6">
         <ExpectationsTable {...report} />
         <TextTable {...page.comparison} />

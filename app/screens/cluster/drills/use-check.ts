@@ -3,8 +3,8 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useMemo } from 'react';
 import type { DrillPreview, DrillInput } from '../../../../electron/contract/drills.ts';
 import type { ClusterView, Failure } from '../../../../electron/contract/model.ts';
-import { isRunning, useOperations } from '../../../live/operations.ts';
-import { calls, debouncedQuery } from '../../../state/calls.ts';
+import { isOperationRunning, useOperations } from '../../../live/operations.ts';
+import { engineCalls, debouncedQuery } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';
 import type { EditorDiagnostic } from './drill-editor.tsx';
 
@@ -19,13 +19,13 @@ export interface DrillValidation {
 }
 
 export function useDrillValidation(given: DrillInput, { health }: ClusterView): DrillValidation {
-  const running = useOperations().filter(isRunning).length;
+  const running = useOperations().filter(isOperationRunning).length;
   const { data } = useQuery(
     debouncedQuery(TYPING_MS, {
-      queryKey: [...calls.drills.check.queryKey({ input: given }), health.headline, health.detail, running],
+      queryKey: [...engineCalls.drills.check.queryKey({ input: given }), health.headline, health.detail, running],
       // An error in the drill's text is treated as a result, so that it stays on the screen.
       queryFn: ({ signal }: { signal: AbortSignal }) =>
-        calls.drills.check.call(given, { signal }).then(
+        engineCalls.drills.check.call(given, { signal }).then(
           (preview) => ({ text: given.text, preview, failure: null }),
           (error: unknown) => ({ text: given.text, preview: null, failure: failureOf(error) }),
         ),

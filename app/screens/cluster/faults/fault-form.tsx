@@ -1,14 +1,14 @@
 /** The form for every kind of fault: its settings, then the links or nodes that get it. */
 import { Pause, Unplug } from 'lucide-react';
-import { faultTitle, DEFAULT_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { faultTitle, DEFAULT_NODE_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { faultLayerLabels } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
 import {
   faultHelpText,
-  describeFault,
+  faultDescriptionOf,
   type FaultKindName,
   faultKinds,
   faultSettings,
-  faultTtl,
+  faultTtlSetting,
   faultLayersOf,
   type FaultSettingName,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
@@ -24,16 +24,16 @@ import {
   parseFaultSetting,
 } from '../../../../electron/shared/fault-forms.ts';
 import { isolateMember, namedPartition } from '../../../../electron/shared/partitions.ts';
-import { findTargetsIn, labelTargets } from '../../../../electron/shared/targets.ts';
+import { findTargetNodesIn, nodeLabelSelectors } from '../../../../electron/shared/targets.ts';
 import { openActionDialog } from '../../../dialogs/requests.ts';
 import { Button } from '../../../ui/button.tsx';
-import { CheckField } from '../../../ui/check-field.tsx';
+import { CheckboxField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
-import { IconAction } from '../../../ui/icon-action.tsx';
+import { IconActionButton } from '../../../ui/icon-action.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { linkKey } from '../topology/links.ts';
 import { partitionDraftOf, emptyPartitionDraft, cutLinksOf } from './draft.ts';
-import { LinkMatrix } from './link-matrix.tsx';
+import { PartitionLinkMatrix } from './link-matrix.tsx';
 
 const shapes = [
   ['Leader in minority', 'leader-in-minority'],
@@ -57,7 +57,7 @@ const ttls = [
 
 const RANKS = { links: 0, node: 1, nodes: 1, cluster: 2, clients: 3 };
 const kinds = faultKinds
-  .toSorted((a, b) => RANKS[describeFault(a).on] - RANKS[describeFault(b).on])
+  .toSorted((a, b) => RANKS[faultDescriptionOf(a).on] - RANKS[faultDescriptionOf(b).on])
   .map((value) => ({ value, label: faultTitle(value) }));
 
 const usualSettings = Object.fromEntries(
@@ -76,7 +76,7 @@ const blank = {
 
 export function useFaultForm({ clusterId, faults, place }: ClusterView) {
   const form = useForm(blank, (values, reject) => {
-    const { settings, on } = describeFault(values.kind);
+    const { settings, on } = faultDescriptionOf(values.kind);
     const numbers = settings.map((name) => {
       const value = parseFaultSetting(faultSettings[name], values[name]);
       return [name, typeof value === 'number' ? value : reject(name, formatSettingRange(faultSettings[name]))];
@@ -92,8 +92,8 @@ export function useFaultForm({ clusterId, faults, place }: ClusterView) {
     };
   });
   const { kind, ttl, draft } = form.values;
-  const isOnLinks = describeFault(kind).on === 'links';
-  const ttlMs = Number(ttl || (isOnLinks ? faultTtl.usual : DEFAULT_PAUSE_MS));
+  const isOnLinks = faultDescriptionOf(kind).on === 'links';
+  const ttlMs = Number(ttl || (isOnLinks ? faultTtlSetting.usual : DEFAULT_NODE_PAUSE_MS));
   const links = isOnLinks ? cutLinksOf(draft) : [];
   const held = partitionDraftOf(
     faults.filter((one) => mayBeActiveFault(one) && one.kind === kind).flatMap((one) => (one.impairs ?? one).links),
@@ -112,13 +112,13 @@ interface FormProps {
 
 export function FaultForm({ cluster, form }: FormProps) {
   const { kind } = form.values;
-  const { settings, on } = describeFault(kind);
+  const { settings, on } = faultDescriptionOf(kind);
   const layers = faultLayersOf(kind).map((value) => ({ value, label: faultLayerLabels[value] }));
   return (
     <div className="grid grid-cols-[minmax(0,1fr)] gap-3">
       <div className="grid grid-cols-2 gap-3">
         <SelectField label="Fault" hint={faultHelpText(kind)} options={kinds} {...form.field('kind')} />
-        <SelectField label={faultTtl.label} options={ttls} {...form.field('ttl')} value={form.ttlMs} />
+        <SelectField label={faultTtlSetting.label} options={ttls} {...form.field('ttl')} value={form.ttlMs} />
         {settings.map((name) => (
           <TextField
             key={name}
@@ -142,7 +142,7 @@ function LinkTargets({ cluster, form }: FormProps) {
   const { linkAction } = form;
   return (
     <>
-      <LinkMatrix
+      <PartitionLinkMatrix
         cluster={cluster}
         bothDirections={form.values.bothDirections}
         {...form.choice('draft')}
@@ -160,7 +160,7 @@ function LinkTargets({ cluster, form }: FormProps) {
         ))}
       </div>
       <div className="flex items-center gap-2">
-        <CheckField label="Both directions" className="mr-auto" {...form.check('bothDirections')} />
+        <CheckboxField label="Both directions" className="mr-auto" {...form.check('bothDirections')} />
         {form.links.length > 0 ? (
           <Button variant="ghost" onClick={() => form.set({ draft: emptyPartitionDraft })}>
             Clear
@@ -192,24 +192,24 @@ const shortcuts = [
 function NodeShortcuts({ cluster: { clusterId }, form, node: { nodeId, name } }: FormProps & { node: NodeView }) {
   const target = { clusterId, nodeId, nodeIds: [nodeId], clients: [], ttlMs: form.ttlMs };
   return shortcuts.map(([kind, Icon]) => (
-    <IconAction
+    <IconActionButton
       key={kind}
       needsEngine
       label={`${faultTitle(kind)} ${name}…`}
       onClick={() => openActionDialog(actionSchema.parse({ ...faultFields(kind, {}), ...target }))}
     >
       <Icon aria-hidden className="size-4" />
-    </IconAction>
+    </IconActionButton>
   ));
 }
 
-const groupsOf = ({ nodes }: ClusterView) => [...labelTargets(nodes), 'minority', 'majority', 'all'];
+const groupsOf = ({ nodes }: ClusterView) => [...nodeLabelSelectors(nodes), 'minority', 'majority', 'all'];
 
 /** The same shortcuts for groups of nodes, if the fault can have several. */
 function GroupShortcuts({ cluster, form: { ttlMs } }: FormProps) {
   const common = { clusterId: cluster.clusterId, clients: [], ttlMs };
   return shortcuts
-    .filter(([kind]) => describeFault(kind).on !== 'node')
+    .filter(([kind]) => faultDescriptionOf(kind).on !== 'node')
     .map(([kind]) => (
       <TargetButtons
         key={kind}
@@ -223,7 +223,7 @@ function GroupShortcuts({ cluster, form: { ttlMs } }: FormProps) {
 
 function NodeTargets({ cluster, form }: FormProps) {
   const { kind } = form.values;
-  const { on } = describeFault(kind);
+  const { on } = faultDescriptionOf(kind);
   const groups = on === 'node' ? [] : groupsOf(cluster);
   const targets = on === 'cluster' ? ['all'] : [...cluster.nodes.map(({ name }) => name), ...groups];
   return <TargetButtons legend="Inject into" actionOn={form.actionOn} {...{ cluster, kind, targets }} />;
@@ -241,7 +241,7 @@ function TargetButtons(props: {
     <fieldset className="flex flex-wrap gap-1.5">
       <legend className="mb-1 font-medium text-dim">{legend}</legend>
       {targets.map((target) => {
-        const found = findTargetsIn(cluster, target);
+        const found = findTargetNodesIn(cluster, target);
         const nodeIds = typeof found === 'string' ? null : found.map(({ nodeId }) => nodeId);
         const action = nodeIds && actionOn({ nodeIds, nodeId: nodeIds[0] });
         return (

@@ -7,7 +7,7 @@ import { cn } from '../../../ui/class-names.ts';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Countdown, UnknownValue } from '../../../ui/figures.tsx';
-import { Swatch } from '../../../ui/swatch.tsx';
+import { NodeColourSwatch } from '../../../ui/swatch.tsx';
 import { formatCount, formatTimestamp } from '../../../words/format.ts';
 
 /** One drill can leave a dozen ended faults, which would fill the page. */
@@ -102,7 +102,7 @@ function Proof({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
         return (
           <div key={applied.nodeId} className="flex items-center gap-1.5">
             <dt className="name flex items-center gap-1.5 text-dim">
-              <Swatch memberSlot={node?.memberSlot ?? 0} />
+              <NodeColourSwatch memberSlot={node?.memberSlot ?? 0} />
               {node?.name ?? applied.nodeId}
             </dt>
             <dd>

@@ -1,9 +1,9 @@
 /** Injects faults. While links are selected, the graph and the consequences show what the fault would do. */
 import { useQuery } from '@tanstack/react-query';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { ConsequenceView } from '../../../dialogs/consequence-view.tsx';
+import { ActionConsequenceView } from '../../../dialogs/consequence-view.tsx';
 import { useActionPreview } from '../../../dialogs/use-preview.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
@@ -18,7 +18,7 @@ const PREVIEW_DELAY_MS = 200;
 export function FaultsTab({ cluster }: { cluster: ClusterView }) {
   const form = useFaultForm(cluster);
   // This call makes the engine include the commands of other consoles' drills in the cluster's faults.
-  useQuery(calls.drills.findCommands.queryOptions());
+  useQuery(engineCalls.drills.findCommands.queryOptions());
   const { consequence, failure } = useActionPreview(form.linkAction, PREVIEW_DELAY_MS);
   const shown = useLastNonNull(consequence);
   return (
@@ -37,7 +37,7 @@ export function FaultsTab({ cluster }: { cluster: ClusterView }) {
           <FailureNote failure={failure} />
           {failure === null && shown !== null && (
             <div className={cn(consequence === null && 'opacity-50')}>
-              <ConsequenceView consequence={shown} cluster={cluster} compact />
+              <ActionConsequenceView consequence={shown} cluster={cluster} compact />
             </div>
           )}
         </Card>

@@ -9,7 +9,7 @@ import { linkKey } from '../topology/links.ts';
 import { NodeMatrix } from '../topology/node-matrix.tsx';
 import { type PartitionDraft, toggleAllLinks, toggleLink } from './draft.ts';
 
-export function LinkMatrix(props: {
+export function PartitionLinkMatrix(props: {
   cluster: ClusterView;
   value: PartitionDraft;
   bothDirections: boolean;

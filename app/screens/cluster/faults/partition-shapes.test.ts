@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import {
-  linksBetween,
+  linksBetweenGroups,
   bridgePartition,
   chainPartition,
   cutIncomingLinks,
   isolateMember,
-  majoritiesRing,
+  majoritiesRingPartition,
   cutOutgoingLinks,
   namedPartition,
 } from '../../../../electron/shared/partitions.ts';
@@ -28,7 +28,7 @@ describe('partitions as the graph groups them', () => {
     expect(
       connectedGroups(
         five,
-        linksBetween([
+        linksBetweenGroups([
           [1, 4],
           [2, 3, 5],
         ]),
@@ -64,7 +64,7 @@ describe('partitions as the graph groups them', () => {
 
   it.each([5, 6, 7, 9])('lets each of %i nodes in a ring hear a majority, no two the same one', (count) => {
     const slots = Array.from({ length: count }, (_, index) => index + 1);
-    const cut = new Set(majoritiesRing(slots).map(linkKey));
+    const cut = new Set(majoritiesRingPartition(slots).map(linkKey));
     const heard = slots.map((slot) =>
       slots.filter((other) => other === slot || !cut.has(linkKey({ from: other, to: slot }))),
     );
@@ -73,7 +73,7 @@ describe('partitions as the graph groups them', () => {
   });
 
   it('has nothing to cut in a ring of three', () => {
-    expect(majoritiesRing([1, 2, 3])).toEqual([]);
+    expect(majoritiesRingPartition([1, 2, 3])).toEqual([]);
   });
 
   it('chains neighbours', () => {

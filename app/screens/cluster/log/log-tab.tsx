@@ -10,19 +10,19 @@ import { replaceRoute } from '../../../route/router.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { Age, UnknownValue } from '../../../ui/figures.tsx';
-import { Swatch } from '../../../ui/swatch.tsx';
+import { AgeLabel, UnknownValue } from '../../../ui/figures.tsx';
+import { NodeColourSwatch } from '../../../ui/swatch.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { LogToolbar } from './log-toolbar.tsx';
+import { PaxosLogToolbar } from './log-toolbar.tsx';
 import { type SlotMarkKind, slotMarkLabels } from './mark.ts';
-import { firstRetainedSlot, logPositionsOf } from './positions.ts';
+import { firstRetainedSlot, paxosLogLandmarksOf } from './positions.ts';
 import { SlotDetailCard } from './slot-detail.tsx';
 import { SlotLanes } from './slot-lanes.tsx';
 import { SlotVerdictMark, slotVerdictLabels, SlotMark } from './slot-mark.tsx';
-import type { SlotView } from './slot-view.ts';
+import type { SlotViewport } from './slot-view.ts';
 import { usePaxosLog } from './use-log.ts';
 
-export function LogTab({ cluster, chosen }: { cluster: ClusterView; chosen: number | null }) {
+export function PaxosLogTab({ cluster, chosen }: { cluster: ClusterView; chosen: number | null }) {
   const { clusterId } = cluster;
   const { view, rows, failure, newest, measure } = usePaxosLog(cluster, chosen);
   const [atFirst] = useState(cluster.decidedUpTo ?? 0);
@@ -37,8 +37,8 @@ export function LogTab({ cluster, chosen }: { cluster: ClusterView; chosen: numb
   return (
     <>
       <Card title="Log on each node's disk" aside={<ReadAt at={rows?.atUnixMs ?? null} />}>
-        <LogToolbar
-          places={logPositionsOf(acceptors)}
+        <PaxosLogToolbar
+          places={paxosLogLandmarksOf(acceptors)}
           newest={newest}
           follows={view.follows}
           onFollow={() => view.follow(!view.follows)}
@@ -75,7 +75,7 @@ export function LogTab({ cluster, chosen }: { cluster: ClusterView; chosen: numb
 function ReadAt({ at }: { at: number | null }) {
   return (
     <>
-      read from the nodes <Age at={at} />
+      read from the nodes <AgeLabel at={at} />
     </>
   );
 }
@@ -107,7 +107,7 @@ const LaneNames = memo(function LaneNames({ acceptors }: { acceptors: readonly A
       {acceptors.map(({ nodeId, name, memberSlot, frontiers, heardAtUnixMs }) => (
         <div key={nodeId} className="flex h-9 flex-col justify-center leading-tight">
           <span className="flex items-center gap-2">
-            <Swatch memberSlot={memberSlot} />
+            <NodeColourSwatch memberSlot={memberSlot} />
             <span className="name truncate">{name}</span>
           </span>
           {frontiers === null ? (
@@ -162,7 +162,7 @@ const Legend = memo(function Legend() {
 
 /** A scroll bar for the whole log. The hatched part has been removed from the log and is only in snapshots. */
 function LogScroller(props: {
-  view: SlotView;
+  view: SlotViewport;
   newest: number;
   /** The first slot that any node's log still has. */
   begins: number;

@@ -3,11 +3,11 @@ import { type FormEvent, useState } from 'react';
 import { Button } from '../../../ui/button.tsx';
 import { paxosTermTooltips } from '../../../words/etcd-names.ts';
 import { formatCount } from '../../../words/format.ts';
-import type { LogPosition } from './positions.ts';
+import type { PaxosLogLandmark } from './positions.ts';
 
 /** Buttons and a field to jump within the log. */
-export function LogToolbar(props: {
-  places: readonly LogPosition[];
+export function PaxosLogToolbar(props: {
+  places: readonly PaxosLogLandmark[];
   newest: number;
   follows: boolean;
   onFollow: () => void;

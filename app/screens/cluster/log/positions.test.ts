@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { AcceptorView } from '../../../../electron/contract/slots.ts';
-import { logPositionsOf } from './positions.ts';
+import { paxosLogLandmarksOf } from './positions.ts';
 
 const acceptor = (name: string, appliedUpTo: number | null, firstHole: number | null = null) =>
   ({
@@ -8,7 +8,7 @@ const acceptor = (name: string, appliedUpTo: number | null, firstHole: number | 
     frontiers: appliedUpTo === null ? null : { appliedUpTo, decidedUpTo: appliedUpTo, firstSlot: 1, firstHole },
   }) as AcceptorView;
 const read = (...acceptors: AcceptorView[]) =>
-  Object.fromEntries(logPositionsOf(acceptors).map(({ name, text }) => [name, text]));
+  Object.fromEntries(paxosLogLandmarksOf(acceptors).map(({ name, text }) => [name, text]));
 
 it('shows how far all nodes are', () => {
   expect(read(acceptor('a', 6981), acceptor('b', 6749))).toEqual({

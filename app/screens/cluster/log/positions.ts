@@ -1,9 +1,9 @@
 /** Important positions in the log, such as its start and the first hole. */
-import type { AcceptorFrontiers } from '../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
+import type { AcceptorProgress } from '../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import type { AcceptorView } from '../../../../electron/contract/slots.ts';
 import { formatCount } from '../../../words/format.ts';
 
-export interface LogPosition {
+export interface PaxosLogLandmark {
   readonly name: string;
   /** null: none or unknown. */
   readonly slot: number | null;
@@ -19,16 +19,16 @@ export function firstRetainedSlot(acceptors: readonly AcceptorView[]): number {
   return begins.length === 0 ? 1 : Math.min(...begins);
 }
 
-export function logPositionsOf(acceptors: readonly AcceptorView[]): LogPosition[] {
+export function paxosLogLandmarksOf(acceptors: readonly AcceptorView[]): PaxosLogLandmark[] {
   const answered = acceptors.flatMap(({ name, frontiers }) => (frontiers === null ? [] : [{ name, frontiers }]));
   const isWhole = answered.length === acceptors.length;
-  const find = (pick: (frontiers: AcceptorFrontiers) => number | null) =>
+  const find = (pick: (frontiers: AcceptorProgress) => number | null) =>
     answered
       .map(({ name, frontiers }) => ({ of: name, slot: pick(frontiers) }))
       .filter((one): one is { of: string; slot: number } => one.slot !== null)
       .sort((left, right) => left.slot - right.slot);
   /** The lowest position of all nodes. A node that does not answer could have a lower one. */
-  const lowest = (name: string, pick: (frontiers: AcceptorFrontiers) => number | null): LogPosition => {
+  const lowest = (name: string, pick: (frontiers: AcceptorProgress) => number | null): PaxosLogLandmark => {
     const { of = null, slot = 0 } = find(pick)[0] ?? {};
     if (slot === 0) return { name, slot: null, of, text: isWhole || of !== null ? 'none' : 'unknown' };
     return { name, slot, of, text: `${isWhole || slot === 1 ? '' : 'at most '}${formatCount(slot)}` };

@@ -5,17 +5,21 @@ import { memo } from 'react';
 import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type {
   DisplayBytes,
-  DisplayOperation,
-  DisplayValue,
+  DisplayKvOperation,
+  DisplaySlotValue,
 } from '../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
-import { formatBytes, plural, upperFirst } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  formatBytes,
+  pluralizeWithCommas,
+  upperFirst,
+} from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { SlotCell, SlotDetail } from '../../../../electron/contract/slots.ts';
-import type { Columns } from '../../../../electron/contract/tables.ts';
-import { calls } from '../../../state/calls.ts';
+import type { TableColumns } from '../../../../electron/contract/tables.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { Age, UnknownValue } from '../../../ui/figures.tsx';
+import { AgeLabel, UnknownValue } from '../../../ui/figures.tsx';
 import { nodeColour } from '../../../ui/node-colour.ts';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Table } from '../../../ui/table.tsx';
@@ -30,13 +34,13 @@ const REFRESH_MS = { open: 2000, chosen: 15_000 };
 export const SlotDetailCard = memo(function SlotDetailCard(props: { clusterId: string; slot: number }) {
   const { clusterId, slot } = props;
   const { data: detail = null, error: failure } = useQuery(
-    calls.slots.get.queryOptions({
+    engineCalls.slots.get.queryOptions({
       input: { clusterId, slot },
       refetchInterval: ({ state }) => REFRESH_MS[state.data?.row.judgement.state === 'chosen' ? 'chosen' : 'open'],
     }),
   );
   return (
-    <Card title={`Slot ${formatCount(slot)}`} aside={<Age at={detail?.atUnixMs ?? null} />} testId="slot-detail">
+    <Card title={`Slot ${formatCount(slot)}`} aside={<AgeLabel at={detail?.atUnixMs ?? null} />} testId="slot-detail">
       <FailureNote failure={failure} className="mb-2" />
       {detail === null ? (
         failure === null && <BusyIndicator>Reading the slot from all nodes…</BusyIndicator>
@@ -87,7 +91,7 @@ function When({ detail: { decidedBetween, row } }: { detail: SlotDetail }) {
   );
 }
 
-const copyColumns: Columns<SlotDetail['acceptors'][number] & { cell: SlotCell }, ReactNode> = {
+const copyColumns: TableColumns<SlotDetail['acceptors'][number] & { cell: SlotCell }, ReactNode> = {
   node: (one) => one.name,
   has: (one) => {
     const kind = slotMarkOf(one.cell, one);
@@ -120,7 +124,7 @@ function Copies({ detail: { acceptors, row } }: { detail: SlotDetail }) {
 }
 
 /** The value of a slot. `from`: the node whose copy is shown. */
-function SlotValue({ value, from }: { value: DisplayValue | null; from: string | null }) {
+function SlotValue({ value, from }: { value: DisplaySlotValue | null; from: string | null }) {
   if (value === null)
     return <p className="text-dim">None of the responding nodes has an undamaged copy of the value.</p>;
   return (
@@ -131,7 +135,7 @@ function SlotValue({ value, from }: { value: DisplayValue | null; from: string |
   );
 }
 
-function Value({ value }: { value: DisplayValue }) {
+function Value({ value }: { value: DisplaySlotValue }) {
   switch (value.kind) {
     case 'noOp':
       return <p>A new leader wrote this no-op, which changes no data, to fill a gap or as its barrier.</p>;
@@ -155,7 +159,7 @@ function Value({ value }: { value: DisplayValue }) {
   }
 }
 
-function Command({ value }: { value: Extract<DisplayValue, { kind: 'command' }> }) {
+function Command({ value }: { value: Extract<DisplaySlotValue, { kind: 'command' }> }) {
   const { request, condition, operations, operationCount } = value;
   return (
     <>
@@ -174,7 +178,9 @@ function Command({ value }: { value: Extract<DisplayValue, { kind: 'command' }> 
         ))}
       </ol>
       {operationCount > operations.length && (
-        <p className="mt-1 text-faint">and {plural(operationCount - operations.length, 'operation')} more</p>
+        <p className="mt-1 text-faint">
+          and {pluralizeWithCommas(operationCount - operations.length, 'operation')} more
+        </p>
       )}
       <p className="mt-2 text-xs text-faint">
         request {formatCount(request.sequence)} received by member {request.origin}
@@ -183,7 +189,7 @@ function Command({ value }: { value: Extract<DisplayValue, { kind: 'command' }> 
   );
 }
 
-function Operation({ operation }: { operation: DisplayOperation }) {
+function Operation({ operation }: { operation: DisplayKvOperation }) {
   switch (operation.kind) {
     case 'put':
       return (
@@ -228,7 +234,7 @@ function Bytes({ bytes, label }: { bytes: DisplayBytes; label: string }) {
         <pre className="font-mono text-xs break-all whitespace-pre-wrap">{inForm(bytes)}</pre>
       </ScrollRegion>
       <p className="mt-0.5 text-xs text-faint">
-        {plural(bytes.byteCount, 'byte')}
+        {pluralizeWithCommas(bytes.byteCount, 'byte')}
         {bytes.form === 'hex' && ', in hexadecimal'}
         {shown < bytes.byteCount && `, the first ${formatCount(shown)} shown`}
       </p>

@@ -4,14 +4,14 @@
  */
 import { type KeyboardEvent, memo, type PointerEvent, useEffect, useRef } from 'react';
 import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
-import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AcceptorView, SlotRow, SlotRows } from '../../../../electron/contract/slots.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { nodeColour } from '../../../ui/node-colour.ts';
 import { formatCount } from '../../../words/format.ts';
 import { slotMarkOf, slotMarkLabels } from './mark.ts';
 import { SlotVerdictMark, slotVerdictLabels, SlotMark } from './slot-mark.tsx';
-import { SLOT_WIDTH_PX, type SlotView, slotAfterKey } from './slot-view.ts';
+import { SLOT_WIDTH_PX, type SlotViewport, slotAfterKeyPress } from './slot-view.ts';
 
 const RULER_SLOTS = 10;
 /** Pixel positions are relative to a nearby slot, because browsers cannot lay out the width of a whole log. */
@@ -20,7 +20,7 @@ const BASE_SLOTS = 4096;
 const DRAG_PX = 4;
 
 interface LanesProps {
-  readonly view: SlotView;
+  readonly view: SlotViewport;
   readonly rows: SlotRows;
   /** The first slot of the log. */
   readonly begins: number;
@@ -36,7 +36,7 @@ export function SlotLanes({ view, rows, begins, newest, chosen, onMove, onChoose
   const drag = useDrag(onMove, onChoose);
   const onKey = (event: KeyboardEvent) => {
     const slot = chosen ?? Math.floor(view.first + view.visible / 2);
-    const next = slotAfterKey(event, { slot, visible: view.visible, begins, newest });
+    const next = slotAfterKeyPress(event, { slot, visible: view.visible, begins, newest });
     if (next === null) return;
     event.preventDefault();
     onChoose(next);
@@ -109,7 +109,8 @@ function EmptyLane({ acceptor, lane, from }: { acceptor: AcceptorView; lane: num
       style={{ top: 40 + lane * 36 + 17 }}
     >
       {missing === null && 'does not respond'}
-      {missing !== null && (missing === from ? 'empty' : `← its log ends ${plural(missing, 'slot')} earlier`)}
+      {missing !== null &&
+        (missing === from ? 'empty' : `← its log ends ${pluralizeWithCommas(missing, 'slot')} earlier`)}
     </span>
   );
 }

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { slotRangeToFetch, clampViewToLog, scrollToSlot, slotAfterKey } from './slot-view.ts';
+import { slotRangeToFetch, clampSlotViewport, scrollToSlot, slotAfterKeyPress } from './slot-view.ts';
 
 it('stays within the log, with some space after the newest slot', () => {
-  expect(clampViewToLog({ first: -50, visible: 60 }, 1_000_000)).toBe(1);
-  expect(clampViewToLog({ first: 2_000_000, visible: 60 }, 1_000_000)).toBe(999_943);
-  expect(clampViewToLog({ first: 500.5, visible: 60 }, 1_000_000)).toBe(500.5);
-  expect(clampViewToLog({ first: 9, visible: 60 }, 5)).toBe(1);
+  expect(clampSlotViewport({ first: -50, visible: 60 }, 1_000_000)).toBe(1);
+  expect(clampSlotViewport({ first: 2_000_000, visible: 60 }, 1_000_000)).toBe(999_943);
+  expect(clampSlotViewport({ first: 500.5, visible: 60 }, 1_000_000)).toBe(500.5);
+  expect(clampSlotViewport({ first: 9, visible: 60 }, 5)).toBe(1);
 });
 
 it('moves just far enough to show a slot, and centres a distant one', () => {
@@ -18,7 +18,7 @@ it('moves just far enough to show a slot, and centres a distant one', () => {
 
 it('moves between slots by keys, and stays within the log', () => {
   const at = { slot: 500, visible: 60.5, begins: 200, newest: 540 };
-  const after = (key: string, shiftKey = false) => slotAfterKey({ key, shiftKey }, at);
+  const after = (key: string, shiftKey = false) => slotAfterKeyPress({ key, shiftKey }, at);
   expect(['ArrowLeft', 'ArrowRight', 'PageUp', 'PageDown', 'Home', 'End', 'x'].map((key) => after(key))).toEqual([
     499,
     501,

@@ -11,7 +11,7 @@ const MARGIN_SLOTS = 3;
 const STEP_SLOTS = 64;
 const MARGIN_ASKED = 64;
 
-export interface SlotView {
+export interface SlotViewport {
   /** The leftmost slot. A fraction means that it is partly hidden. */
   readonly first: number;
   /** Number of slots that fit on the screen. */
@@ -19,12 +19,12 @@ export interface SlotView {
 }
 
 /** Keeps the view within the log. */
-export function clampViewToLog({ first, visible }: SlotView, newest: number): number {
+export function clampSlotViewport({ first, visible }: SlotViewport, newest: number): number {
   return Math.max(1, Math.min(first, newest + ROOM_SLOTS - visible + 1));
 }
 
 /** Moves just far enough to show `slot`. If it is far away, centres it. */
-export function scrollToSlot({ first, visible }: SlotView, slot: number): number {
+export function scrollToSlot({ first, visible }: SlotViewport, slot: number): number {
   const margin = Math.min(MARGIN_SLOTS, visible / 4);
   const lowest = slot + margin + 1 - visible;
   const highest = slot - margin;
@@ -34,7 +34,7 @@ export function scrollToSlot({ first, visible }: SlotView, slot: number): number
 }
 
 /** The slot to which a key leads. null: the key has no meaning here. */
-export function slotAfterKey(
+export function slotAfterKeyPress(
   { key, shiftKey }: { readonly key: string; readonly shiftKey: boolean },
   at: { readonly slot: number; readonly visible: number; readonly begins: number; readonly newest: number },
 ): number | null {
@@ -47,7 +47,10 @@ export function slotAfterKey(
 }
 
 /** The range to request. It is larger than the visible part, so that small moves need no new request. */
-export function slotRangeToFetch({ first, visible }: SlotView): { readonly fromSlot: number; readonly count: number } {
+export function slotRangeToFetch({ first, visible }: SlotViewport): {
+  readonly fromSlot: number;
+  readonly count: number;
+} {
   const step = Math.floor(first / STEP_SLOTS) * STEP_SLOTS;
   const fromSlot = Math.max(1, step - MARGIN_ASKED);
   const upTo = step + STEP_SLOTS + Math.ceil(visible) + MARGIN_ASKED;

@@ -3,9 +3,9 @@ import { skipToken, useQuery } from '@tanstack/react-query';
 import { useCallback, useEffect, useRef, useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { SlotRows } from '../../../../electron/contract/slots.ts';
-import { calls, debouncedQuery } from '../../../state/calls.ts';
+import { engineCalls, debouncedQuery } from '../../../state/calls.ts';
 import { useLastNonNull } from '../../../ui/use-last.ts';
-import { slotRangeToFetch, clampViewToLog, scrollToSlot, SLOT_WIDTH_PX, type SlotView } from './slot-view.ts';
+import { slotRangeToFetch, clampSlotViewport, scrollToSlot, SLOT_WIDTH_PX, type SlotViewport } from './slot-view.ts';
 
 interface ShownLog extends ShownSlots {
   readonly view: MovingView;
@@ -65,7 +65,7 @@ interface ShownSlots {
 
 /** Requests the visible rows of the log, repeatedly while they are shown. `fromSlot` null: the newest slots. */
 function useSlots(clusterId: string, fromSlot: number | null, count: number): ShownSlots {
-  const options = calls.slots.window.queryOptions({
+  const options = engineCalls.slots.window.queryOptions({
     input: count < 1 ? skipToken : { clusterId, fromSlot, count },
     refetchInterval: fromSlot === null ? AGAIN_AT_HEAD_MS : AGAIN_MS,
   });
@@ -73,7 +73,7 @@ function useSlots(clusterId: string, fromSlot: number | null, count: number): Sh
   return { rows: useLastNonNull(data), failure: error };
 }
 
-interface MovingView extends SlotView {
+interface MovingView extends SlotViewport {
   readonly follows: boolean;
   readonly move: (bySlots: number) => void;
   /** Makes `first` the leftmost slot. */
@@ -90,7 +90,7 @@ interface MovingView extends SlotView {
 function useView(visible: number, newest: number, chosen: number | null): MovingView {
   /** null: follows the end of the log. */
   const [place, setPlace] = useState<number | null>(chosen);
-  const first = clampViewToLog({ first: place ?? Number.POSITIVE_INFINITY, visible }, newest);
+  const first = clampSlotViewport({ first: place ?? Number.POSITIVE_INFINITY, visible }, newest);
   const now = useRef(first);
   const shownFor = useRef<number | null>(null);
   const isOpened = useRef(false);
@@ -110,8 +110,8 @@ function useView(visible: number, newest: number, chosen: number | null): Moving
     visible,
     follows: place === null,
     move: (bySlots) =>
-      setPlace((before) => clampViewToLog({ first: (before ?? now.current) + bySlots, visible }, newest)),
-    goTo: (slot) => setPlace(clampViewToLog({ first: slot, visible }, newest)),
+      setPlace((before) => clampSlotViewport({ first: (before ?? now.current) + bySlots, visible }, newest)),
+    goTo: (slot) => setPlace(clampSlotViewport({ first: slot, visible }, newest)),
     show: (slot) => setPlace(scrollToSlot({ first: now.current, visible }, slot)),
     follow: (on) => setPlace(on ? null : now.current),
   };

@@ -5,14 +5,14 @@ import { formatDuration } from '../../../../cluster-node/shared/contract/common/
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
 import { remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
 import { lastKnownNodeState } from '../../../live/last-known.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { useEngineConnected } from '../../../state/connection.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
-import { FindingIcon } from '../../../ui/condition.tsx';
+import { HostHealthIcon } from '../../../ui/condition.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { AgeIfOld } from '../../../ui/figures.tsx';
+import { AgeLabelIfStale } from '../../../ui/figures.tsx';
 import { formatAge } from '../../../words/format.ts';
 import { isNodeDown } from '../topology/links.ts';
 import { NodeMatrix } from '../topology/node-matrix.tsx';
@@ -33,10 +33,10 @@ const portWords: Readonly<Record<ProbePathState, string>> = {
 const cell = 'name rounded-md border border-line px-2 py-1.5 text-center';
 
 /** What each node, and this console, reaches of the other nodes: their peer ports and their client ports. */
-export function ConnectionsCard({ cluster }: { cluster: ClusterView }) {
+export function NodeConnectivityCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId, nodes, clients, health } = cluster;
   const isCurrent = useEngineConnected();
-  const unwatch = useMutation(calls.probes.unwatch.mutationOptions());
+  const unwatch = useMutation(engineCalls.probes.unwatch.mutationOptions());
   const clientPort = (from: number, to: NodeView) => {
     if (clients === undefined || to.standing !== 'voter') return null;
     const path = isCurrent ? clients.paths.find((one) => one.from === from && one.to === to.memberSlot) : undefined;
@@ -79,7 +79,7 @@ export function ConnectionsCard({ cluster }: { cluster: ClusterView }) {
         renderHeader={(name, node, side) => (
           <>
             {name}
-            {side === 'from' && <AgeIfOld seen={lastKnownNodeState(node)} />}
+            {side === 'from' && <AgeLabelIfStale seen={lastKnownNodeState(node)} />}
           </>
         )}
       >
@@ -132,13 +132,13 @@ function Placement({ cluster }: { cluster: ClusterView }) {
     <ul data-testid="placement" className="name mt-2.5 grid gap-1.5 border-t border-line pt-2.5">
       {survival.map(({ key, text, stopsWrites, unknown }) => (
         <li key={key} className="grid grid-cols-[auto_1fr] items-start gap-2">
-          <FindingIcon level={stopsWrites.length > 0 ? 'warn' : unknown.length > 0 ? 'unknown' : 'ok'} />
+          <HostHealthIcon level={stopsWrites.length > 0 ? 'warn' : unknown.length > 0 ? 'unknown' : 'ok'} />
           {text}
         </li>
       ))}
       {leaderSite && (
         <li className="grid grid-cols-[auto_1fr] items-start gap-2">
-          <FindingIcon level={leaderSite.isThere === null ? 'unknown' : leaderSite.isThere ? 'ok' : 'warn'} />
+          <HostHealthIcon level={leaderSite.isThere === null ? 'unknown' : leaderSite.isThere ? 'ok' : 'warn'} />
           {leaderSite.text}
           {remedyActionsOf(leaderSite.remedies, cluster).map(({ label, run }) => (
             <Button key={label} needsEngine size="sm" className="col-start-2 justify-self-start" onClick={run}>

@@ -1,5 +1,5 @@
 import type { TimelineEvent } from '../../../../electron/contract/timeline-event.ts';
-import { useEvents } from '../../../live/events.ts';
+import { useTimelineEvents } from '../../../live/events.ts';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { EventIcon } from '../../../ui/event-icon.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
@@ -14,7 +14,7 @@ export function ClusterEvents({ clusterId }: { clusterId: string }) {
 }
 
 function EventList({ clusterId }: { clusterId: string }) {
-  const events = useEvents(clusterId, 60);
+  const events = useTimelineEvents(clusterId, 60);
   return (
     <div className="surface px-3.5 py-2" data-testid="events">
       {events.length === 0 ? (

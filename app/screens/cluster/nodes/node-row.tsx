@@ -1,19 +1,19 @@
 import { ChevronDown, Play } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { DEFAULT_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { DEFAULT_NODE_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { type ClusterView, formatBallot, type NodeSample, type NodeView } from '../../../../electron/contract/model.ts';
 import { openActionDialog, openDialog } from '../../../dialogs/requests.ts';
 import { fleetStore, useHosts } from '../../../live/fleet.ts';
 import { lastKnownNodeState } from '../../../live/last-known.ts';
-import { nodeRowBackground, useNodeState } from '../../../live/node-state.ts';
-import { goTo } from '../../../route/router.ts';
+import { nodeRowBackground, useNodeDisplayState } from '../../../live/node-state.ts';
+import { goToRoute } from '../../../route/router.ts';
 import { useEngineConnected } from '../../../state/connection.ts';
 import { openTerminal } from '../../../terminal/open-terminals.ts';
 import { Button } from '../../../ui/button.tsx';
 import { cn } from '../../../ui/class-names.ts';
-import { AgeIfOld, MetricValue } from '../../../ui/figures.tsx';
+import { AgeLabelIfStale, MetricValue } from '../../../ui/figures.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';
 import { paxosTermTooltips } from '../../../words/etcd-names.ts';
 import { formatAge, formatCount } from '../../../words/format.ts';
@@ -35,7 +35,7 @@ export const nodeTableColumns = [
 
 export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
   const { sample, service, ...seen } = lastKnownNodeState(node);
-  const state = useNodeState(node, cluster);
+  const state = useNodeDisplayState(node, cluster);
   const isOld = !useEngineConnected() || !seen.isCurrent;
   // A stopped node has no values. They are not unknown, so a dash is shown.
   const isStopped = isNodeDown(node, !isOld) || service?.state === 'stopped';
@@ -71,8 +71,8 @@ export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterVie
           }
           seen={seen}
         />
-        <AgeIfOld seen={seen} />
-        {service !== null && service.restarts > 0 && <Note>{plural(service.restarts, 'restart')}</Note>}
+        <AgeLabelIfStale seen={seen} />
+        {service !== null && service.restarts > 0 && <Note>{pluralizeWithCommas(service.restarts, 'restart')}</Note>}
       </td>
       {say(({ version }) => (
         <span className="name">{version}</span>
@@ -159,7 +159,9 @@ function NodeActions({ node, cluster }: { node: NodeView; cluster: ClusterView }
         {!stopped && <MenuItem {...item('stop', request('nodeStop'))}>Stop…</MenuItem>}
         {!stopped && (
           <MenuItem
-            {...item('pause', () => openActionDialog({ kind: 'pause', clusterId, nodeId, ttlMs: DEFAULT_PAUSE_MS }))}
+            {...item('pause', () =>
+              openActionDialog({ kind: 'pause', clusterId, nodeId, ttlMs: DEFAULT_NODE_PAUSE_MS }),
+            )}
           >
             Pause…
           </MenuItem>
@@ -168,7 +170,7 @@ function NodeActions({ node, cluster }: { node: NodeView; cluster: ClusterView }
           <MenuItem {...item('isolate', () => openActionDialog(isolateAction(node, cluster)))}>Isolate…</MenuItem>
         )}
         <MenuItem
-          onClick={() => goTo({ screen: 'cluster', clusterId, tab: 'journal', nodeId })}
+          onClick={() => goToRoute({ screen: 'cluster', clusterId, tab: 'journal', nodeId })}
           testId={`action-journal-${name}`}
         >
           Show logs

@@ -1,18 +1,18 @@
 /** What each node reports. For a node that does not answer, the last known values are shown in grey with their age. */
-import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { openDialog } from '../../../dialogs/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { TableHead } from '../../../ui/table-head.tsx';
-import { ConnectionsCard } from './connections-card.tsx';
+import { NodeConnectivityCard } from './connections-card.tsx';
 import { nodeTableColumns, NodeRow } from './node-row.tsx';
 
 export function NodesTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId, quorum, leaving } = cluster;
   const aside = (
     <span className="flex items-center gap-3">
-      {plural(quorum.voters, 'voter')}, quorum {quorum.size}
+      {pluralizeWithCommas(quorum.voters, 'voter')}, quorum {quorum.size}
       <Button
         needsEngine
         size="sm"
@@ -49,7 +49,7 @@ export function NodesTab({ cluster }: { cluster: ClusterView }) {
           </p>
         ))}
       </Card>
-      <ConnectionsCard cluster={cluster} />
+      <NodeConnectivityCard cluster={cluster} />
     </>
   );
 }

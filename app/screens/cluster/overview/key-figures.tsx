@@ -1,28 +1,28 @@
 /** The key figures that neither the header nor the charts show. */
-import { describeTimeLeft } from '../../../../cluster-node/shared/contract/common/growth.ts';
+import { describeTimeUntilFull } from '../../../../cluster-node/shared/contract/common/growth.ts';
 import { formatBytes, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { takesBackups } from '../../../../electron/contract/scheduled-backups.ts';
 import type { ClusterTab } from '../../../route/route.ts';
-import { useLinkAtTime } from '../../../route/router.ts';
+import { useLinkKeepingPeriod } from '../../../route/router.ts';
 import { useEngineConnected } from '../../../state/connection.ts';
 import { TimeAgo } from '../../../ui/figures.tsx';
-import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
-import { useBackups } from '../backups/use-backups.ts';
+import { HeadlineMetric, HeadlineMetricRow } from '../../../ui/key-figure.tsx';
+import { useManualBackups } from '../backups/use-backups.ts';
 
 interface FigureProps {
   readonly cluster: ClusterView;
   readonly href: string;
 }
 
-export function KeyFigures({ cluster }: { cluster: ClusterView }) {
-  const linkAtTime = useLinkAtTime();
+export function ClusterHeadlineMetrics({ cluster }: { cluster: ClusterView }) {
+  const linkAtTime = useLinkKeepingPeriod();
   const linkTo = (tab: ClusterTab) => linkAtTime({ screen: 'cluster', clusterId: cluster.clusterId, tab });
   return (
-    <KeyFigureRow isCurrent={useEngineConnected()}>
+    <HeadlineMetricRow isCurrent={useEngineConnected()}>
       <Quota cluster={cluster} href={linkTo('settings')} />
       <LastBackup cluster={cluster} href={linkTo('backups')} />
-    </KeyFigureRow>
+    </HeadlineMetricRow>
   );
 }
 
@@ -38,25 +38,25 @@ function Quota({ cluster, href }: FigureProps) {
     .flatMap(({ sample }) => sample?.growth?.quota ?? [])
     .sort((a, b) => a.fullInMs - b.fullInMs);
   return (
-    <KeyFigure
+    <HeadlineMetric
       term="Quota used"
       href={href}
       tone={tone ?? (filling && 'warn')}
       note={
         filling && !tone
-          ? `· ${describeTimeLeft(filling)}`
+          ? `· ${describeTimeUntilFull(filling)}`
           : fullest
             ? `of ${fullest.quotaBytes === cluster.settings?.quotaBytes ? '' : 'about '}${formatBytes(fullest.quotaBytes)}`
             : ''
       }
     >
       {fullest === undefined ? null : formatPercent(fullest.ratio)}
-    </KeyFigure>
+    </HeadlineMetric>
   );
 }
 
 function LastBackup({ cluster: { clusterId, backups: scheduled }, href }: FigureProps) {
-  const { data: backups } = useBackups(clusterId);
+  const { data: backups } = useManualBackups(clusterId);
   const { lastAtUnixMs, trouble } = scheduled ?? {};
   const isOn = takesBackups(scheduled);
   const byHand = backups?.find(({ isThere, isCutOff }) => isThere && !isCutOff);
@@ -68,8 +68,8 @@ function LastBackup({ cluster: { clusterId, backups: scheduled }, href }: Figure
   const problem = trouble?.condition === 'backupFailed' ? 'failing' : 'overdue';
   const note = trouble ? problem : usual;
   return (
-    <KeyFigure term="Last backup" href={href} note={note} tone={trouble ? 'warn' : undefined}>
+    <HeadlineMetric term="Last backup" href={href} note={note} tone={trouble ? 'warn' : undefined}>
       {isUnknown ? null : last === undefined ? 'none' : <TimeAgo at={last.createdAtUnixMs} />}
-    </KeyFigure>
+    </HeadlineMetric>
   );
 }

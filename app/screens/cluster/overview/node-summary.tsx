@@ -1,12 +1,12 @@
 /** One row for each node and its host. A figure is marked only if the engine has diagnosed a problem with it. */
 import { type ClusterView, formatBallot, type NodeView } from '../../../../electron/contract/model.ts';
 import { useHosts } from '../../../live/fleet.ts';
-import { diskRatio } from '../../../live/host-figures.ts';
+import { hostDiskUsedRatio } from '../../../live/host-figures.ts';
 import { useHostHealths } from '../../../live/host-health.ts';
 import { lastKnownHostState, lastKnownNodeState } from '../../../live/last-known.ts';
-import { useNodeState, nodeRowBackground } from '../../../live/node-state.ts';
+import { useNodeDisplayState, nodeRowBackground } from '../../../live/node-state.ts';
 import { cn } from '../../../ui/class-names.ts';
-import { AgeIfOld, MetricValue, PercentBar } from '../../../ui/figures.tsx';
+import { AgeLabelIfStale, MetricValue, PercentBar } from '../../../ui/figures.tsx';
 import { TableHead } from '../../../ui/table-head.tsx';
 import { paxosTermTooltips } from '../../../words/etcd-names.ts';
 import { formatCount } from '../../../words/format.ts';
@@ -37,7 +37,7 @@ export function NodeSummary({ cluster }: { cluster: ClusterView }) {
 }
 
 function Row({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
-  const state = useNodeState(node, cluster);
+  const state = useNodeDisplayState(node, cluster);
   const { sample, service, ...seen } = lastKnownNodeState(node);
   const { hostId } = node;
   const host = useHosts().find((one) => one.hostId === hostId);
@@ -60,7 +60,7 @@ function Row({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
             ballot {formatBallot(sample.leaderBallot)}
           </span>
         )}
-        <AgeIfOld seen={seen} />
+        <AgeLabelIfStale seen={seen} />
       </NodeStateCell>
       <td className="pr-3" data-testid={`decided-${node.name}`} data-decided={sample?.decidedUpTo}>
         {figure(sample && formatCount(node.position?.slot ?? sample.decidedUpTo))}
@@ -69,7 +69,7 @@ function Row({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
         {figure(state.condition === 'unknown' ? null : describeLag(node))}
       </td>
       <td className="pr-3">
-        <PercentBar ratio={host ? diskRatio(host) : null} seen={ofHost ?? seen} isHigh={isFull} />
+        <PercentBar ratio={host ? hostDiskUsedRatio(host) : null} seen={ofHost ?? seen} isHigh={isFull} />
       </td>
     </tr>
   );

@@ -4,9 +4,9 @@ import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';
 import { type RemedyAction, remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
 import { openClusterDialog } from '../../../dialogs/requests.ts';
 import { formatRoute } from '../../../route/route.ts';
-import { FindingIcon } from '../../../ui/condition.tsx';
+import { HostHealthIcon } from '../../../ui/condition.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
-import { Prose } from '../../../ui/prose.tsx';
+import { TextWithInlineCode } from '../../../ui/prose.tsx';
 
 /** Warnings about risks that have no effect yet. */
 export function ClusterTips({ cluster }: { cluster: ClusterView }) {
@@ -20,7 +20,7 @@ export function ClusterTips({ cluster }: { cluster: ClusterView }) {
               Backups are not off-host.
             </a>
           ) : (
-            <Prose text={`${cause} ${nextStep}`} />
+            <TextWithInlineCode text={`${cause} ${nextStep}`} />
           )}
         </Warning>
       ))}
@@ -35,7 +35,7 @@ export function ClusterTips({ cluster }: { cluster: ClusterView }) {
 }
 
 /** Folded away, because every new cluster gets this advice. */
-export function KeyCopyTip({ cluster }: { cluster: ClusterView }) {
+export function CaKeyBackupTip({ cluster }: { cluster: ClusterView }) {
   if (cluster.keys?.authorityKey !== 'onlyHere') return null;
   return (
     <Collapsible title="Copy the CA key" testId="tips">
@@ -50,7 +50,7 @@ export function KeyCopyTip({ cluster }: { cluster: ClusterView }) {
 function Warning({ actions, children }: { actions: readonly RemedyAction[]; children: ReactNode }) {
   return (
     <div className="flex items-center gap-2 rounded-lg bg-warnwash px-3.5 py-1.5">
-      <FindingIcon level="warn" />
+      <HostHealthIcon level="warn" />
       <p className="mr-auto min-w-0">{children}</p>
       <RemedyButtons actions={actions} isPlain />
     </div>

@@ -1,13 +1,13 @@
 /** What to try first on the trial cluster, and the switch for its load. */
 import { useReducer } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { trialStore } from '../../../live/trial.ts';
+import { trialClusterStore } from '../../../live/trial.ts';
 import { formatRoute } from '../../../route/route.ts';
 import { useStore } from '../../../state/store.ts';
-import { CheckField } from '../../../ui/check-field.tsx';
+import { CheckboxField } from '../../../ui/check-field.tsx';
 
-export function TrialSteps({ cluster: { clusterId } }: { cluster: ClusterView }) {
-  const started = useStore(trialStore);
+export function TrialClusterSteps({ cluster: { clusterId } }: { cluster: ClusterView }) {
+  const started = useStore(trialClusterStore);
   // A store notifies subscribers in the next frame. Until then, React would undo the click on the checkbox.
   const [, renderNow] = useReducer((renders: number) => renders + 1, 0);
   if (started?.clusterId !== clusterId) return null;
@@ -28,12 +28,12 @@ export function TrialSteps({ cluster: { clusterId } }: { cluster: ClusterView })
         </a>
         .
       </p>
-      <CheckField
+      <CheckboxField
         className="ml-auto"
         label="Light load"
         checked={started.isLoaded}
         onChange={(isLoaded) => {
-          trialStore.set({ clusterId, isLoaded });
+          trialClusterStore.set({ clusterId, isLoaded });
           renderNow();
         }}
       />

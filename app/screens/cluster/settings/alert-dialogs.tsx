@@ -2,21 +2,21 @@ import { type ReactNode } from 'react';
 import type { ZodSafeParseResult } from 'zod';
 import { webhookFormats } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { alertDelayBounds } from '../../../../cluster-node/shared/contract/services/alerts.ts';
-import { type AlertsView, webhookFormatLabels, receiverKinds } from '../../../../electron/contract/alert-view.ts';
+import { type AlertsView, webhookFormatLabels, alertReceiverKinds } from '../../../../electron/contract/alert-view.ts';
 import {
   type AlertChange,
   consoleUrlSchema,
-  type NewReceiver,
-  newReceiverSchema,
-  silenceBounds,
-  SMTP_FORMS,
+  type NewAlertReceiver,
+  newAlertReceiverSchema,
+  silenceDurationBounds,
+  SMTP_URL_FORMATS,
 } from '../../../../electron/contract/alerts.ts';
 import { PROXY_EXCEPTION_FORMS, parseProxyExceptions, newProxySchema } from '../../../../electron/contract/proxy.ts';
-import { readDuration } from '../../../../electron/contract/quantities.ts';
+import { parseDurationInput } from '../../../../electron/contract/quantities.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
-import { stepsPreview } from '../../../dialogs/steps-preview.tsx';
-import { calls } from '../../../state/calls.ts';
+import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';
+import { engineCalls } from '../../../state/calls.ts';
 import { TextAreaField, SelectField, TextField } from '../../../ui/field.tsx';
 import { SegmentedControl } from '../../../ui/segmented.tsx';
 import { type RejectField, useForm } from '../../../ui/use-form.ts';
@@ -32,15 +32,15 @@ export function AlertChangeDialog(
       description="The nodes apply this change without restarting."
       asksWhy
       order={change && { kind: 'alertSettings' as const, clusterId: cluster.clusterId, changes: [change] }}
-      preview={stepsPreview}
-      run={(order, { why }) => calls.alerts.change.call({ ...order, why })}
+      preview={stepsPreviewConfig}
+      run={(order, { why }) => engineCalls.alerts.change.call({ ...order, why })}
     />
   );
 }
 
-export function SilenceDialog(props: ClusterDialogProps) {
+export function SilenceAlertsDialog(props: ClusterDialogProps) {
   const form = useForm({ duration: '1h', hostId: '' }, ({ duration, hostId }, reject): AlertChange | null => {
-    const forMs = readDuration(duration, { ...silenceBounds, step: 1 });
+    const forMs = parseDurationInput(duration, { ...silenceDurationBounds, step: 1 });
     return typeof forMs === 'number'
       ? { kind: 'silence', forMs, hostId: hostId || null }
       : reject('duration', forMs.message);
@@ -67,7 +67,7 @@ export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & {
   const form = useForm(initial, ({ after, url }, reject): AlertChange | null => {
     const consoleUrl = url.trim() || null;
     reject('url', consoleUrl && consoleUrlSchema.safeParse(consoleUrl).error?.issues[0]?.message);
-    const afterMs = readDuration(after, { ...alertDelayBounds, step: 1 });
+    const afterMs = parseDurationInput(after, { ...alertDelayBounds, step: 1 });
     return typeof afterMs === 'number' ? { kind: 'configure', afterMs, consoleUrl } : reject('after', afterMs.message);
   });
   return (
@@ -86,9 +86,9 @@ export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & {
   );
 }
 
-type Kind = NewReceiver['kind'];
+type Kind = NewAlertReceiver['kind'];
 
-export const receiverKindLabels: Readonly<Record<Kind, string>> = {
+export const alertReceiverKindLabels: Readonly<Record<Kind, string>> = {
   alertmanager: 'Alertmanager',
   webhook: 'Webhook',
   mail: 'Mail',
@@ -110,10 +110,10 @@ const formats = [
 
 const empty = { name: '', url: '', token: '', header: '', to: '', smtp: '', from: '', user: '', password: '', ca: '' };
 
-export function AddReceiverDialog(props: ClusterDialogProps) {
+export function AddAlertReceiverDialog(props: ClusterDialogProps) {
   const form = useForm({ ...empty, kind: 'alertmanager' as Kind, format: '' }, (values, reject) => {
     const { format, password, to, ...texts } = values;
-    const parsed = newReceiverSchema.safeParse({
+    const parsed = newAlertReceiverSchema.safeParse({
       ...Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, text.trim() || undefined])),
       password: password || undefined,
       to: [to],
@@ -133,7 +133,7 @@ export function AddReceiverDialog(props: ClusterDialogProps) {
       <div>
         <SegmentedControl
           label="Kind"
-          options={receiverKinds.map((value) => ({ value, label: receiverKindLabels[value] }))}
+          options={alertReceiverKinds.map((value) => ({ value, label: alertReceiverKindLabels[value] }))}
           {...form.choice('kind')}
         />
       </div>
@@ -142,7 +142,7 @@ export function AddReceiverDialog(props: ClusterDialogProps) {
         <div className="grid grid-cols-2 gap-3">
           <TextField label="To" hint="separated by commas or semicolons" {...field('to')} />
           <TextField label="From" hint="default: the first recipient" {...field('from')} />
-          <TextField label="Mail server" hint={SMTP_FORMS} className="col-span-2" {...field('smtp')} />
+          <TextField label="Mail server" hint={SMTP_URL_FORMATS} className="col-span-2" {...field('smtp')} />
           <TextField label="User" hint="leave empty for no login" {...field('user')} />
           <TextField label="Password" type="password" {...field('password')} />
         </div>
@@ -170,7 +170,7 @@ export function AddReceiverDialog(props: ClusterDialogProps) {
   );
 }
 
-export function ProxyDialog(props: ClusterDialogProps) {
+export function ProxySettingsDialog(props: ClusterDialogProps) {
   const { proxy: present, name } = props.cluster;
   const { url = '', user = '', except = [] } = present ?? {};
   const {

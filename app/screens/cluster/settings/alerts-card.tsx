@@ -5,19 +5,19 @@ import { formatDuration } from '../../../../cluster-node/shared/contract/common/
 import type { AlertsView } from '../../../../electron/contract/alert-view.ts';
 import type { AlertTestResult } from '../../../../electron/contract/alerts.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { deliveryAdvice } from '../../../../electron/shared/delivery-advice.ts';
-import { calls } from '../../../state/calls.ts';
+import { alertDeliveryAdvice } from '../../../../electron/shared/delivery-advice.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
-import { FindingIcon } from '../../../ui/condition.tsx';
+import { HostHealthIcon } from '../../../ui/condition.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { formatDateTime } from '../../../words/format.ts';
 import {
-  AddReceiverDialog,
+  AddAlertReceiverDialog,
   AlertChangeDialog,
   AlertSettingsDialog,
-  receiverKindLabels,
-  SilenceDialog,
+  alertReceiverKindLabels,
+  SilenceAlertsDialog,
 } from './alert-dialogs.tsx';
 
 type Asked =
@@ -55,7 +55,7 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
       <ul>
         {alerts?.firing?.map(({ key, level, title, sinceUnixMs, isSilenced }) => (
           <li key={key} className={row}>
-            <FindingIcon level={level} />
+            <HostHealthIcon level={level} />
             <p className="name min-w-0">
               {title}{' '}
               <span className="text-dim">
@@ -79,8 +79,8 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
           </ReceiverRow>
         ))}
       </ul>
-      {asked?.dialog === 'add' && <AddReceiverDialog {...shared} />}
-      {asked?.dialog === 'silence' && <SilenceDialog {...shared} />}
+      {asked?.dialog === 'add' && <AddAlertReceiverDialog {...shared} />}
+      {asked?.dialog === 'silence' && <SilenceAlertsDialog {...shared} />}
       {asked?.dialog === 'settings' && alerts && <AlertSettingsDialog {...shared} alerts={alerts} />}
       {asked?.dialog === 'remove' && (
         <AlertChangeDialog
@@ -107,7 +107,7 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
 }
 
 function Rules() {
-  const { data: rules = [], error } = useQuery(calls.alerts.rules.queryOptions());
+  const { data: rules = [], error } = useQuery(engineCalls.alerts.rules.queryOptions());
   return (
     <>
       <p className="font-medium">The nodes alert every receiver by these built-in rules:</p>
@@ -126,16 +126,18 @@ function Rules() {
 
 function ReceiverRow(props: { clusterId: string; receiver: AlertsView['receivers'][number]; children: ReactNode }) {
   const { name, kind, target, failures } = props.receiver;
-  const testing = useMutation(calls.alerts.test.mutationOptions());
+  const testing = useMutation(engineCalls.alerts.test.mutationOptions());
   const results = testing.data?.results ?? [];
-  const nextSteps = new Set([...failures, ...results].flatMap(({ cause }) => (cause ? deliveryAdvice(cause) : [])));
+  const nextSteps = new Set(
+    [...failures, ...results].flatMap(({ cause }) => (cause ? alertDeliveryAdvice(cause) : [])),
+  );
   const isNews = ({ node, failure }: AlertTestResult) => failure === null || !failures.some((one) => one.node === node);
   return (
     <li className={row} data-testid="receiver">
       <div className="name min-w-0 flex-1">
         <h3 className="font-medium">{name}</h3>
         <p className="text-xs text-dim">
-          {receiverKindLabels[kind]}: {target}
+          {alertReceiverKindLabels[kind]}: {target}
         </p>
         {failures.map(({ node, reason, sinceUnixMs }) => (
           <p key={node} className="text-xs text-bad">

@@ -1,11 +1,11 @@
 import { consentToRestarts } from '../../../../electron/contract/consent.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { stepsPreview } from '../../../dialogs/steps-preview.tsx';
-import { calls } from '../../../state/calls.ts';
+import { stepsPreviewConfig } from '../../../dialogs/steps-preview.tsx';
+import { engineCalls } from '../../../state/calls.ts';
 import { RollingRestartNotice } from '../rolling-restart-notice.tsx';
 
-export function RestartDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
+export function RollingRestartDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
   const { clusterId, name } = cluster;
   return (
     <ChangeDialog
@@ -14,8 +14,8 @@ export function RestartDialog({ cluster, onClose }: { cluster: ClusterView; onCl
       verb="Restart the nodes"
       asksWhy
       order={{ kind: 'restart' as const, clusterId, consent: consentToRestarts(cluster) }}
-      preview={stepsPreview}
-      run={(order, { why }) => calls.clusters.restart.call({ ...order, why })}
+      preview={stepsPreviewConfig}
+      run={(order, { why }) => engineCalls.clusters.restart.call({ ...order, why })}
     >
       <RollingRestartNotice cluster={cluster} />
     </ChangeDialog>

@@ -1,21 +1,21 @@
 /** The dialogs that change a cluster's settings, and the one that applies them. */
 import { type ReactNode, useState } from 'react';
-import { timeoutBounds } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import type { ConfigureRequest } from '../../../../electron/contract/clusters.ts';
+import { paxosTimingBounds } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
+import type { ConfigureClusterRequest } from '../../../../electron/contract/clusters.ts';
 import { consentToRestarts } from '../../../../electron/contract/consent.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { readDuration } from '../../../../electron/contract/quantities.ts';
+import { parseDurationInput } from '../../../../electron/contract/quantities.ts';
 import { pendingSettingsOf } from '../../../../electron/contract/settings.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
-import { applyPlan, PLAN_REMAINING_LABEL, planPreview } from '../../../dialogs/rollout/apply.tsx';
+import { applyPlan, PLAN_REMAINING_LABEL, planPreviewConfig } from '../../../dialogs/rollout/apply.tsx';
 import { settingsChangeFromForm, SettingsFields, type SettingsForm } from '../../../dialogs/settings-fields.tsx';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 
-export function SettingsDialog(props: ClusterDialogProps) {
+export function ClusterSettingsDialog(props: ClusterDialogProps) {
   const [typed, setTyped] = useState<SettingsForm>({});
   const settings = settingsChangeFromForm(typed);
   return (
@@ -25,7 +25,7 @@ export function SettingsDialog(props: ClusterDialogProps) {
   );
 }
 
-export function RecordChangesDialog(props: ClusterDialogProps) {
+export function ChangeRecordingDialog(props: ClusterDialogProps) {
   const { name, settings: before = {} } = props.cluster;
   const [typed, setTyped] = useState<SettingsForm>({ recordChanges: 'on' });
   const settings = settingsChangeFromForm(typed);
@@ -38,7 +38,7 @@ export function RecordChangesDialog(props: ClusterDialogProps) {
 
 /** Saving changes only the desired state, so the plan that applies it follows at once. */
 function SaveThenApply(
-  props: ClusterDialogProps & { title: string; change: Partial<ConfigureRequest> | null; children: ReactNode },
+  props: ClusterDialogProps & { title: string; change: Partial<ConfigureClusterRequest> | null; children: ReactNode },
 ) {
   const { cluster, change, ...dialog } = props;
   const { clusterId, heartbeatMs, electionTimeoutMs } = cluster;
@@ -50,7 +50,7 @@ function SaveThenApply(
       verb="Save"
       runsOnEnter
       order={change && { clusterId, heartbeatMs, electionTimeoutMs, ...change }}
-      run={(order) => calls.clusters.configure.call(order)}
+      run={(order) => engineCalls.clusters.configure.call(order)}
       onDone={(saved) =>
         pendingSettingsOf({ ...saved, lastApplied }).length > 0
           ? openClusterDialog('apply', clusterId)
@@ -60,7 +60,7 @@ function SaveThenApply(
   );
 }
 
-export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
+export function ApplySettingsDialog({ cluster, onClose }: ClusterDialogProps) {
   const waiting = pendingSettingsOf(cluster).join(', ');
   return (
     <ChangeDialog
@@ -72,7 +72,7 @@ export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
       retry={PLAN_REMAINING_LABEL}
       asksWhy
       order={{ clusterId: cluster.clusterId }}
-      preview={planPreview}
+      preview={planPreviewConfig}
       run={(_, { shown, why }) => applyPlan(shown, why, consentToRestarts(cluster, shown))}
     >
       {cluster.hasUnrecordedMembers && (
@@ -87,13 +87,13 @@ export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
   );
 }
 
-export function TimeoutsDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
+export function ElectionTimingDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
   const initial = { heartbeat: String(cluster.heartbeatMs), election: String(cluster.electionTimeoutMs) };
   const form = useForm(initial, ({ heartbeat, election }, reject) => {
-    const heartbeatMs = readDuration(heartbeat, { bare: 'ms', ...timeoutBounds.heartbeatMs, step: 1 });
+    const heartbeatMs = parseDurationInput(heartbeat, { bare: 'ms', ...paxosTimingBounds.heartbeatMs, step: 1 });
     if (typeof heartbeatMs !== 'number') return reject('heartbeat', heartbeatMs.message);
-    const { min, max } = timeoutBounds.electionTimeoutMs;
-    const timeout = readDuration(election, { bare: 'ms', min: Math.max(min, 3 * heartbeatMs), max, step: 1 });
+    const { min, max } = paxosTimingBounds.electionTimeoutMs;
+    const timeout = parseDurationInput(election, { bare: 'ms', min: Math.max(min, 3 * heartbeatMs), max, step: 1 });
     return typeof timeout === 'number'
       ? { heartbeatMs, electionTimeoutMs: timeout }
       : reject('election', timeout.message);

@@ -9,7 +9,7 @@ import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { ValueActionRow } from '../../../ui/value-action-row.tsx';
-import { SharedRecordView } from './shared-record.tsx';
+import { ClusterRecordView } from './shared-record.tsx';
 
 const IRREVERSIBLE =
   'You cannot downgrade this cluster to Synod 0.1.1 or earlier: it has accepted a write that is too large for those releases (for example, over 1.5 MiB).';
@@ -99,7 +99,7 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
         </ul>
       </Card>
       <Card title="Maintenance" aside={buttons} testId="shared-card">
-        <SharedRecordView cluster={cluster} />
+        <ClusterRecordView cluster={cluster} />
       </Card>
     </>
   );

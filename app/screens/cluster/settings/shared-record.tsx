@@ -1,11 +1,11 @@
 /** Shows what the hosts store for all consoles: who is changing the cluster now, and the last change. */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { hasMajorityAnswered, type SharedClusterRecord } from '../../../../electron/contract/adoption.ts';
+import { hasHostMajorityAnswered, type ClusterRecordStatus } from '../../../../electron/contract/adoption.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { AdoptDialog } from '../../../dialogs/adopt/adopt-dialog.tsx';
-import { isRunning, useOperations } from '../../../live/operations.ts';
-import { calls, refetchOnChange } from '../../../state/calls.ts';
+import { AdoptClusterDialog } from '../../../dialogs/adopt/adopt-dialog.tsx';
+import { isOperationRunning, useOperations } from '../../../live/operations.ts';
+import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
@@ -14,12 +14,12 @@ import { formatDateTime } from '../../../words/format.ts';
 /** Another console may start or finish a change at any time. */
 const REFRESH_MS = 15_000;
 
-export function SharedRecordView({ cluster }: { cluster: ClusterView }) {
+export function ClusterRecordView({ cluster }: { cluster: ClusterView }) {
   const [adopting, setAdopting] = useState(false);
   const { clusterId } = cluster;
   const operations = useOperations().filter((each) => each.clusterId === clusterId);
   // Requested again whenever an operation starts or ends here.
-  const occasion = operations.map((each) => `${each.operationId} ${isRunning(each)}`).join();
+  const occasion = operations.map((each) => `${each.operationId} ${isOperationRunning(each)}`).join();
   const {
     data: shared = null,
     error: failure,
@@ -27,7 +27,7 @@ export function SharedRecordView({ cluster }: { cluster: ClusterView }) {
   } = useQuery(
     refetchOnChange(
       occasion,
-      calls.clusters.shared.queryOptions({
+      engineCalls.clusters.shared.queryOptions({
         input: { clusterId },
         placeholderData: keepPreviousData,
         refetchInterval: REFRESH_MS,
@@ -48,7 +48,7 @@ export function SharedRecordView({ cluster }: { cluster: ClusterView }) {
       {shared?.record && <RecordLine record={shared.record} />}
       <MessageList items={shared?.unreached ?? []} tone="warning" />
       {adopting && (
-        <AdoptDialog
+        <AdoptClusterDialog
           about={{ hostIds: cluster.nodes.map((node) => node.hostId), cluster: clusterId }}
           onClose={() => {
             setAdopting(false);
@@ -60,10 +60,10 @@ export function SharedRecordView({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-function LockLine({ shared }: { shared: SharedClusterRecord }) {
+function LockLine({ shared }: { shared: ClusterRecordStatus }) {
   const { lock } = shared;
   if (lock === null || lock.state === 'expired')
-    return hasMajorityAnswered(shared) ? (
+    return hasHostMajorityAnswered(shared) ? (
       <p>No console is changing the cluster.</p>
     ) : (
       <p className="text-warn">Too few hosts responded, so changes by other consoles are unknown.</p>
@@ -90,7 +90,7 @@ function LockLine({ shared }: { shared: SharedClusterRecord }) {
 
 const results = { inProgress: 'not finished', succeeded: 'succeeded', failed: 'failed' };
 
-function RecordLine({ record }: { record: NonNullable<SharedClusterRecord['record']> }) {
+function RecordLine({ record }: { record: NonNullable<ClusterRecordStatus['record']> }) {
   return (
     <p>
       Latest change on the hosts: "{record.title}" by {record.who} at {formatDateTime(record.startedAtUnixMs)},{' '}

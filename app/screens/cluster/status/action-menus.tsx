@@ -7,14 +7,14 @@ import { Button } from '../../../ui/button.tsx';
 import { NodeCondition } from '../../../ui/condition.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';
 import { openedRunbook } from '../../../ui/runbook-link.tsx';
-import { Swatch } from '../../../ui/swatch.tsx';
+import { NodeColourSwatch } from '../../../ui/swatch.tsx';
 import { isolateAction } from '../isolate-action.ts';
 
 export function ClusterMenu({ cluster }: { cluster: ClusterView }) {
   const { clusterId, name, nodes, quorum } = cluster;
   const item = (verb: string, node: NodeView, action: Action) => (
     <MenuItem needsEngine key={node.nodeId} onClick={() => openActionDialog(action)}>
-      <Swatch memberSlot={node.memberSlot} />
+      <NodeColourSwatch memberSlot={node.memberSlot} />
       {verb} {node.name}…
       <NodeCondition condition={node.condition} className="ml-auto pl-4" />
     </MenuItem>

@@ -4,20 +4,20 @@ import { expect, it, vi } from 'vitest';
 import { type Incident } from '../../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { incidentsStore } from '../../../live/incidents/incidents.ts';
-import { calls } from '../../../state/calls.ts';
-import { LastIncident, OpenIncident } from './incident-links.tsx';
+import { engineCalls } from '../../../state/calls.ts';
+import { LastIncidentLink, OpenIncidentLink } from './incident-links.tsx';
 
 vi.mock('../../../state/clock.ts', () => ({ useDerivedFromNow: (read: (now: number) => unknown) => read(9000) }));
 
 it('mentions the unsearched periods of a cluster without incidents', () => {
   const client = new QueryClient();
-  client.setQueryData(calls.incidents.unsearched.queryKey(), [
+  client.setQueryData(engineCalls.incidents.unsearched.queryKey(), [
     { clusterId: 'c-00000001', fromUnixMs: 0, toUnixMs: 1, reason: 'unreadable', text: '' },
   ]);
   const shown = (clusterId: string) =>
     renderToStaticMarkup(
       <QueryClientProvider client={client}>
-        <LastIncident cluster={{ clusterId } as ClusterView} />
+        <LastIncidentLink cluster={{ clusterId } as ClusterView} />
       </QueryClientProvider>,
     );
   expect(shown('c-00000001')).toContain('not been searched');
@@ -31,7 +31,9 @@ it('links to the incident that the headline describes, and to no other open one'
     { ...open, incidentId: 1, key: 'noMargin/c-00000003', symptoms: [{ ...open, key: 'nodeDown/n-1' }] },
   ] as Incident[]);
   const shown = (key: string) =>
-    renderToStaticMarkup(<OpenIncident cluster={{ clusterId: open.clusterId, symptomKeys: [key] } as ClusterView} />);
+    renderToStaticMarkup(
+      <OpenIncidentLink cluster={{ clusterId: open.clusterId, symptomKeys: [key] } as ClusterView} />,
+    );
   expect(shown('nodeDown/n-1')).toContain('incident=1');
   expect(shown('nodeDown/n-3')).toContain('Explain the last minutes');
 });

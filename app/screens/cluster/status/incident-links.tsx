@@ -5,7 +5,7 @@ import { concernsCluster, type Incident } from '../../../../electron/contract/in
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { incidentUrl, incidentsStore } from '../../../live/incidents/incidents.ts';
 import { formatRoute } from '../../../route/route.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { useDerivedFromNow } from '../../../state/clock.ts';
 import { useStore } from '../../../state/store.ts';
 import { TimeAgo } from '../../../ui/figures.tsx';
@@ -13,7 +13,7 @@ import { TimeAgo } from '../../../ui/figures.tsx';
 const REFRESH_MS = 5000;
 
 /** Links to the incident that the headline describes, if any. Incidents open after a delay, and not for every problem. */
-export function OpenIncident({ cluster: { clusterId, symptomKeys } }: { cluster: ClusterView }) {
+export function OpenIncidentLink({ cluster: { clusterId, symptomKeys } }: { cluster: ClusterView }) {
   const open = useStore(incidentsStore).filter(({ endedAtUnixMs }) => endedAtUnixMs === null);
   const [incident] = (symptomKeys ?? []).flatMap((key) =>
     open.filter((one) => [one, ...(one.symptoms ?? [])].some((symptom) => symptom.key === key)),
@@ -25,7 +25,7 @@ export function OpenIncident({ cluster: { clusterId, symptomKeys } }: { cluster:
   );
 }
 
-export function LastIncident({ cluster: { clusterId, nodes } }: { cluster: ClusterView }) {
+export function LastIncidentLink({ cluster: { clusterId, nodes } }: { cluster: ClusterView }) {
   const own = useStore(incidentsStore).filter((one) => concernsCluster(one, clusterId, nodes));
   const incident = own.find(({ endedAtUnixMs }) => endedAtUnixMs === null) ?? own[0];
   if (incident === undefined) return <Unsearched clusterId={clusterId} />;
@@ -38,7 +38,7 @@ export function LastIncident({ cluster: { clusterId, nodes } }: { cluster: Clust
 }
 
 function Unsearched({ clusterId }: { clusterId: string }) {
-  const { data = [] } = useQuery(calls.incidents.unsearched.queryOptions({ refetchInterval: REFRESH_MS }));
+  const { data = [] } = useQuery(engineCalls.incidents.unsearched.queryOptions({ refetchInterval: REFRESH_MS }));
   if (!data.some((period) => period.clusterId === clusterId)) return null;
   return (
     <IncidentLink to={formatRoute({ screen: 'incidents', clusterId })}>Some history has not been searched</IncidentLink>

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { limitNoteOf } from './status-band.tsx';
+import { describeClientLimits } from './status-band.tsx';
 
 it.each([
   [[], ''],
@@ -11,5 +11,5 @@ it.each([
   const limits = clients.map((client) => ({ client, rate: 5, remainingMs: 3_600_000 }));
   const nodes = [{ sample: null }, { sample: { serving: { limits } } }];
   const diagnoses = [{ remedies: [{ kind: 'unlimitClient', client: 'diagnosed' }] }];
-  expect(limitNoteOf({ nodes, diagnoses } as unknown as ClusterView)).toBe(note);
+  expect(describeClientLimits({ nodes, diagnoses } as unknown as ClusterView)).toBe(note);
 });

@@ -4,8 +4,8 @@
  */
 import { Zap } from 'lucide-react';
 import type { ReactNode } from 'react';
-import { describeLimit } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
-import { activeLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import { describeClientLimit } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
+import { activeClientLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { type ClusterView, mayBeActiveFault } from '../../../../electron/contract/model.ts';
 import { OutageSince } from '../../../dialogs/outage/outage-band.tsx';
@@ -15,27 +15,27 @@ import {
   unfinishedChangeActions,
 } from '../../../dialogs/outage/recommended-action.ts';
 import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';
-import { isTrialDown, RestartTrial } from '../../../dialogs/outage/restart-trial.tsx';
+import { isTrialClusterDown, RestartTrialPrompt } from '../../../dialogs/outage/restart-trial.tsx';
 import { useOutage } from '../../../live/outages.ts';
-import { useHealth } from '../../../live/shown-health.ts';
+import { useClusterHealth } from '../../../live/shown-health.ts';
 import { formatRoute } from '../../../route/route.ts';
 import { useEngineConnected } from '../../../state/connection.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { HealthIcon } from '../../../ui/condition.tsx';
 import { Countdown } from '../../../ui/figures.tsx';
-import { Prose } from '../../../ui/prose.tsx';
+import { TextWithInlineCode } from '../../../ui/prose.tsx';
 import { RunbookLink } from '../../../ui/runbook-link.tsx';
 import { hasNoFaultTolerance } from '../../../words/margin.ts';
 import { ClusterMenu } from './action-menus.tsx';
-import { LastIncident, OpenIncident } from './incident-links.tsx';
-import { StatusDetails } from './status-details.tsx';
+import { LastIncidentLink, OpenIncidentLink } from './incident-links.tsx';
+import { ClusterStatusDetails } from './status-details.tsx';
 
 const washes = { ok: 'bg-bg', unknown: 'bg-bg', warn: 'border-warn/60 bg-warnwash', bad: 'border-bad bg-badwash' };
 const NO_RECOMMENDED_ACTION: RecommendedAction = { cause: null, nextStep: null, actions: [], runbook: undefined };
 
 /** `children`: the tabs. */
-export function StatusBand({ cluster, children }: { cluster: ClusterView; children: ReactNode }) {
-  const health = useHealth(cluster);
+export function ClusterStatusHeader({ cluster, children }: { cluster: ClusterView; children: ReactNode }) {
+  const health = useClusterHealth(cluster);
   const outage = useOutage(cluster);
   const recommended = useEngineConnected() ? recommendedActionFor(cluster) : NO_RECOMMENDED_ACTION;
   const { level } = health;
@@ -53,7 +53,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
   // For a healthy cluster, the only entry of `points` is the node count.
   const problem = cause ?? (cluster.health.level === 'ok' && health.points?.length === 1 ? '' : health.detail);
   // A cause replaces the health's detail, which lists the limits.
-  const limitNote = cause === null ? '' : limitNoteOf(cluster);
+  const limitNote = cause === null ? '' : describeClientLimits(cluster);
   return (
     <header
       ref={publishHeight}
@@ -84,7 +84,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
           </span>
         )}
         <div className="ml-auto flex shrink-0 items-center gap-4">
-          {level === 'ok' && <LastIncident cluster={cluster} />}
+          {level === 'ok' && <LastIncidentLink cluster={cluster} />}
           <ClusterMenu cluster={cluster} />
         </div>
       </div>
@@ -92,22 +92,22 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
         <div className="flex items-baseline gap-4">
           <p className="mr-auto max-h-[20vh] overflow-y-auto">
             <span data-testid="status-cause">
-              <Prose text={problem} />
+              <TextWithInlineCode text={problem} />
             </span>
             {cause !== null && hasNoFaultTolerance(cluster.quorum) && (
               <b className="font-semibold text-warn"> One more node failure will stop writes.</b>
             )}
             {limitNote && ` ${limitNote}`}
           </p>
-          {level !== 'ok' && <OpenIncident cluster={cluster} />}
+          {level !== 'ok' && <OpenIncidentLink cluster={cluster} />}
           {runbook !== undefined && <RunbookLink runbook={runbook} className="shrink-0" isShort />}
-          <StatusDetails cluster={cluster} />
+          <ClusterStatusDetails cluster={cluster} />
         </div>
       )}
       <div className="flex flex-wrap items-center gap-x-2 gap-y-1 empty:hidden">
-        {nextStep !== null && <Prose className="mr-1" text={nextStep} />}
+        {nextStep !== null && <TextWithInlineCode className="mr-1" text={nextStep} />}
         {nextStep === null && actions.length === 0 && cluster.unfinished.length > 0 && <Unfinished cluster={cluster} />}
-        {isTrialDown(cluster) && <RestartTrial cluster={cluster} />}
+        {isTrialClusterDown(cluster) && <RestartTrialPrompt cluster={cluster} />}
         <RemedyButtons actions={actions} />
         {!cluster.wayOut?.isOfChange && <RemedyButtons actions={unfinishedChangeActions(cluster)} isPlain />}
         <FaultCountdown cluster={cluster} />
@@ -158,10 +158,10 @@ function FaultCountdown({ cluster }: { cluster: ClusterView }) {
 }
 
 /** One sentence on the client limits that no diagnosis reports. Empty: there are none. */
-export function limitNoteOf({ nodes, diagnoses = [] }: ClusterView): string {
+export function describeClientLimits({ nodes, diagnoses = [] }: ClusterView): string {
   const remedies = diagnoses.flatMap((one) => one.remedies ?? []);
-  const limits = activeLimitsIn(nodes.map(({ sample }) => sample?.serving)).filter(
+  const limits = activeClientLimitsIn(nodes.map(({ sample }) => sample?.serving)).filter(
     (limit) => !remedies.some(({ kind, client }) => kind === 'unlimitClient' && client === limit.client),
   );
-  return limits.length > 1 ? `${limits.length} client limits are active.` : limits.map(describeLimit).join('');
+  return limits.length > 1 ? `${limits.length} client limits are active.` : limits.map(describeClientLimit).join('');
 }

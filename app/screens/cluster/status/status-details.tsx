@@ -4,14 +4,14 @@ import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';
 import { remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
-import { useHealth } from '../../../live/shown-health.ts';
-import { FindingIcon } from '../../../ui/condition.tsx';
+import { useClusterHealth } from '../../../live/shown-health.ts';
+import { HostHealthIcon } from '../../../ui/condition.tsx';
 import { RunbookLinks } from '../../../ui/runbook-link.tsx';
-import { Prose } from '../../../ui/prose.tsx';
+import { TextWithInlineCode } from '../../../ui/prose.tsx';
 
-export function StatusDetails({ cluster }: { cluster: ClusterView }) {
+export function ClusterStatusDetails({ cluster }: { cluster: ClusterView }) {
   const [open, setOpen] = useState(false);
-  const { headline, detail, points = [detail], remedies } = useHealth(cluster);
+  const { headline, detail, points = [detail], remedies } = useClusterHealth(cluster);
   const { diagnoses = [] } = cluster;
   const advised = diagnoses.flatMap((one) => one.remedies ?? []);
   const forClients = remedies?.filter(
@@ -33,7 +33,7 @@ export function StatusDetails({ cluster }: { cluster: ClusterView }) {
             <ul className="list-disc pl-4 text-dim">
               {[...new Set(points)].map((point) => (
                 <li key={point}>
-                  <Prose text={point} />
+                  <TextWithInlineCode text={point} />
                 </li>
               ))}
             </ul>
@@ -44,10 +44,10 @@ export function StatusDetails({ cluster }: { cluster: ClusterView }) {
             </div>
             {diagnoses.map((one) => (
               <div key={`${one.kind} ${one.nodeIds.join()} ${one.nextStep}`} className="flex gap-2 border-t pt-2.5">
-                <FindingIcon level={one.level} className="mt-0.5" />
+                <HostHealthIcon level={one.level} className="mt-0.5" />
                 <div className="grid gap-1.5">
                   <p className="font-medium">{one.cause}</p>
-                  <Prose className="text-dim" text={one.nextStep} />
+                  <TextWithInlineCode className="text-dim" text={one.nextStep} />
                   <div className="flex flex-wrap gap-2 empty:hidden">
                     <RemedyButtons
                       actions={remedyActionsOf(one.remedies, cluster).map(({ label, run }) => ({

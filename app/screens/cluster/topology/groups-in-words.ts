@@ -1,7 +1,7 @@
 /** Describes which nodes hear each other. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Link } from '../../../../electron/contract/model.ts';
-import { groupsTitle } from '../../../../electron/shared/partitions.ts';
+import { partitionGroupsTitle } from '../../../../electron/shared/partitions.ts';
 import type { LinkView } from './links.ts';
 
 /** `slots`: nodes that run or may run. `others`: there are also nodes that do not run. null: fewer than two nodes. */
@@ -23,7 +23,7 @@ export function describeConnectedGroups(at: {
   );
   const named = certain.map((group) => group.map(nameOf));
   // Unknown links could connect some of these groups.
-  if (possible.length === certain.length) return `Split: ${groupsTitle(named)}.`;
+  if (possible.length === certain.length) return `Split: ${partitionGroupsTitle(named)}.`;
   const known = named.filter((group) => group.length > 1).map((group) => `${formatList(group)} can reach each other`);
   return known.length === 0
     ? 'It is unknown which nodes can reach each other.'

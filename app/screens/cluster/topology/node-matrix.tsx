@@ -1,7 +1,7 @@
 import type { ComponentProps, ReactNode } from 'react';
 import type { NodeView } from '../../../../electron/contract/model.ts';
 import { cn } from '../../../ui/class-names.ts';
-import { Swatch } from '../../../ui/swatch.tsx';
+import { NodeColourSwatch } from '../../../ui/swatch.tsx';
 
 interface MatrixProps extends ComponentProps<'table'> {
   readonly nodes: readonly NodeView[];
@@ -28,7 +28,7 @@ export function NodeMatrix({
     >
       {renderHeader(
         <>
-          <Swatch memberSlot={node.memberSlot} className="mr-1.5" />
+          <NodeColourSwatch memberSlot={node.memberSlot} className="mr-1.5" />
           {node.name}
         </>,
         node,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { groupingKeys, layoutRing } from './ring.ts';
+import { groupingLabelKeys, layoutTopologyRing } from './ring.ts';
 
 const nodes = [{ site: 'a', rack: 'r10' }, undefined, { site: 'a', rack: 'r2' }, { rack: 'r10' }].map((labels, id) => ({
   id,
@@ -7,8 +7,8 @@ const nodes = [{ site: 'a', rack: 'r10' }, undefined, { site: 'a', rack: 'r2' },
 }));
 
 it('puts the nodes of a rack side by side, and those without one last', () => {
-  expect(groupingKeys(nodes)).toEqual(['rack', 'site']);
-  const { order, groups } = layoutRing(nodes, 'rack');
+  expect(groupingLabelKeys(nodes)).toEqual(['rack', 'site']);
+  const { order, groups } = layoutTopologyRing(nodes, 'rack');
   expect(order.map(({ id }) => id)).toEqual([2, 0, 3, 1]);
   expect(groups).toEqual([
     { value: 'r2', at: [0] },

@@ -4,12 +4,19 @@
  */
 import { useState } from 'react';
 import { type ClusterView, formatBallot, type NodeView } from '../../../../electron/contract/model.ts';
-import { type NodeState, nodeStateOf } from '../../../live/node-state.ts';
+import { type NodeDisplayState, nodeDisplayStateOf } from '../../../live/node-state.ts';
 import { nodeColour } from '../../../ui/node-colour.ts';
 import { SegmentedControl } from '../../../ui/segmented.tsx';
 import { formatMs } from '../../../words/format.ts';
 import { type LinkPair, type LinkView, linkPairsOf } from './links.ts';
-import { groupingKeys, ringPosition, type RingPoint, layoutRing, ringSize, RING_WIDTH } from './ring.ts';
+import {
+  groupingLabelKeys,
+  topologyRingPosition,
+  type TopologyRingPoint,
+  layoutTopologyRing,
+  topologyRingSize,
+  TOPOLOGY_RING_WIDTH,
+} from './ring.ts';
 import { linkStrokes } from './strokes.ts';
 
 /** Room for the names of the groups. */
@@ -18,12 +25,12 @@ const MARGIN = { x: 44, y: 24 };
 export function TopologyGraph(props: { cluster: ClusterView; links: readonly LinkView[]; isCurrent: boolean }) {
   const { nodes } = props.cluster;
   const [chosenKey, setKey] = useState('');
-  const keys = groupingKeys(nodes);
+  const keys = groupingLabelKeys(nodes);
   const key = keys.includes(chosenKey) ? chosenKey : keys[0];
-  const { order, groups } = layoutRing(nodes, key);
+  const { order, groups } = layoutTopologyRing(nodes, key);
   const critical = props.cluster.survival?.find((one) => one.key === key)?.stopsWrites ?? [];
   const margin = key === undefined ? { x: 0, y: 0 } : MARGIN;
-  const places = new Map(order.map((node, index) => [node.memberSlot, ringPosition(index, nodes.length)]));
+  const places = new Map(order.map((node, index) => [node.memberSlot, topologyRingPosition(index, nodes.length)]));
   const radius = nodes.length > 9 ? 13 : 20;
   const pairs = linkPairsOf(props.links);
   const cut = props.links.filter((link) => link.state === 'cut').length;
@@ -39,7 +46,7 @@ export function TopologyGraph(props: { cluster: ClusterView; links: readonly Lin
       )}
       <svg
         aria-hidden
-        viewBox={`${-margin.x} ${-margin.y} ${RING_WIDTH + 2 * margin.x} ${ringSize(nodes.length).height + 2 * margin.y}`}
+        viewBox={`${-margin.x} ${-margin.y} ${TOPOLOGY_RING_WIDTH + 2 * margin.x} ${topologyRingSize(nodes.length).height + 2 * margin.y}`}
         className="block h-auto max-h-[300px] w-full"
       >
         {groups.map((group) => (
@@ -65,7 +72,7 @@ export function TopologyGraph(props: { cluster: ClusterView; links: readonly Lin
           <NodeDot
             key={node.nodeId}
             node={node}
-            state={nodeStateOf(node, props.cluster, props.isCurrent)}
+            state={nodeDisplayStateOf(node, props.cluster, props.isCurrent)}
             at={places.get(node.memberSlot) ?? { x: 0, y: 0 }}
             radius={radius}
           />
@@ -75,7 +82,7 @@ export function TopologyGraph(props: { cluster: ClusterView; links: readonly Lin
   );
 }
 
-function Pair(props: { pair: LinkPair; places: ReadonlyMap<number, RingPoint>; radius: number; few: boolean }) {
+function Pair(props: { pair: LinkPair; places: ReadonlyMap<number, TopologyRingPoint>; radius: number; few: boolean }) {
   const { there, back } = props.pair;
   const from = props.places.get(there.from);
   const to = props.places.get(there.to);
@@ -117,8 +124,8 @@ function Pair(props: { pair: LinkPair; places: ReadonlyMap<number, RingPoint>; r
 /** A line between the edges of two nodes, shifted to the right by `aside`. */
 function Line(props: {
   link: LinkView;
-  from: RingPoint;
-  to: RingPoint;
+  from: TopologyRingPoint;
+  to: TopologyRingPoint;
   radius: number;
   aside: number;
   arrow?: boolean;
@@ -160,7 +167,7 @@ function rimOf(condition: NodeView['condition'], memberSlot: number): string {
   return condition === 'stopped' || condition === 'failed' ? 'var(--color-faint)' : nodeColour(memberSlot);
 }
 
-function NodeDot(props: { node: NodeView; state: NodeState; at: RingPoint; radius: number }) {
+function NodeDot(props: { node: NodeView; state: NodeDisplayState; at: TopologyRingPoint; radius: number }) {
   const { node, at, radius } = props;
   const { condition, trouble, isWaiting } = props.state;
   const alarming = trouble && `var(--color-${trouble.level})`;
@@ -227,9 +234,9 @@ function LabelBand(props: {
 }) {
   const { value, at, count, radius } = props;
   const [first = 0] = at;
-  const path = [first, ...at].map((index) => ringPosition(index, count)).map(({ x, y }) => `${x} ${y}`);
+  const path = [first, ...at].map((index) => topologyRingPosition(index, count)).map(({ x, y }) => `${x} ${y}`);
   // If the group's name falls beside a node, it moves further out to leave room for that node's caption.
-  const name = ringPosition(
+  const name = topologyRingPosition(
     first + (at.length - 1) / 2,
     count,
     at.length % 2 === 1 ? radius + 38 : count <= 4 ? 0 : radius + 8,

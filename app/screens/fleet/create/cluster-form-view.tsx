@@ -1,14 +1,14 @@
 /** The form for a new cluster. Fields with good defaults are folded. */
 import { useState } from 'react';
-import type { ClusterRequest } from '../../../../electron/contract/clusters.ts';
+import type { NewClusterRequest } from '../../../../electron/contract/clusters.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { newClusterSettings } from '../../../../electron/contract/settings.ts';
 import { CaChoice } from '../../../dialogs/cas/ca-choice.tsx';
 import { CertificateFilesField } from '../../../dialogs/cas/certificate-files-field.tsx';
-import { folderProblem, nameProblem, portProblem } from '../../../dialogs/field-problems.ts';
+import { folderFieldProblem, nameFieldProblem, portFieldProblem } from '../../../dialogs/field-problems.ts';
 import { NodePortFields } from '../../../dialogs/port-field.tsx';
 import { settingsChangeFromForm, SettingsFields, type SettingsForm } from '../../../dialogs/settings-fields.tsx';
-import { CheckField } from '../../../ui/check-field.tsx';
+import { CheckboxField } from '../../../ui/check-field.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { SegmentedControl } from '../../../ui/segmented.tsx';
@@ -91,7 +91,7 @@ function DataFolders({ form, hosts }: { form: ClusterForm; hosts: readonly HostV
         {...form.field('folder')}
         className="max-w-md"
       />
-      <CheckField
+      <CheckboxField
         label="Use different directories on some hosts"
         checked={isEach}
         disabled={chosen.length === 0}
@@ -107,7 +107,7 @@ function DataFolders({ form, hosts }: { form: ClusterForm; hosts: readonly HostV
               key={host.hostId}
               label={`Directory on ${host.name}`}
               placeholder={fields.folder === '' ? 'default' : fields.folder}
-              problem={folderProblem(fields.folders[host.hostId] ?? '')}
+              problem={folderFieldProblem(fields.folders[host.hostId] ?? '')}
               value={fields.folders[host.hostId] ?? ''}
               onChange={(event) => set({ folders: { ...fields.folders, [host.hostId]: event.target.value } })}
             />
@@ -142,14 +142,14 @@ export function useClusterForm(hostIds = blank.hostIds) {
   return useForm({ ...blank, hostIds }, requestOf);
 }
 
-function requestOf(fields: ClusterFields, reject: RejectField<ClusterFields>): ClusterRequest | null {
+function requestOf(fields: ClusterFields, reject: RejectField<ClusterFields>): NewClusterRequest | null {
   const { name, hostIds, place, folder, folders, peerPort, clientPort } = fields;
   const ofHost = (hostId: string) => folders[hostId] || folder;
-  reject('name', nameProblem(name));
-  reject('folder', folderProblem(folder));
-  reject('peerPort', portProblem(peerPort));
-  reject('clientPort', portProblem(clientPort));
-  for (const hostId of hostIds) reject('folders', folderProblem(ofHost(hostId)));
+  reject('name', nameFieldProblem(name));
+  reject('folder', folderFieldProblem(folder));
+  reject('peerPort', portFieldProblem(peerPort));
+  reject('clientPort', portFieldProblem(clientPort));
+  for (const hostId of hostIds) reject('folders', folderFieldProblem(ofHost(hostId)));
   if (name === '' || hostIds.length === 0) return null;
   const settings = settingsChangeFromForm(fields.settings);
   if (settings === null) return null;

@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { openClusterButton } from '../../../dialogs/requests.ts';
-import { applyPlan, PLAN_REMAINING_LABEL, planPreview } from '../../../dialogs/rollout/apply.tsx';
+import { applyPlan, PLAN_REMAINING_LABEL, planPreviewConfig } from '../../../dialogs/rollout/apply.tsx';
 import { useHosts } from '../../../live/fleet.ts';
 import { defaultVoters } from '../host-choice.tsx';
 import { ClusterFormView, useClusterForm } from './cluster-form-view.tsx';
@@ -26,9 +26,9 @@ export function CreateClusterDialog({ chosen, onClose }: { chosen: readonly stri
       asksWhy
       order={clusterId === null ? form.order : { clusterId }}
       preview={{
-        ...planPreview,
+        ...planPreviewConfig,
         button,
-        terms: (plan) => ({ ...planPreview.terms?.(plan), title: `Create ${plan.name}` }),
+        terms: (plan) => ({ ...planPreviewConfig.terms?.(plan), title: `Create ${plan.name}` }),
       }}
       run={(_, { shown, why }) => applyPlan(shown, why)}
       onDone={(begun) => setClusterId(begun.clusterId)}

@@ -11,15 +11,15 @@ import {
 import { useRestorePoint } from '../../../dialogs/backup/use-restore-point.ts';
 import { useVerifiedBackup, VerifiedBackupView } from '../../../dialogs/backup/verified-view.tsx';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { planPreview } from '../../../dialogs/rollout/apply.tsx';
+import { planPreviewConfig } from '../../../dialogs/rollout/apply.tsx';
 import { PlanView } from '../../../dialogs/rollout/plan-view.tsx';
 import { useHosts } from '../../../live/fleet.ts';
-import { calls } from '../../../state/calls.ts';
-import { CheckField } from '../../../ui/check-field.tsx';
+import { engineCalls } from '../../../state/calls.ts';
+import { CheckboxField } from '../../../ui/check-field.tsx';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { ClusterFormView, useClusterForm } from './cluster-form-view.tsx';
 
-export function RestoreDialog({ onClose }: { onClose: () => void }) {
+export function RestoreNewClusterDialog({ onClose }: { onClose: () => void }) {
   const [hasFile, setHasFile] = useState(false);
   const [raises, setRaises] = useState(true);
   const source = useBackupSource();
@@ -60,7 +60,7 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
               <RestorePointPicker source={restorePoint} />
             ))}
           <VerifiedBackupView verified={verified} />
-          <CheckField
+          <CheckboxField
             label="Raise the revision and compact the history"
             hint="Clients may have seen revisions newer than the backup. This option makes those clients reload their data. Without it, they miss changes to the keys that they watch."
             checked={raises}
@@ -78,7 +78,7 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
       formButton={{ label: 'Back', onClick: () => setHasFile(false) }}
       order={form.order}
       preview={{
-        ...planPreview,
+        ...planPreviewConfig,
         button: { label: 'Show the plan', testId: 'restore-next' },
         render: (plan) => (
           <>
@@ -91,7 +91,9 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
           </>
         ),
       }}
-      run={(order) => calls.backups.restore.call({ ...order, path, revisionBump: raises ? DEFAULT_REVISION_BUMP : 0 })}
+      run={(order) =>
+        engineCalls.backups.restore.call({ ...order, path, revisionBump: raises ? DEFAULT_REVISION_BUMP : 0 })
+      }
     >
       <ClusterFormView form={form} hosts={hosts} />
     </ChangeDialog>

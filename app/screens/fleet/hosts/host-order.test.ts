@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import type { HostRowData } from '../../../live/host-figures.ts';
-import { sortedHostIds, worstFirstSort } from './host-order.ts';
+import { sortedHostIds, worstFirstHostSort } from './host-order.ts';
 
 type Made = { level?: HostHealthSummary['level']; state?: HostView['reachability']['state']; cpuRatio?: number | null };
 
@@ -25,7 +25,7 @@ describe('the order of hosts', () => {
       host('failing', { level: 'bad' }),
       host('gone', { level: 'unknown', state: 'unreachable' }),
     ];
-    expect(sortedHostIds(hosts, worstFirstSort)).toEqual(['failing', 'gone', 'worn', 'db-2', 'db-10']);
+    expect(sortedHostIds(hosts, worstFirstHostSort)).toEqual(['failing', 'gone', 'worn', 'db-2', 'db-10']);
   });
 
   it('does not sort silent hosts by old figures, but puts them last', () => {

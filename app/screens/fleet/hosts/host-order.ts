@@ -1,5 +1,5 @@
 /** Sorts hosts: the least healthy first, or by one column. */
-import { diskRatio, fsyncP99Ms, type HostRowData, memoryRatio } from '../../../live/host-figures.ts';
+import { hostDiskUsedRatio, fsyncP99Ms, type HostRowData, hostMemoryUsedRatio } from '../../../live/host-figures.ts';
 
 const driveRank = { bad: 3, warn: 2, ok: 1 } as const;
 const levelRank = { bad: 3, unknown: 2, warn: 1, ok: 0 } as const;
@@ -9,22 +9,22 @@ const ranks = {
   health: ({ host, health }: HostRowData) =>
     host.reachability.state === 'reachable' ? levelRank[health?.level ?? 'unknown'] : levelRank.unknown,
   cpu: ({ host }: HostRowData) => host.sample?.cpuRatio ?? null,
-  memory: ({ host }: HostRowData) => memoryRatio(host),
-  disk: ({ host }: HostRowData) => diskRatio(host),
+  memory: ({ host }: HostRowData) => hostMemoryUsedRatio(host),
+  disk: ({ host }: HostRowData) => hostDiskUsedRatio(host),
   fsync: ({ nodes }: HostRowData) => fsyncP99Ms(nodes),
   drives: ({ health }: HostRowData) => (health?.driveLevel == null ? null : driveRank[health.driveLevel]),
   temperature: ({ health }: HostRowData) => health?.hottestCelsius ?? null,
   clock: ({ host }: HostRowData) => (host.clockOffsetMs === null ? null : Math.abs(host.clockOffsetMs)),
 } satisfies Record<string, (figures: HostRowData) => number | null>;
 
-export type RankedColumn = keyof typeof ranks;
+export type HostSortColumn = keyof typeof ranks;
 
 export interface HostSort {
-  readonly by: RankedColumn | 'name';
+  readonly by: HostSortColumn | 'name';
   readonly reversed: boolean;
 }
 
-export const worstFirstSort: HostSort = { by: 'health', reversed: false };
+export const worstFirstHostSort: HostSort = { by: 'health', reversed: false };
 
 /** Whether the host's figures are current. */
 function isHeard({ health }: HostRowData): boolean {

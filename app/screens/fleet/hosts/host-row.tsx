@@ -1,19 +1,23 @@
 import { Equal } from 'lucide-react';
 import { memo, type ReactNode } from 'react';
-import { formatBytes, formatList, plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  formatBytes,
+  formatList,
+  pluralizeWithCommas,
+} from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HealthReason, HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import { formatLabels } from '../../../../electron/contract/labels.ts';
 import type { HostView, NodeView } from '../../../../electron/contract/model.ts';
-import { diskRatio, fsyncP99Ms, type HostRowData, memoryRatio } from '../../../live/host-figures.ts';
+import { hostDiskUsedRatio, fsyncP99Ms, type HostRowData, hostMemoryUsedRatio } from '../../../live/host-figures.ts';
 import { isUnsampledHost, lastKnownHostState, lastKnownNodeState } from '../../../live/last-known.ts';
 import { MaintenanceMark } from '../../../live/maintenance.tsx';
 import { formatRoute } from '../../../route/route.ts';
 import { useDerivedFromNow } from '../../../state/clock.ts';
-import { FindingIcon, FindingMark, HostReachability } from '../../../ui/condition.tsx';
+import { HostHealthIcon, HostHealthMark, HostReachability } from '../../../ui/condition.tsx';
 import { TimeAgo, MetricValue, type ObservationTime, PercentBar } from '../../../ui/figures.tsx';
-import { Swatch } from '../../../ui/swatch.tsx';
+import { NodeColourSwatch } from '../../../ui/swatch.tsx';
 import { useIsNearViewport } from '../../../ui/use-is-near.ts';
-import { formatAge, formatMs, formatOffset } from '../../../words/format.ts';
+import { formatAge, formatMs, formatSignedDuration } from '../../../words/format.ts';
 import { loginProblemOf } from '../../../words/login-problem.ts';
 import { whyNoLatency } from '../../../words/unmeasured.ts';
 
@@ -43,7 +47,7 @@ export const HostRow = memo(
                 <span className="sr-only">same computer as {shownReasons.reportedBy}: </span>
               </>
             ) : (
-              <FindingIcon level={isHeard ? (health?.level ?? 'unknown') : 'unknown'} />
+              <HostHealthIcon level={isHeard ? (health?.level ?? 'unknown') : 'unknown'} />
             )}
           </td>
           <th scope="row" className="py-1.5 pr-3 font-medium">
@@ -103,15 +107,15 @@ function Cells({ host, health, nodes }: Omit<HostRowData, 'shownReasons'>) {
         <PercentBar ratio={sample?.cpuRatio ?? null} seen={seen} isHigh={isFound('cpu')} />
       </td>
       <td className="pr-3">
-        <PercentBar ratio={memoryRatio(host)} seen={seen} isHigh={isFound('memory')} />
+        <PercentBar ratio={hostMemoryUsedRatio(host)} seen={seen} isHigh={isFound('memory')} />
       </td>
       <td className="pr-3">
-        <PercentBar ratio={diskRatio(host)} seen={seen} isHigh={isFound('diskSpace')} />
+        <PercentBar ratio={hostDiskUsedRatio(host)} seen={seen} isHigh={isFound('diskSpace')} />
       </td>
       <td className="pr-3">{nodes.every(doesNotRun) ? notReported : <Fsync nodes={nodes} />}</td>
       <td className="pr-3">
         <MetricValue
-          value={health?.driveLevel == null ? notReported : <FindingMark level={health.driveLevel} />}
+          value={health?.driveLevel == null ? notReported : <HostHealthMark level={health.driveLevel} />}
           seen={seen}
         />
       </td>
@@ -135,7 +139,7 @@ function Machine({ host: { facts } }: { host: HostView }) {
       {facts &&
         [
           facts.os,
-          facts.cpuCount && plural(facts.cpuCount, 'CPU'),
+          facts.cpuCount && pluralizeWithCommas(facts.cpuCount, 'CPU'),
           facts.memoryBytes && `${formatBytes(facts.memoryBytes)} memory`,
           facts.homeFreeBytes && `${formatBytes(facts.homeFreeBytes)} free`,
         ]
@@ -215,7 +219,7 @@ function Nodes({ nodes }: { nodes: readonly NodeView[] }) {
     <span className="name flex gap-x-2">
       {nodes.map((node) => (
         <span key={node.nodeId} className="inline-flex items-center gap-1.5">
-          <Swatch memberSlot={node.memberSlot} />
+          <NodeColourSwatch memberSlot={node.memberSlot} />
           {node.name}
         </span>
       ))}
@@ -253,7 +257,10 @@ function Since({ at }: { at: number }) {
 function ClockOffset({ offsetMs, seen, isOff }: { offsetMs: number | null; seen: ObservationTime; isOff: boolean }) {
   return (
     <span className={isOff ? 'font-medium text-warn' : undefined}>
-      <MetricValue value={offsetMs === null ? null : `${formatOffset(offsetMs)}${isOff ? ' ↑' : ''}`} seen={seen} />
+      <MetricValue
+        value={offsetMs === null ? null : `${formatSignedDuration(offsetMs)}${isOff ? ' ↑' : ''}`}
+        seen={seen}
+      />
     </span>
   );
 }

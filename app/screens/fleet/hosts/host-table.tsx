@@ -8,7 +8,7 @@ import { useEngineConnected } from '../../../state/connection.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { buildHostRows, type HostRowData } from '../../../live/host-figures.ts';
-import { type HostSort, sortedHostIds, worstFirstSort } from './host-order.ts';
+import { type HostSort, sortedHostIds, worstFirstHostSort } from './host-order.ts';
 import { HostRow } from './host-row.tsx';
 
 const columns: readonly { by: HostSort['by'] | null; title: string }[] = [
@@ -26,7 +26,7 @@ const columns: readonly { by: HostSort['by'] | null; title: string }[] = [
 ];
 
 export function HostTable({ hosts, clusters }: { hosts: readonly HostView[]; clusters: readonly ClusterView[] }) {
-  const [sort, setSort] = useState(worstFirstSort);
+  const [sort, setSort] = useState(worstFirstHostSort);
   const rows = buildHostRows(hosts, useHostHealths(), clusters);
   const order = useCalmOrder(rows, sort);
   const reached = useEngineConnected();

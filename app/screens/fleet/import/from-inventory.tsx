@@ -1,7 +1,7 @@
 /** Asks for an Ansible inventory, and offers its hosts. */
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
-import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type InventoryHost,
   type InventoryRequest,
@@ -9,7 +9,7 @@ import {
 } from '../../../../electron/contract/inventory.ts';
 import { hasNewLabels } from '../../../../electron/shared/host-import.ts';
 import { useHosts } from '../../../live/fleet.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
@@ -22,7 +22,7 @@ type Field = keyof InventoryRequest;
 export function InventoryHostPicker(choosing: HostSelectionProps) {
   const [typed, setTyped] = useState<Partial<Record<Field, string>>>({});
   const [wasTried, setTried] = useState(false);
-  const reading = useMutation(calls.hosts.readInventory.mutationOptions());
+  const reading = useMutation(engineCalls.hosts.readInventory.mutationOptions());
   const filled = Object.entries(typed).flatMap(([name, text]) => (text.trim() === '' ? [] : [[name, text.trim()]]));
   const request = inventoryRequestSchema.safeParse({ path: '', ...Object.fromEntries(filled) });
   const problemOf = (name: Field) =>
@@ -109,12 +109,14 @@ function Relabel({ offered }: { offered: readonly InventoryHost[] }) {
     const host = offered.find(({ inFleetAs }) => inFleetAs === known.name);
     return host && hasNewLabels(host, known) ? [{ hostId: known.hostId, labels: host.login.labels ?? {} }] : [];
   });
-  const relabel = useMutation({ mutationFn: () => Promise.all(changes.map((one) => calls.hosts.label.call(one))) });
+  const relabel = useMutation({
+    mutationFn: () => Promise.all(changes.map((one) => engineCalls.hosts.label.call(one))),
+  });
   if (changes.length === 0) return null;
   return (
     <>
       <p className="flex items-center justify-between gap-3 text-dim">
-        The labels of {plural(changes.length, 'host')} in Synod differ from the labels in the inventory.
+        The labels of {pluralizeWithCommas(changes.length, 'host')} in Synod differ from the labels in the inventory.
         <Button needsEngine size="sm" disabled={relabel.isPending} onClick={() => relabel.mutate()}>
           Use inventory labels
         </Button>

@@ -4,12 +4,12 @@
  */
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { loginKey, hostLoginOf, type ImportableHost } from '../../../../electron/shared/host-import.ts';
+import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { hostLoginIdentity, hostLoginOf, type ImportableHost } from '../../../../electron/shared/host-import.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { AddedHost } from '../../../dialogs/hosts/host-answer.tsx';
+import { AddedHostStatus } from '../../../dialogs/hosts/host-answer.tsx';
 import { useHosts } from '../../../live/fleet.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
@@ -22,7 +22,7 @@ import { type HostSelectionProps, ImportableHosts } from './offered-hosts.tsx';
 /** Resolves with the reason for each host that was not added. */
 function addAll(wanted: readonly ImportableHost[]): Promise<(string | null)[]> {
   const add = (host: ImportableHost) =>
-    calls.hosts.add.call(hostLoginOf(host)).then(
+    engineCalls.hosts.add.call(hostLoginOf(host)).then(
       () => null,
       (error: unknown) => `${host.alias} was not added: ${failureOf(error).message}`,
     );
@@ -38,8 +38,8 @@ export function ImportHostsDialog(props: {
   const [source, setSource] = useState<'configuration' | 'inventory'>('configuration');
   const [chosen, setChosen] = useState<readonly ImportableHost[]>([]);
   const adding = useMutation({ mutationFn: addAll });
-  const logins = new Set(chosen.map((host) => loginKey(hostLoginOf(host))));
-  const added = hosts.filter((host) => logins.has(loginKey(host)));
+  const logins = new Set(chosen.map((host) => hostLoginIdentity(hostLoginOf(host))));
+  const added = hosts.filter((host) => logins.has(hostLoginIdentity(host)));
   const ready = freeHostIds(hosts);
   const isDone = freeHostIds(added).length === logins.size;
   const From = source === 'configuration' ? FromConfiguration : InventoryHostPicker;
@@ -49,7 +49,7 @@ export function ImportHostsDialog(props: {
       size="lg"
       title="Import hosts"
       description="Reads hosts and their SSH settings from ~/.ssh/config or an Ansible inventory, on the computer where Synod runs. Nothing is changed on the hosts."
-      verb={`Import ${plural(chosen.length, 'host')}`}
+      verb={`Import ${pluralizeWithCommas(chosen.length, 'host')}`}
       formButton={{ label: 'Type an address instead…', variant: 'ghost', onClick: props.onAdd }}
       order={chosen.length === 0 ? null : chosen}
       // Do not await the result: a host that does not answer must not delay confirming the other hosts' keys.
@@ -58,14 +58,14 @@ export function ImportHostsDialog(props: {
         <>
           <MessageList tone="refusal" items={adding.data?.filter((reason) => reason !== null) ?? []} />
           {added.map((host) => (
-            <AddedHost key={host.hostId} host={host} />
+            <AddedHostStatus key={host.hostId} host={host} />
           ))}
           {adding.isPending && <BusyIndicator>Connecting…</BusyIndicator>}
         </>
       )}
       resultButtons={() => [
         {
-          label: `Check ${plural(ready.length, 'host')}`,
+          label: `Check ${pluralizeWithCommas(ready.length, 'host')}`,
           variant: isDone ? 'primary' : 'plain',
           disabled: ready.length === 0,
           onClick: () => props.onCheck(ready),
@@ -92,8 +92,8 @@ export function ImportHostsDialog(props: {
 }
 
 function FromConfiguration(choosing: HostSelectionProps) {
-  const { data: configured, error, isPending } = useQuery(calls.hosts.listConfigured.queryOptions());
-  const { data: skipped = [] } = useQuery(calls.hosts.listUnreadable.queryOptions());
+  const { data: configured, error, isPending } = useQuery(engineCalls.hosts.listConfigured.queryOptions());
+  const { data: skipped = [] } = useQuery(engineCalls.hosts.listUnreadable.queryOptions());
   return (
     <>
       <FailureNote failure={error} />

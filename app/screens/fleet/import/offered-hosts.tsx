@@ -1,6 +1,6 @@
 /** The hosts that can be imported, to choose from, and what was not read. */
 import { useState } from 'react';
-import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { formatLabels } from '../../../../electron/contract/labels.ts';
 import {
   isInGroup,
@@ -90,8 +90,8 @@ export function ImportableHosts(props: HostSelectionProps & { label: string; whe
             {matching.length === 0 && <p className="px-3 py-1.5 text-dim">No host matches.</p>}
             {matching.length > MAX_SHOWN && (
               <p className="border-t px-3 py-1.5 text-dim">
-                There is no room to list {plural(matching.length - MAX_SHOWN, 'more host')}. Use the filter to find a
-                host.
+                There is no room to list {pluralizeWithCommas(matching.length - MAX_SHOWN, 'more host')}. Use the filter
+                to find a host.
               </p>
             )}
           </fieldset>

@@ -1,18 +1,18 @@
 /** The nodes' storage, drawn as a tree from the file system down to the drives, and the network cards. */
 import {
   type StorageLayer,
-  layerDetails,
+  storageLayerDetails,
   storageLayerKinds,
-  layersBelow,
-  describeLayerState,
+  storageLayersBelow,
+  describeStorageLayerState,
   storageLayerStates,
 } from '../../../../cluster-node/shared/contract/host/devices.ts';
 import { networkCardColumns, type DriveHealth, type HostHealth } from '../../../../electron/contract/host-health.ts';
 import { cn } from '../../../ui/class-names.ts';
-import { FindingIcon } from '../../../ui/condition.tsx';
-import { Prose } from '../../../ui/prose.tsx';
+import { HostHealthIcon } from '../../../ui/condition.tsx';
+import { TextWithInlineCode } from '../../../ui/prose.tsx';
 import { Table } from '../../../ui/table.tsx';
-import { SectionCard } from './section-card.tsx';
+import { HardwareSectionCard } from './section-card.tsx';
 
 const tones = { ok: 'text-dim', unknown: 'text-dim', warn: 'font-medium text-warn', bad: 'font-medium text-bad' };
 /**
@@ -25,7 +25,7 @@ const BRANCH =
 export function StorageDevices({ details: { devices, devicesAtUnixMs, drives } }: { details: HostHealth }) {
   const section = devices ? { found: devices, unknown: null } : null;
   return (
-    <SectionCard
+    <HardwareSectionCard
       title="Storage devices"
       section={section}
       at={devicesAtUnixMs ?? null}
@@ -39,7 +39,7 @@ export function StorageDevices({ details: { devices, devicesAtUnixMs, drives } }
           </section>
         ))}
       </div>
-    </SectionCard>
+    </HardwareSectionCard>
   );
 }
 
@@ -51,7 +51,7 @@ function Layers({ layers, drives }: { layers: readonly StorageLayer[]; drives: r
       {tops.map((layer) => (
         <li key={`${layer.name} ${layer.serial}`} className={cn(layer.depth > 0 && BRANCH)}>
           <LayerLine layer={layer} smart={drives.find(({ serial }) => serial === layer.serial)?.level} />
-          <Layers layers={layersBelow(layers, layer)} drives={drives} />
+          <Layers layers={storageLayersBelow(layers, layer)} drives={drives} />
         </li>
       ))}
     </ul>
@@ -64,13 +64,13 @@ function LayerLine({ layer, smart }: { layer: StorageLayer; smart: DriveHealth['
   const level = isAiling ? smart : storageLayerStates[state].level;
   return (
     <div className="flex gap-2 py-1">
-      <FindingIcon level={level} className="mt-0.5" />
+      <HostHealthIcon level={level} className="mt-0.5" />
       <p className="flex min-w-0 flex-wrap items-baseline gap-x-2.5 [overflow-wrap:anywhere]">
         <span>
           {storageLayerKinds[kind]} <b className="font-semibold">{name}</b>
         </span>
         <span className={tones[level]}>
-          {describeLayerState(layer)}
+          {describeStorageLayerState(layer)}
           {isAiling && ', but SMART shows a problem'}
         </span>
         {progressRatio !== undefined && (
@@ -78,17 +78,17 @@ function LayerLine({ layer, smart }: { layer: StorageLayer; smart: DriveHealth['
             <span className="block h-full bg-accent" style={{ width: `${100 * progressRatio}%` }} />
           </span>
         )}
-        <span className="text-dim">{layerDetails(layer)}</span>
-        {state === 'unknown' && why && <Prose className="basis-full text-xs text-dim" text={why} />}
+        <span className="text-dim">{storageLayerDetails(layer)}</span>
+        {state === 'unknown' && why && <TextWithInlineCode className="basis-full text-xs text-dim" text={why} />}
       </p>
     </div>
   );
 }
 
-export function NetworkCards({ details: { devices, devicesAtUnixMs, reasons } }: { details: HostHealth }) {
+export function NetworkInterfacesCard({ details: { devices, devicesAtUnixMs, reasons } }: { details: HostHealth }) {
   const cards = devices?.[0]?.cards;
   return (
-    <SectionCard
+    <HardwareSectionCard
       title="Network interfaces"
       section={cards ? { found: cards, unknown: null } : null}
       at={devicesAtUnixMs ?? null}
@@ -105,6 +105,6 @@ export function NetworkCards({ details: { devices, devicesAtUnixMs, reasons } }:
             : reasons.some(({ card }) => card === name) && tones.warn
         }
       />
-    </SectionCard>
+    </HardwareSectionCard>
   );
 }

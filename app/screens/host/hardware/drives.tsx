@@ -1,21 +1,21 @@
 /** The drives with their SMART data, compared with the first values that were seen. */
 import type { ReactNode } from 'react';
 import { useState } from 'react';
-import { formatBytes, plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DriveHealth, HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
-import type { Columns } from '../../../../electron/contract/tables.ts';
+import type { TableColumns } from '../../../../electron/contract/tables.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
-import { FindingIcon } from '../../../ui/condition.tsx';
-import { Age, UnknownValue } from '../../../ui/figures.tsx';
+import { HostHealthIcon } from '../../../ui/condition.tsx';
+import { AgeLabel, UnknownValue } from '../../../ui/figures.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatCount, formatDate } from '../../../words/format.ts';
-import { SectionCard } from './section-card.tsx';
+import { HardwareSectionCard } from './section-card.tsx';
 
 const severity = { bad: 0, warn: 1, unknown: 2, ok: 3 } as const;
 
@@ -30,7 +30,7 @@ export function DriveList(props: { host: HostView; details: HostHealth; onAccept
       layers.some(({ kind, state }) => kind === 'multipath' && state === 'degraded'),
     );
   return (
-    <SectionCard
+    <HardwareSectionCard
       title="Drives"
       section={at === null ? null : { found: drives, unknown: drivesUnknown }}
       at={at}
@@ -41,7 +41,7 @@ export function DriveList(props: { host: HostView; details: HostHealth; onAccept
             <AcceptDrives host={props.host} isOffered={changed} onAccepted={props.onAccepted} />
             <span>
               read every ten minutes, last read
-              <Age at={at} />
+              <AgeLabel at={at} />
             </span>
           </span>
         )
@@ -52,7 +52,7 @@ export function DriveList(props: { host: HostView; details: HostHealth; onAccept
           <DriveView key={`${drive.device} ${drive.type}`} drive={drive} />
         ))}
       </ul>
-    </SectionCard>
+    </HardwareSectionCard>
   );
 }
 
@@ -75,7 +75,7 @@ function AcceptDrives(props: { host: HostView; isOffered: boolean; onAccepted: (
           verb="Accept"
           testId="accept-drives"
           order={{ hostId: host.hostId }}
-          run={(order) => calls.health.acceptDrives.call(order).finally(onAccepted)}
+          run={(order) => engineCalls.health.acceptDrives.call(order).finally(onAccepted)}
           onDone={({ warnings = [] }) => setOpen(warnings.length > 0)}
           renderResult={({ warnings = [] }) => <MessageList tone="warning" items={warnings} />}
         >
@@ -95,7 +95,7 @@ function DriveView({ drive }: { drive: DriveHealth }) {
   return (
     <li className="border-t border-line py-2.5 first:border-t-0 first:pt-0" data-testid={`drive-${device}`}>
       <div className="flex gap-2">
-        <FindingIcon level={level} className="mt-0.5" />
+        <HostHealthIcon level={level} className="mt-0.5" />
         <div className="min-w-0 flex-1">
           <p className="flex flex-wrap items-baseline gap-x-2.5">
             <b className="font-semibold">{device}</b>
@@ -114,7 +114,7 @@ function DriveView({ drive }: { drive: DriveHealth }) {
             <ul className="mt-1.5 grid gap-1.5" aria-label={`Changes of ${device}`}>
               {changes.map((change) => (
                 <li key={change.key} className="flex gap-2">
-                  <FindingIcon level={change.level} className="mt-0.5 size-3.5" />
+                  <HostHealthIcon level={change.level} className="mt-0.5 size-3.5" />
                   <span>
                     <b className="font-medium">{change.name}</b> {formatCount(change.was)} → {formatCount(change.now)}{' '}
                     <span className="text-faint">since {formatDate(change.sinceUnixMs)}</span>
@@ -125,7 +125,7 @@ function DriveView({ drive }: { drive: DriveHealth }) {
             </ul>
           )}
           {attributes.length > 0 && (
-            <Collapsible title={plural(attributes.length, 'SMART attribute')} startsOpen={level === 'bad'}>
+            <Collapsible title={pluralizeWithCommas(attributes.length, 'SMART attribute')} startsOpen={level === 'bad'}>
               <SmartAttributes drive={drive} />
             </Collapsible>
           )}
@@ -169,7 +169,7 @@ function SmartAttributes({ drive }: { drive: DriveHealth }) {
   );
 }
 
-function attributeColumns({ baseline }: DriveHealth): Columns<DriveHealth['attributes'][number], ReactNode> {
+function attributeColumns({ baseline }: DriveHealth): TableColumns<DriveHealth['attributes'][number], ReactNode> {
   const first = baseline === null ? 'first seen' : formatDate(baseline.atUnixMs);
   const was = baseline?.values ?? {};
   return {

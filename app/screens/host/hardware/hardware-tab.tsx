@@ -1,18 +1,22 @@
 /**
  * The state of a host's hardware. Anything that cannot be read is shown as unknown with the reason, never as healthy.
  */
-import { type Hardware, type Raid, raidSeverity } from '../../../../cluster-node/shared/contract/host/hardware.ts';
+import {
+  type HardwareReadings,
+  type Raid,
+  raidSeverity,
+} from '../../../../cluster-node/shared/contract/host/hardware.ts';
 import { formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { describeMonitoring, type HostHealth } from '../../../../electron/contract/host-health.ts';
+import { describeHardwareMonitoring, type HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { isUnsampledHost } from '../../../live/last-known.ts';
 import { Card } from '../../../ui/card.tsx';
-import { FindingIcon } from '../../../ui/condition.tsx';
+import { HostHealthIcon } from '../../../ui/condition.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { NetworkCards, StorageDevices } from './devices.tsx';
+import { NetworkInterfacesCard, StorageDevices } from './devices.tsx';
 import { DriveList } from './drives.tsx';
-import { SectionCard } from './section-card.tsx';
+import { HardwareSectionCard } from './section-card.tsx';
 
 /** `details` null: not loaded. `onAccepted`: called when `details` must be loaded again. */
 export function HardwareTab(props: { host: HostView; details: HostHealth | null; onAccepted: () => void }) {
@@ -25,7 +29,7 @@ export function HardwareTab(props: { host: HostView; details: HostHealth | null;
     <>
       <div className="grid items-start gap-3.5 min-[1600px]:grid-cols-2">
         <StorageDevices details={details} />
-        <NetworkCards details={details} />
+        <NetworkInterfacesCard details={details} />
       </div>
       <DriveList host={host} details={details} onAccepted={onAccepted} />
       <NodeWatches details={details} />
@@ -41,9 +45,9 @@ export function HardwareTab(props: { host: HostView; details: HostHealth | null;
 }
 
 /** Errors that the memory controllers have counted (EDAC) since the host was started. */
-function MemoryErrors({ section, at }: { section: Hardware['memory'] | null; at: number | null }) {
+function MemoryErrors({ section, at }: { section: HardwareReadings['memory'] | null; at: number | null }) {
   return (
-    <SectionCard
+    <HardwareSectionCard
       title="Memory errors since boot"
       section={section}
       at={at}
@@ -52,7 +56,7 @@ function MemoryErrors({ section, at }: { section: Hardware['memory'] | null; at:
       <ul className="grid gap-2">
         {section?.found.map(({ name, corrected, uncorrected, modules }) => (
           <li key={name} className="flex gap-2">
-            <FindingIcon level={uncorrected > 0 ? 'bad' : corrected > 0 ? 'warn' : 'ok'} className="mt-0.5" />
+            <HostHealthIcon level={uncorrected > 0 ? 'bad' : corrected > 0 ? 'warn' : 'ok'} className="mt-0.5" />
             <span className="min-w-0">
               <b className="font-semibold">{name}</b>{' '}
               {corrected + uncorrected === 0 ? 'no errors' : inWords({ corrected, uncorrected })}
@@ -65,7 +69,7 @@ function MemoryErrors({ section, at }: { section: Hardware['memory'] | null; at:
           </li>
         ))}
       </ul>
-    </SectionCard>
+    </HardwareSectionCard>
   );
 }
 
@@ -81,10 +85,10 @@ function NodeWatches({ details: { watches } }: { details: HostHealth }) {
       <ul className="grid gap-2.5" data-testid="node-watches">
         {watches.map((watch) => (
           <li key={watch.nodeId} className="grid gap-1.5">
-            <p>{describeMonitoring(watch)}</p>
+            <p>{describeHardwareMonitoring(watch)}</p>
             {watch.report?.findings.map(({ level, subject, text }) => (
               <p key={subject} className="flex gap-2">
-                <FindingIcon level={level} className="mt-0.5" />
+                <HostHealthIcon level={level} className="mt-0.5" />
                 <span className="min-w-0 text-dim">
                   {subject}: {text}
                 </span>
@@ -97,20 +101,25 @@ function NodeWatches({ details: { watches } }: { details: HostHealth }) {
   );
 }
 
-function Raids({ section, at }: { section: Hardware['raids'] | null; at: number | null }) {
+function Raids({ section, at }: { section: HardwareReadings['raids'] | null; at: number | null }) {
   return (
-    <SectionCard title="Software arrays (md)" section={section} at={at} none="This host has no software RAID arrays.">
+    <HardwareSectionCard
+      title="Software arrays (md)"
+      section={section}
+      at={at}
+      none="This host has no software RAID arrays."
+    >
       <ul className="grid gap-2">
         {section?.found.map((raid) => (
           <li key={raid.name} className="flex gap-2">
-            <FindingIcon level={raidSeverity(raid)} className="mt-0.5" />
+            <HostHealthIcon level={raidSeverity(raid)} className="mt-0.5" />
             <span>
               <b className="font-semibold">{raid.name}</b> {raid.level ?? ''} {stateOf(raid)}
             </span>
           </li>
         ))}
       </ul>
-    </SectionCard>
+    </HardwareSectionCard>
   );
 }
 
@@ -121,23 +130,23 @@ function stateOf({ isActive, disks, working, action, progressRatio }: Raid): str
   return action === null ? counted : `${counted}; ${action}${done}`;
 }
 
-type Sensor = Hardware['temperatures']['found'][number];
+type Sensor = HardwareReadings['temperatures']['found'][number];
 
 /** A machine can have a sensor for each core, so only the hottest are shown at first. */
 const SHOWN = 8;
 
-function Temperatures({ section, at }: { section: Hardware['temperatures'] | null; at: number | null }) {
+function Temperatures({ section, at }: { section: HardwareReadings['temperatures'] | null; at: number | null }) {
   const sensors = [...(section?.found ?? [])].sort((a, b) => b.celsius - a.celsius);
   const others = sensors.slice(SHOWN);
   return (
-    <SectionCard title="Temperatures" section={section} at={at} none="This host has no temperature sensors.">
+    <HardwareSectionCard title="Temperatures" section={section} at={at} none="This host has no temperature sensors.">
       <SensorList sensors={sensors.slice(0, SHOWN)} />
       {others.length > 0 && (
         <Collapsible title={`${others.length} cooler sensors`}>
           <SensorList sensors={others} />
         </Collapsible>
       )}
-    </SectionCard>
+    </HardwareSectionCard>
   );
 }
 

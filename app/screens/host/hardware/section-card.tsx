@@ -1,9 +1,9 @@
 import type { ReactNode } from 'react';
 import { Card } from '../../../ui/card.tsx';
-import { Age, UnknownValue } from '../../../ui/figures.tsx';
+import { AgeLabel, UnknownValue } from '../../../ui/figures.tsx';
 
 /** `section` null: not read yet, or too long ago. `children` is shown if something was found. */
-export function SectionCard(props: {
+export function HardwareSectionCard(props: {
   title: string;
   section: { readonly found: readonly unknown[]; readonly unknown: string | null } | null;
   at: number | null;
@@ -16,7 +16,7 @@ export function SectionCard(props: {
   const age = at !== null && (
     <>
       read
-      <Age at={at} />
+      <AgeLabel at={at} />
     </>
   );
   return (

@@ -1,7 +1,7 @@
 /** The programs that use most of a host's resources. They are measured only while this card is shown. */
 import { useQuery } from '@tanstack/react-query';
 import { describeProcessUsage } from '../../../../electron/contract/host-health.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
 import { UnknownValue } from '../../../ui/figures.tsx';
 
@@ -10,7 +10,7 @@ const titles = { cpu: 'CPU', memory: 'Memory', disk: 'Disk writes' };
 
 export function BusiestPrograms({ hostId }: { hostId: string }) {
   const { data, isError } = useQuery(
-    calls.health.busiest.queryOptions({ input: { hostId }, refetchInterval: ASK_INTERVAL_MS }),
+    engineCalls.health.busiest.queryOptions({ input: { hostId }, refetchInterval: ASK_INTERVAL_MS }),
   );
   const unknown = isError ? "The console's engine does not respond." : data?.unknown;
   return (

@@ -4,14 +4,14 @@ import type { ReactNode } from 'react';
 import { formatBytes, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DiskForecast, HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
-import { type Columns } from '../../../../electron/contract/tables.ts';
+import { type TableColumns } from '../../../../electron/contract/tables.ts';
 import { lastKnownHostState } from '../../../live/last-known.ts';
 import { useNowInSeconds } from '../../../state/clock.ts';
 import { Card } from '../../../ui/card.tsx';
-import { AgeIfOld, MetricValue, type ObservationTime, PercentBar } from '../../../ui/figures.tsx';
+import { AgeLabelIfStale, MetricValue, type ObservationTime, PercentBar } from '../../../ui/figures.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatMs } from '../../../words/format.ts';
-import { forecastText } from './forecast.ts';
+import { diskForecastText } from './forecast.ts';
 
 type Disk = NonNullable<HostView['sample']>['disks'][number];
 
@@ -19,7 +19,7 @@ export function DiskTable({ host, details }: { host: HostView; details: HostHeal
   const { sample, ...seen } = lastKnownHostState(host);
   const disks = sample?.disks ?? [];
   return (
-    <Card title="Disks" testId="disks" aside={<AgeIfOld seen={seen} />}>
+    <Card title="Disks" testId="disks" aside={<AgeLabelIfStale seen={seen} />}>
       {disks.length === 0 && <p className="text-dim">Synod has no data about this host's disks.</p>}
       {disks.length > 0 && (
         <div className="overflow-x-auto">
@@ -30,7 +30,7 @@ export function DiskTable({ host, details }: { host: HostView; details: HostHeal
   );
 }
 
-function diskColumns(seen: ObservationTime, details: HostHealth | null): Columns<Disk, ReactNode> {
+function diskColumns(seen: ObservationTime, details: HostHealth | null): TableColumns<Disk, ReactNode> {
   // null: there was no such request in the last second, or the kernel does not measure it.
   const figure = (value: number | null, format: (value: number) => string, unit?: string) =>
     value === null ? (
@@ -76,7 +76,7 @@ const notReported = <span className="text-faint">–</span>;
 function Full({ forecast }: { forecast: DiskForecast | undefined }) {
   const now = useNowInSeconds();
   if (!forecast) return <span className="text-faint">…</span>;
-  const { basis, text } = forecastText(forecast, now);
+  const { basis, text } = diskForecastText(forecast, now);
   return (
     <span className="whitespace-normal" title={basis}>
       {text}

@@ -1,18 +1,18 @@
 import { expect, it } from 'vitest';
-import { columnsToRows } from '../../../live/rows.ts';
-import { type FillingForecast, forecastCurve } from './forecast-chart.tsx';
+import { columnsToSampleRows } from '../../../live/rows.ts';
+import { type DiskFillForecast, diskForecastCurve } from './forecast-chart.tsx';
 
-const filling: FillingForecast = {
+const filling: DiskFillForecast = {
   kind: 'fills',
   fullAtUnixMs: 300,
   earliestUnixMs: 200,
   latestUnixMs: 500,
   observedMs: 100,
 };
-const rows = columnsToRows({ atUnixMs: [0, 50, 100, 110], series: { disk: [0.4, null, 0.5, null] } });
+const rows = columnsToSampleRows({ atUnixMs: [0, 50, 100, 110], series: { disk: [0.4, null, 0.5, null] } });
 
 it('continues from the last known value to the full disk, with a range', () => {
-  const curve = forecastCurve(rows, 'disk', filling);
+  const curve = diskForecastCurve(rows, 'disk', filling);
   expect(curve.map(({ t, used }) => [t, used])).toEqual([
     [0, 0.4],
     [50, null],
@@ -31,5 +31,5 @@ it('continues from the last known value to the full disk, with a range', () => {
 });
 
 it('draws nothing without measurements', () => {
-  expect(forecastCurve(rows.slice(1, 2), 'disk', filling)).toEqual([]);
+  expect(diskForecastCurve(rows.slice(1, 2), 'disk', filling)).toEqual([]);
 });

@@ -2,9 +2,9 @@
 import { Area, CartesianGrid, ComposedChart, Line, ReferenceLine, ResponsiveContainer, XAxis, YAxis } from 'recharts';
 import { formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DiskForecast } from '../../../../electron/contract/host-health.ts';
-import { diskSubject } from '../../../../electron/contract/metrics.ts';
+import { diskMetricSubject } from '../../../../electron/contract/metrics.ts';
 import { DAY_MS } from '../../../../electron/contract/period.ts';
-import { useRecording } from '../../../live/recording.ts';
+import { useChartRecording } from '../../../live/recording.ts';
 import { seriesValueAt, type SampleRow } from '../../../live/rows.ts';
 import { formatClock, formatDay } from '../../../words/format.ts';
 
@@ -13,16 +13,16 @@ const tick = { fill: 'var(--color-faint)', fontSize: 12 };
 interface Disk {
   readonly hostId: string;
   readonly mountPoint: string;
-  readonly filling: FillingForecast;
+  readonly filling: DiskFillForecast;
 }
 
 export default function ForecastChart({ hostId, mountPoint, filling }: Disk) {
-  const series = `${diskSubject(hostId, mountPoint)}/usedRatio`;
+  const series = `${diskMetricSubject(hostId, mountPoint)}/usedRatio`;
   // In whole hours, so that a slightly different forecast needs no new request.
   const lengthMs = Math.ceil(filling.observedMs / 3_600_000) * 3_600_000;
-  const recording = useRecording([series], { kind: 'latest', lengthMs });
+  const recording = useChartRecording([series], { kind: 'latest', lengthMs });
   if (recording === null) return <p className="text-dim">Loading the disk's history…</p>;
-  const curve = forecastCurve(recording.rows, series, filling);
+  const curve = diskForecastCurve(recording.rows, series, filling);
   const [first, last] = [curve[0], curve.at(-1)];
   if (first === undefined || last === undefined)
     return <p className="text-dim">This console has no history of this disk.</p>;
@@ -57,7 +57,7 @@ export default function ForecastChart({ hostId, mountPoint, filling }: Disk) {
   );
 }
 
-export type FillingForecast = Extract<DiskForecast, { kind: 'fills' }>;
+export type DiskFillForecast = Extract<DiskForecast, { kind: 'fills' }>;
 
 /** Values are in [0, 1]. null: unknown, or not in this part of the curve. */
 interface CurvePoint {
@@ -73,10 +73,10 @@ interface CurvePoint {
  * The measured values, then the forecast up to the latest time at which the disk is full. Empty if nothing was
  * measured.
  */
-export function forecastCurve(
+export function diskForecastCurve(
   rows: readonly SampleRow[],
   series: string,
-  filling: FillingForecast,
+  filling: DiskFillForecast,
 ): readonly CurvePoint[] {
   const measured = rows.map((row) => ({ t: row.t, used: seriesValueAt(row, series), expected: null, possible: null }));
   const last = measured.findLast(({ used }) => used !== null);

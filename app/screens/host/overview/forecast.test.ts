@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest';
-import { forecastText } from './forecast.ts';
+import { diskForecastText } from './forecast.ts';
 
 const HOUR_MS = 3_600_000;
 
 it('rounds the time until a disk is full, or says why there is no forecast', () => {
   const fills = (hours: readonly [number, number, number]) => {
     const [fullAtUnixMs = 0, earliestUnixMs = 0, latestUnixMs = 0] = hours.map((hour) => hour * HOUR_MS);
-    return forecastText({ kind: 'fills', fullAtUnixMs, earliestUnixMs, latestUnixMs, observedMs: 24 * HOUR_MS }, 0);
+    return diskForecastText({ kind: 'fills', fullAtUnixMs, earliestUnixMs, latestUnixMs, observedMs: 24 * HOUR_MS }, 0);
   };
   expect(fills([5, 4, 7]).text).toBe('in about 5 h (4 h to 7 h)');
   expect(fills([75, 60, 100]).text).toBe('in about 3 d (3 d to 4 d)');
   expect(fills([75, 74, 76]).text).toBe('in about 3 d');
   expect(fills([5, 4, 7]).basis).toMatch(/last 24 h/);
-  expect(forecastText({ kind: 'none', why: 'it is not filling up' }, 0).text).toBe('it is not filling up');
+  expect(diskForecastText({ kind: 'none', why: 'it is not filling up' }, 0).text).toBe('it is not filling up');
 });

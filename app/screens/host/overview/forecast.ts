@@ -3,13 +3,13 @@
 import { formatDuration, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DiskForecast } from '../../../../electron/contract/host-health.ts';
 
-export interface ForecastText {
+export interface DiskForecastText {
   readonly text: string;
   /** What the forecast is based on. */
   readonly basis: string;
 }
 
-export function forecastText(forecast: DiskForecast, nowUnixMs: number): ForecastText {
+export function diskForecastText(forecast: DiskForecast, nowUnixMs: number): DiskForecastText {
   if (forecast.kind === 'none') return { text: forecast.why, basis: 'No forecast.' };
   const { fullAtUnixMs, earliestUnixMs, latestUnixMs, observedMs } = forecast;
   const [about, earliest, latest] = [fullAtUnixMs, earliestUnixMs, latestUnixMs].map((at) =>

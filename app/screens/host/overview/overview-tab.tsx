@@ -2,43 +2,47 @@ import { lazy, Suspense } from 'react';
 import {
   formatBytes,
   formatDuration,
-  plural,
+  pluralizeWithCommas,
   upperFirst,
 } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostHealth, HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { fleetStore } from '../../../live/fleet.ts';
 import { isUnsampledHost, lastKnownHostState } from '../../../live/last-known.ts';
-import { nodeStateOf } from '../../../live/node-state.ts';
+import { nodeDisplayStateOf } from '../../../live/node-state.ts';
 import { NodeStateMark } from '../../../live/node-state-mark.tsx';
-import { useLinkAtTime } from '../../../route/router.ts';
+import { useLinkKeepingPeriod } from '../../../route/router.ts';
 import { useNowInSeconds } from '../../../state/clock.ts';
 import { useEngineConnected } from '../../../state/connection.ts';
 import { useStore } from '../../../state/store.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
-import { FindingIcon } from '../../../ui/condition.tsx';
+import { HostHealthIcon } from '../../../ui/condition.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
-import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
-import { Prose } from '../../../ui/prose.tsx';
-import { formatOffset } from '../../../words/format.ts';
-import { CheckCard } from '../setup/check-card.tsx';
+import { HeadlineMetric, HeadlineMetricRow } from '../../../ui/key-figure.tsx';
+import { TextWithInlineCode } from '../../../ui/prose.tsx';
+import { formatSignedDuration } from '../../../words/format.ts';
+import { HostCheckCard } from '../setup/check-card.tsx';
 import { HostFactsCard } from '../setup/facts.tsx';
 import { BusiestPrograms } from './busiest-programs.tsx';
 import { DiskTable } from './disk-table.tsx';
-import { forecastText } from './forecast.ts';
+import { diskForecastText } from './forecast.ts';
 
 /** Loaded lazily, because the first screen does not need recharts. */
 const HostCharts = lazy(() => import('../../../charts/host-charts.tsx'));
 
 /** `details` null: not loaded. */
-export function OverviewTab(props: { host: HostView; health: HostHealthSummary | null; details: HostHealth | null }) {
+export function HostOverviewTab(props: {
+  host: HostView;
+  health: HostHealthSummary | null;
+  details: HostHealth | null;
+}) {
   const { host, health, details } = props;
   if (isUnsampledHost(host))
     return (
       <>
         <div className="grid items-start gap-3.5 min-[1200px]:grid-cols-2">
-          <CheckCard host={host} />
+          <HostCheckCard host={host} />
           <HostFactsCard host={host} />
         </div>
         <Suspense>
@@ -70,7 +74,7 @@ function FillingDisks({ details }: { details: HostHealth | null }) {
   const now = useNowInSeconds();
   return details?.disks.map(({ mountPoint, forecast }) => {
     if (forecast.kind !== 'fills') return null;
-    const words = forecastText(forecast, now);
+    const words = diskForecastText(forecast, now);
     return (
       <Card key={mountPoint} title={`${mountPoint} will be full ${words.text}`} testId="filling-disk">
         <p className="mb-1 text-xs text-dim">{words.basis}</p>
@@ -89,9 +93,10 @@ function Findings({ health }: { health: HostHealthSummary | null }) {
     <ul aria-label="Findings" data-testid="findings" className="surface grid gap-2 px-3.5 py-2.5">
       {health.reasons.map(({ level, subject, text, nextStep }) => (
         <li key={`${subject} ${text}`} className="flex gap-2">
-          <FindingIcon level={level} className="mt-0.5" />
+          <HostHealthIcon level={level} className="mt-0.5" />
           <span className="min-w-0 [overflow-wrap:anywhere]">
-            <b className="font-semibold">{upperFirst(subject)}</b> {text} <Prose className="text-dim" text={nextStep} />
+            <b className="font-semibold">{upperFirst(subject)}</b> {text}{' '}
+            <TextWithInlineCode className="text-dim" text={nextStep} />
           </span>
         </li>
       ))}
@@ -106,7 +111,7 @@ function NotChecked({ health }: { health: HostHealthSummary | null }) {
       <ul data-testid="not-checked" className="surface px-3.5 py-2.5 [overflow-wrap:anywhere]">
         {health.unknowns.map(({ subject, why }) => (
           <li key={subject}>
-            {subject} <Prose className="text-dim" text={why} />
+            {subject} <TextWithInlineCode className="text-dim" text={why} />
           </li>
         ))}
       </ul>
@@ -115,19 +120,19 @@ function NotChecked({ health }: { health: HostHealthSummary | null }) {
 }
 
 /** The host's nodes, and the figures that have no chart: current, or last known. */
-function HostFigures({ host, health, details }: Parameters<typeof OverviewTab>[0]) {
-  const [isReached, linkTo] = [useEngineConnected(), useLinkAtTime()];
+function HostFigures({ host, health, details }: Parameters<typeof HostOverviewTab>[0]) {
+  const [isReached, linkTo] = [useEngineConnected(), useLinkKeepingPeriod()];
   const clusters = useStore(fleetStore, (value) => value?.clusters) ?? [];
   const { sample, atUnixMs } = lastKnownHostState(host);
   const { memoryTotalBytes = null, load1 = null, uptimeSeconds = null } = sample ?? {};
   const hottest = health?.hottestCelsius ?? null;
   return (
-    <KeyFigureRow isCurrent={isReached && host.sample !== null} knownAtUnixMs={atUnixMs}>
+    <HeadlineMetricRow isCurrent={isReached && host.sample !== null} knownAtUnixMs={atUnixMs}>
       {clusters.flatMap((cluster) =>
         cluster.nodes
           .filter(({ hostId }) => hostId === host.hostId)
           .map((node) => (
-            <KeyFigure
+            <HeadlineMetric
               key={node.nodeId}
               term={`${node.name} of ${cluster.name}`}
               href={linkTo({ screen: 'cluster', clusterId: cluster.clusterId, tab: 'nodes' })}
@@ -136,20 +141,24 @@ function HostFigures({ host, health, details }: Parameters<typeof OverviewTab>[0
                 className="relative text-base"
                 title={details?.syncs.find(({ nodeId }) => nodeId === node.nodeId)?.text}
               >
-                <NodeStateMark state={nodeStateOf(node, cluster, isReached)} />
+                <NodeStateMark state={nodeDisplayStateOf(node, cluster, isReached)} />
               </span>
-            </KeyFigure>
+            </HeadlineMetric>
           )),
       )}
-      <KeyFigure term="Load" note={sample?.cpuCount ? `on ${plural(sample.cpuCount, 'CPU')}` : ''}>
+      <HeadlineMetric term="Load" note={sample?.cpuCount ? `on ${pluralizeWithCommas(sample.cpuCount, 'CPU')}` : ''}>
         {load1?.toFixed(1) ?? null}
-      </KeyFigure>
-      <KeyFigure term="Total memory">{memoryTotalBytes === null ? null : formatBytes(memoryTotalBytes)}</KeyFigure>
-      {hottest !== null && <KeyFigure term="Hottest sensor">{Math.round(hottest)} °C</KeyFigure>}
-      <KeyFigure term="Clock offset">
-        {host.clockOffsetMs === null || sample === null ? null : formatOffset(host.clockOffsetMs)}
-      </KeyFigure>
-      <KeyFigure term="Uptime">{uptimeSeconds === null ? null : formatDuration(uptimeSeconds * 1000)}</KeyFigure>
-    </KeyFigureRow>
+      </HeadlineMetric>
+      <HeadlineMetric term="Total memory">
+        {memoryTotalBytes === null ? null : formatBytes(memoryTotalBytes)}
+      </HeadlineMetric>
+      {hottest !== null && <HeadlineMetric term="Hottest sensor">{Math.round(hottest)} °C</HeadlineMetric>}
+      <HeadlineMetric term="Clock offset">
+        {host.clockOffsetMs === null || sample === null ? null : formatSignedDuration(host.clockOffsetMs)}
+      </HeadlineMetric>
+      <HeadlineMetric term="Uptime">
+        {uptimeSeconds === null ? null : formatDuration(uptimeSeconds * 1000)}
+      </HeadlineMetric>
+    </HeadlineMetricRow>
   );
 }

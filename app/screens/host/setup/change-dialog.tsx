@@ -2,22 +2,22 @@
 import { useState } from 'react';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { ACCEPT_OUTAGE_LABEL, ChangeDialog } from '../../../dialogs/change-dialog.tsx';
-import { LoginFields } from '../../../dialogs/hosts/login-fields.tsx';
-import { hostChangeFromForm, loginFormOf } from '../../../dialogs/hosts/login-form.ts';
-import { OrderedSteps } from '../../../dialogs/ordered-steps.tsx';
-import { StartedOperation } from '../../../dialogs/operation-progress.tsx';
+import { HostLoginFields } from '../../../dialogs/hosts/login-fields.tsx';
+import { hostChangeFromForm, hostLoginFormOf } from '../../../dialogs/hosts/login-form.ts';
+import { ChangeStepList } from '../../../dialogs/ordered-steps.tsx';
+import { StartedOperationView } from '../../../dialogs/operation-progress.tsx';
 import { useOperation } from '../../../live/operations.ts';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
 import { remedyHints } from '../../../ui/hints.tsx';
 import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 
-export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => void }) {
+export function EditHostDialog({ host, onClose }: { host: HostView; onClose: () => void }) {
   // The host from when the dialog was opened. `host` changes as soon as the change is done.
   const [before] = useState(host);
-  const form = useForm({ ...loginFormOf(before), fingerprint: '' }, (values, reject) =>
+  const form = useForm({ ...hostLoginFormOf(before), fingerprint: '' }, (values, reject) =>
     hostChangeFromForm(before, values, reject),
   );
   const fingerprint = form.values.fingerprint.trim();
@@ -32,12 +32,12 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
       order={form.order && { ...form.order, ...(fingerprint !== '' && { fingerprint }) }}
       preview={{
         button: { label: 'Show the consequences', testId: 'host-change-show' },
-        ask: calls.hosts.previewChange.call,
+        ask: engineCalls.hosts.previewChange.call,
         busy: 'Testing the login without making changes…',
         render: (found) => (
           <>
             <RefusalsAndWarnings {...found} />
-            {found.refusals.length === 0 && <OrderedSteps runs={found.runs} />}
+            {found.refusals.length === 0 && <ChangeStepList runs={found.runs} />}
           </>
         ),
         terms: ({ title, stopsWrites }) => ({
@@ -51,10 +51,10 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
           ...(stopsWrites && { verb: 'Change and stop writes', variant: 'dangerSolid' }),
         }),
       }}
-      run={(change, { shown }) => calls.hosts.change.call({ ...change, consents: shown.consents })}
+      run={(change, { shown }) => engineCalls.hosts.change.call({ ...change, consents: shown.consents })}
       renderResult={(done) => <HostChangeResult name={form.values.name} done={done} />}
     >
-      <LoginFields form={form} />
+      <HostLoginFields form={form} />
       <TextField
         label="Fingerprint of a new host key"
         placeholder="SHA256:…"
@@ -65,7 +65,10 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
   );
 }
 
-type HostChanged = Pick<Awaited<ReturnType<typeof calls.hosts.change.call>>, 'operationIds' | 'waiting' | 'remedies'>;
+type HostChanged = Pick<
+  Awaited<ReturnType<typeof engineCalls.hosts.change.call>>,
+  'operationIds' | 'waiting' | 'remedies'
+>;
 
 /** Each cluster with nodes on the host is updated by its own operation. */
 export function HostChangeResult({ name, done }: { name: string; done: HostChanged }) {
@@ -85,7 +88,7 @@ function FollowedOperation({ operationId }: { operationId: string }) {
   return (
     <section className="grid gap-2">
       {operation !== null && <h3 className="font-medium">{operation.title}</h3>}
-      <StartedOperation operation={operation} />
+      <StartedOperationView operation={operation} />
     </section>
   );
 }

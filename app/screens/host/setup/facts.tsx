@@ -1,7 +1,7 @@
-import { formatBytes, plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { Card } from '../../../ui/card.tsx';
-import { Age } from '../../../ui/figures.tsx';
+import { AgeLabel } from '../../../ui/figures.tsx';
 
 export function HostFactsCard({ host }: { host: HostView }) {
   const { facts } = host;
@@ -12,7 +12,7 @@ export function HostFactsCard({ host }: { host: HostView }) {
         facts !== null && (
           <>
             read
-            <Age at={facts.gatheredAtUnixMs} />
+            <AgeLabel at={facts.gatheredAtUnixMs} />
           </>
         )
       }
@@ -38,7 +38,7 @@ function linesOf(hostId: string, facts: NonNullable<HostView['facts']>): readonl
   return [
     ['system', `${facts.os}, kernel ${facts.kernel}`],
     ['name', facts.hostname],
-    ['processor', `${facts.architecture}${cpuCount === null ? '' : `, ${plural(cpuCount, 'core')}`}`],
+    ['processor', `${facts.architecture}${cpuCount === null ? '' : `, ${pluralizeWithCommas(cpuCount, 'core')}`}`],
     ['memory', memoryBytes === null ? null : formatBytes(memoryBytes)],
     ['home', `${facts.home}${homeFreeBytes === null ? '' : `, ${formatBytes(homeFreeBytes)} free`}`],
     [

@@ -1,17 +1,17 @@
 import { useState } from 'react';
 import type { HostRemovalPreview } from '../../../../electron/contract/host-removal.ts';
 import type { ClusterView, HostView } from '../../../../electron/contract/model.ts';
-import { ChangeDialog, type PreviewConfig } from '../../../dialogs/change-dialog.tsx';
-import { MembersDialog } from '../../../dialogs/members/members-dialog.tsx';
+import { ChangeDialog, type ChangePreviewConfig } from '../../../dialogs/change-dialog.tsx';
+import { MembersChangeDialog } from '../../../dialogs/members/members-dialog.tsx';
 import { fleetStore } from '../../../live/fleet.ts';
-import { goTo } from '../../../route/router.ts';
-import { calls } from '../../../state/calls.ts';
+import { goToRoute } from '../../../route/router.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
 
-export function RemoveCard({ host }: { host: HostView }) {
+export function RemoveHostCard({ host }: { host: HostView }) {
   const [isOpen, setOpen] = useState(false);
   return (
     <Card title="Remove from the fleet">
@@ -44,7 +44,9 @@ function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }
   const isGone = carried.length > 0 && counted.length === 0 && !isReached;
   if (asked !== null) {
     const { kind, node } = asked;
-    return <MembersDialog cluster={node.cluster} kind={kind} nodeId={node.nodeId} onClose={() => setAsked(null)} />;
+    return (
+      <MembersChangeDialog cluster={node.cluster} kind={kind} nodeId={node.nodeId} onClose={() => setAsked(null)} />
+    );
   }
   return (
     <ChangeDialog
@@ -58,7 +60,9 @@ function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }
       order={carried.length === 0 || isGone ? { hostId: host.hostId, isGone } : null}
       {...(carried.length === 0 && { preview: removalPreview(host) })}
       run={(order, { confirmName }) =>
-        calls.hosts.remove.call({ ...order, confirmName: confirmName || null }).then(() => goTo({ screen: 'fleet' }))
+        engineCalls.hosts.remove
+          .call({ ...order, confirmName: confirmName || null })
+          .then(() => goToRoute({ screen: 'fleet' }))
       }
     >
       <div className="grid gap-3" data-testid="host-removal">
@@ -95,9 +99,9 @@ function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }
   );
 }
 
-function removalPreview({ name }: HostView): PreviewConfig<{ hostId: string }, HostRemovalPreview> {
+function removalPreview({ name }: HostView): ChangePreviewConfig<{ hostId: string }, HostRemovalPreview> {
   return {
-    ask: calls.hosts.previewRemoval.call,
+    ask: engineCalls.hosts.previewRemoval.call,
     busy: 'Asking the host for its nodes…',
     render: ({ warnings }) => <MessageList items={warnings} tone="warning" />,
     terms: ({ unlisted }) => ({ confirm: unlisted.length > 0 && { name, that: 'the host keeps its nodes' } }),

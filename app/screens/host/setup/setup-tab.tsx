@@ -1,31 +1,31 @@
 /** The setup of a host: check, system, connection, labels, and removal from the fleet. */
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
-import { networkFields, networkTexts } from '../../../../electron/contract/host-network.ts';
-import { labelKeysOf, readLabels, formatLabels } from '../../../../electron/contract/labels.ts';
+import { hostNetworkFields, hostNetworkFieldTexts } from '../../../../electron/contract/host-network.ts';
+import { labelKeysOf, parseLabelList, formatLabels } from '../../../../electron/contract/labels.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
-import { LabelsField } from '../../../dialogs/hosts/labels-field.tsx';
+import { HostLabelsField } from '../../../dialogs/hosts/labels-field.tsx';
 import { sshTransports } from '../../../dialogs/hosts/login-fields.tsx';
-import { calls } from '../../../state/calls.ts';
+import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { LoginDialog } from './change-dialog.tsx';
-import { CheckCard } from './check-card.tsx';
+import { EditHostDialog } from './change-dialog.tsx';
+import { HostCheckCard } from './check-card.tsx';
 import { HostFactsCard } from './facts.tsx';
-import { RemoveCard } from './remove-card.tsx';
+import { RemoveHostCard } from './remove-card.tsx';
 
-export function SetupTab({ host }: { host: HostView }) {
+export function HostSetupTab({ host }: { host: HostView }) {
   return (
     <div className="grid grid-cols-[minmax(0,1fr)_380px] items-start gap-3.5 min-[1700px]:grid-cols-[minmax(0,2fr)_minmax(0,1fr)]">
       <div className="grid items-start gap-3.5 min-[1700px]:grid-cols-2">
-        <CheckCard host={host} />
+        <HostCheckCard host={host} />
         <HostFactsCard host={host} />
       </div>
       <div className="grid gap-3.5">
         <LoginCard host={host} />
         <LabelsCard key={host.hostId} host={host} />
-        <RemoveCard host={host} />
+        <RemoveHostCard host={host} />
       </div>
     </div>
   );
@@ -34,9 +34,9 @@ export function SetupTab({ host }: { host: HostView }) {
 /** A host's rack, site and other labels. */
 function LabelsCard({ host }: { host: HostView }) {
   const [typed, setTyped] = useState<string | null>(null);
-  const save = useMutation(calls.hosts.label.mutationOptions());
+  const save = useMutation(engineCalls.hosts.label.mutationOptions());
   const present = formatLabels(host).join(' ');
-  const labels = readLabels(typed ?? present);
+  const labels = parseLabelList(typed ?? present);
   const isChanged = typeof labels !== 'string' && formatLabels({ labels }).join(' ') !== present;
   return (
     <Card title="Rack and site" testId="host-labels">
@@ -48,7 +48,7 @@ function LabelsCard({ host }: { host: HostView }) {
           if (isChanged) save.mutate({ hostId: host.hostId, labels: { ...none, ...labels } });
         }}
       >
-        <LabelsField text={typed ?? present} onChange={setTyped} />
+        <HostLabelsField text={typed ?? present} onChange={setTyped} />
         <FailureNote failure={save.error} />
         <Button needsEngine type="submit" className="justify-self-start" disabled={!isChanged || save.isPending}>
           Save labels
@@ -76,7 +76,7 @@ function LoginCard({ host }: { host: HostView }) {
           Change…
         </Button>
       </div>
-      {isOpen && <LoginDialog host={host} onClose={() => setOpen(false)} />}
+      {isOpen && <EditHostDialog host={host} onClose={() => setOpen(false)} />}
     </Card>
   );
 }
@@ -96,8 +96,8 @@ function linesOf(host: HostView): readonly (readonly [string, string])[] {
     ['login with', auth.kind === 'key' ? auth.path : logins[auth.kind]],
     ['jump hosts', via === null ? 'from the SSH configuration' : via],
     ['SSH client', sshTransports.find(({ value }) => value === transport)?.label ?? transport],
-    ...networkFields.flatMap((field) =>
-      host[field] ? [[networkTexts[field].label.toLowerCase(), host[field]] as const] : [],
+    ...hostNetworkFields.flatMap((field) =>
+      host[field] ? [[hostNetworkFieldTexts[field].label.toLowerCase(), host[field]] as const] : [],
     ),
   ];
 }

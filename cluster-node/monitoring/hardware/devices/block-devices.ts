@@ -6,7 +6,7 @@ import { readRaids } from '../mdstat.ts';
 import {
   type DeviceStack,
   deviceStackOf,
-  lacksDrive,
+  hasUncoveredDriveLoss,
   type LayerState,
   missingDrive,
   OPAQUE_LAYER_STATE,
@@ -81,7 +81,7 @@ async function arrayChain(
     // md notices a pulled drive only at the next write, so also check whether the drive still exists.
     return {
       chain: withLayerState(chain, flags.includes('faulty') ? 'failed' : undefined),
-      isLost: flags.includes('in_sync') && lacksDrive(chain),
+      isLost: flags.includes('in_sync') && hasUncoveredDriveLoss(chain),
     };
   });
   const raid = (await readRaids({ sys, proc }))?.find((one) => one.name === name);

@@ -1,9 +1,15 @@
 /** btrfs' own state (btrfs(5), "Sysfs interface"). A removed drive is reported as missing only at the next mount. */
 import type { StorageLayer } from '../../../shared/contract/host/devices.ts';
 import { mapSequentially, listKernelFolder, readKernelFile } from '../../metrics/kernel-files.ts';
-import { kernelNameOf } from '../../metrics/mount-devices.ts';
+import { kernelDeviceNameOf } from '../../metrics/mount-devices.ts';
 import { blockDeviceStack } from './block-devices.ts';
-import { type DeviceStack, deviceStackOf, lacksDrive, type DeviceSources, withLayerState } from './device-stack.ts';
+import {
+  type DeviceStack,
+  deviceStackOf,
+  hasUncoveredDriveLoss,
+  type DeviceSources,
+  withLayerState,
+} from './device-stack.ts';
 
 /** These match /sys and `btrfs device stats`. The counters last until somebody resets them. */
 const LOST_WRITES = /(write|flush)(_io)?_errs +[1-9]/;
@@ -21,7 +27,9 @@ export async function btrfsDeviceStack(uuid: string, sources: DeviceSources): Pr
     withLayerState(await blockDeviceStack(name, sources), failed.includes(name) ? 'failed' : undefined),
   );
   const isLacking =
-    members.some(lacksDrive) || (await ofEach('missing')).includes('1') || (ids.length > 1 && LOST_WRITES.test(errors));
+    members.some(hasUncoveredDriveLoss) ||
+    (await ofEach('missing')).includes('1') ||
+    (ids.length > 1 && LOST_WRITES.test(errors));
   const profiles = listKernelFolder(`${folder}/allocation/data`).filter((one) => /^(raid|single$|dup$)/.test(one));
   const percent = /([\d.]+)% done/.exec(report)?.[1];
   const top = {
@@ -29,7 +37,7 @@ export async function btrfsDeviceStack(uuid: string, sources: DeviceSources): Pr
     name: (await readKernelFile(`${folder}/label`)) || uuid.slice(0, 8),
     detail: profiles.join(' and '),
     state:
-      members.some(lacksDrive) && !profiles.some((one) => /^raid[1-9]/.test(one))
+      members.some(hasUncoveredDriveLoss) && !profiles.some((one) => /^raid[1-9]/.test(one))
         ? 'failed'
         : stateOf({ isLacking, isReplacing, errors }),
     ...(isReplacing && percent && { progressRatio: Number(percent) / 100 }),
@@ -62,5 +70,5 @@ async function reportOn(uuid: string, { ask }: DeviceSources): Promise<string> {
 
 function failedIn(report: string, sources: DeviceSources): Promise<string[]> {
   const lines = report.split('\n').filter((line) => LOST_WRITES.test(line));
-  return mapSequentially(lines, (line) => kernelNameOf(/^\[(.*)\]/.exec(line)?.[1] ?? '', sources));
+  return mapSequentially(lines, (line) => kernelDeviceNameOf(/^\[(.*)\]/.exec(line)?.[1] ?? '', sources));
 }

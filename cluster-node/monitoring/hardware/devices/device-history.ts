@@ -1,23 +1,23 @@
 /** The kernel forgets removed drives and a card's earlier speed. This restores them from the last reading. Pure. */
 import {
   type NetworkCard,
-  type Devices,
+  type HostDevices,
   type StorageLayer,
-  layersBelow,
+  storageLayersBelow,
 } from '../../../shared/contract/host/devices.ts';
 import { drivesAtFault } from '../../../shared/judgement/device-problems.ts';
 
 const BURST_ENDS_MS = 600_000;
 
 /** `before` is the last result of this function. */
-export function mergeDeviceHistory(now: Devices, before: Devices | null, nowUnixMs: number): Devices {
+export function mergeDeviceHistory(now: HostDevices, before: HostDevices | null, nowUnixMs: number): HostDevices {
   if (before === null) return now;
   const cards = now.cards.map((card) => cardWithMemory(card, before.cards, nowUnixMs));
   return { ...now, layers: withLostDrives(now.layers, before.layers), cards: withLostLegs(cards, before.cards) };
 }
 
 /** What is remembered once an operator has accepted this reading. */
-export function acceptedDevices(now: Devices): Devices {
+export function acceptedDeviceBaseline(now: HostDevices): HostDevices {
   return {
     ...now,
     cards: now.cards.map((card) => (card.bond && card.link === 'down' ? { ...card, link: 'unused' } : card)),
@@ -37,7 +37,7 @@ function withLostDrives(now: readonly StorageLayer[], before: readonly StorageLa
     if (then === undefined) continue;
     const [drives, drivesThen] = [drivesBelow(layers, layer), drivesBelow(before, then)];
     if (layer.state === 'unknown')
-      keepTrouble([layer, ...layersBelow(layers, layer)], [then, ...layersBelow(before, then)]);
+      keepTrouble([layer, ...storageLayersBelow(layers, layer)], [then, ...storageLayersBelow(before, then)]);
     // Whether a sync restores redundancy depends on the layer's previous state.
     if (layer.state === 'syncing' && (then.state === 'degraded' || then.state === 'rebuilding'))
       layer.state = 'rebuilding';
@@ -47,7 +47,7 @@ function withLostDrives(now: readonly StorageLayer[], before: readonly StorageLa
       layer.state === 'rebuilding' &&
       hasGrown &&
       lost.length === 0 &&
-      drivesAtFault(layersBelow(layers, layer)).length === 0
+      drivesAtFault(storageLayersBelow(layers, layer)).length === 0
     )
       layer.state = 'syncing';
     if (lost.length === 0) continue;
@@ -84,7 +84,7 @@ function keepTrouble(now: readonly StorageLayer[], before: readonly StorageLayer
 }
 
 function drivesBelow(layers: readonly StorageLayer[], layer: StorageLayer): StorageLayer[] {
-  return layersBelow(layers, layer).filter(({ kind }) => kind === 'drive');
+  return storageLayersBelow(layers, layer).filter(({ kind }) => kind === 'drive');
 }
 
 function cardWithMemory(card: NetworkCard, before: readonly NetworkCard[], nowUnixMs: number): NetworkCard {

@@ -4,7 +4,7 @@ import { mapSequentially, readKernelFile } from '../../metrics/kernel-files.ts';
 import {
   type DeviceStack,
   deviceStackOf,
-  lacksDrive,
+  hasUncoveredDriveLoss,
   type LayerState,
   missingDrive,
   OPAQUE_LAYER_STATE,
@@ -73,7 +73,7 @@ function mirrorChain(name: string, legs: readonly DeviceStack[], status: string)
     / (?<detail>mirror) .* (?<done>\d+)\/(?<total>\d+) 1 (?<health>\S+)/.exec(status);
   const { detail, health = '', done, total } = found?.groups ?? {};
   const states = Array.from(health, (character) => legStates[character] ?? 'failed');
-  const state: LayerState = legs.some(lacksDrive)
+  const state: LayerState = legs.some(hasUncoveredDriveLoss)
     ? { state: 'degraded' }
     : mirrorState(states, Number(done) / Number(total));
   // A repair or a split can leave gaps in the numbers.

@@ -1,13 +1,13 @@
 /** Follows the devices under a node's data and its host's network cards, and keeps the last reading over restarts. */
 import { realpath } from 'node:fs/promises';
-import type { Devices } from '../../../shared/contract/host/devices.ts';
-import { networkProblems, storageProblems } from '../../../shared/judgement/device-problems.ts';
+import type { HostDevices } from '../../../shared/contract/host/devices.ts';
+import { networkCardProblems, storageLayerProblems } from '../../../shared/judgement/device-problems.ts';
 import type { HostProblem } from '../../../shared/judgement/host-problems.ts';
 import type { DeviceSources } from './device-stack.ts';
-import { devicesFile, readDevices, readSavedDevices } from './read-devices.ts';
-import { acceptedDevices, mergeDeviceHistory } from './device-history.ts';
+import { devicesStateFile, readDevices, readSavedDevices } from './read-devices.ts';
+import { acceptedDeviceBaseline, mergeDeviceHistory } from './device-history.ts';
 
-export interface DeviceMonitorParts {
+export interface DeviceMonitorDeps {
   readonly dataDir: string;
   readonly keptPath: string;
   readonly sources: DeviceSources;
@@ -15,22 +15,22 @@ export interface DeviceMonitorParts {
 
 export class DeviceMonitor {
   /** null: not read yet. */
-  devices: Devices | null = null;
+  devices: HostDevices | null = null;
   reasons: Readonly<Record<'storage' | 'network', readonly HostProblem[]>> = { storage: [], network: [] };
-  readonly #parts: DeviceMonitorParts;
-  readonly #file: ReturnType<typeof devicesFile>;
+  readonly #deps: DeviceMonitorDeps;
+  readonly #file: ReturnType<typeof devicesStateFile>;
   #realDataDir: string | null = null;
   /** The last raw reading, not merged with the device history. */
-  #reading: Devices | null = null;
+  #reading: HostDevices | null = null;
   #keptText = '';
 
-  constructor(parts: DeviceMonitorParts) {
-    this.#parts = parts;
-    this.#file = devicesFile(parts.keptPath);
+  constructor(deps: DeviceMonitorDeps) {
+    this.#deps = deps;
+    this.#file = devicesStateFile(deps.keptPath);
   }
 
   async poll(): Promise<void> {
-    const { dataDir, keptPath, sources } = this.#parts;
+    const { dataDir, keptPath, sources } = this.#deps;
     if (this.#realDataDir === null) {
       // An alert must not end because the node has restarted.
       this.#know(await readSavedDevices(keptPath));
@@ -44,13 +44,16 @@ export class DeviceMonitor {
 
   /** Forgets the drives, paths, legs and speeds that are gone. Rejects if that cannot be written. */
   async accept(): Promise<void> {
-    this.#know(this.#reading && acceptedDevices(this.#reading));
+    this.#know(this.#reading && acceptedDeviceBaseline(this.#reading));
     await this.#keep();
   }
 
-  #know(devices: Devices | null): void {
+  #know(devices: HostDevices | null): void {
     this.devices = devices;
-    this.reasons = { storage: storageProblems(devices?.layers ?? []), network: networkProblems(devices?.cards ?? []) };
+    this.reasons = {
+      storage: storageLayerProblems(devices?.layers ?? []),
+      network: networkCardProblems(devices?.cards ?? []),
+    };
   }
 
   async #keep(): Promise<void> {

@@ -29,6 +29,6 @@ export function withLayerState([top, ...below]: DeviceStack, state: StorageLayer
 }
 
 /** Whether the stack has lost a drive and has no redundancy to cover the loss. */
-export function lacksDrive(chain: DeviceStack): boolean {
+export function hasUncoveredDriveLoss(chain: DeviceStack): boolean {
   return chain.find(({ state }) => ['missing', 'degraded', 'rebuilding'].includes(state))?.state === 'missing';
 }

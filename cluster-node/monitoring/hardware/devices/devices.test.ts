@@ -3,13 +3,13 @@ import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { NetworkCard, Devices } from '../../../shared/contract/host/devices.ts';
-import { networkProblems, storageProblems } from '../../../shared/judgement/device-problems.ts';
+import type { NetworkCard, HostDevices } from '../../../shared/contract/host/devices.ts';
+import { networkCardProblems, storageLayerProblems } from '../../../shared/judgement/device-problems.ts';
 import { countersOfMount, devicesOfMount, mountAt } from '../../metrics/mount-devices.ts';
-import { parseDiskCounters, parseMemory } from '../../metrics/proc.ts';
+import { parseDiskCounters, parseMeminfo } from '../../metrics/proc.ts';
 import type { DeviceSources } from './device-stack.ts';
 import { readDevices } from './read-devices.ts';
-import { acceptedDevices, mergeDeviceHistory } from './device-history.ts';
+import { acceptedDeviceBaseline, mergeDeviceHistory } from './device-history.ts';
 
 type Edit = (capture: string) => string;
 const DATA = '/srv/data/synod';
@@ -31,17 +31,18 @@ function kernel(name: string, edit: Edit = (text) => text): DeviceSources {
 }
 
 /** What a node knows after it has read these, in turn. */
-async function after(...kernels: DeviceSources[]): Promise<Devices> {
-  let known: Devices | null = null;
+async function after(...kernels: DeviceSources[]): Promise<HostDevices> {
+  let known: HostDevices | null = null;
   for (const one of kernels) known = mergeDeviceHistory(await readDevices(DATA, one), known, 0);
   return known!;
 }
 
 const said = async (...kernels: DeviceSources[]) =>
-  storageProblems((await after(...kernels)).layers)
+  storageLayerProblems((await after(...kernels)).layers)
     .map(({ level, subject, text }) => `${level} ${subject}: ${text}`)
     .join('\n');
-const shape = ({ layers }: Devices) => layers.map(({ depth, kind, serial }) => `${depth}${serial ?? kind}`).join(' ');
+const shape = ({ layers }: HostDevices) =>
+  layers.map(({ depth, kind, serial }) => `${depth}${serial ?? kind}`).join(' ');
 
 describe.each([
   ['md', 'array md0', '0fileSystem 1btrfs 2luks 3md 4partition 5mdA 4partition 5mdB'],
@@ -157,7 +158,7 @@ it("counts ZFS' cache above its minimum as available memory", () => {
     text.replace(/(:size +4 +)\d+/, '$15120').replace(/(:c_min +4 +)\d+/, '$11024'),
   );
   const arcstats = readFileSync(`${proc}/spl/kstat/zfs/arcstats`, 'utf8');
-  expect(parseMemory('MemTotal: 9 kB\nMemAvailable: 1 kB', arcstats).availableBytes).toBe(5120);
+  expect(parseMeminfo('MemTotal: 9 kB\nMemAvailable: 1 kB', arcstats).availableBytes).toBe(5120);
 });
 
 describe('network cards', () => {
@@ -165,15 +166,15 @@ describe('network cards', () => {
   /** The readings are four minutes apart. */
   function judged(...readings: Partial<NetworkCard>[][]): string[] {
     const all = readings.map(
-      (cards): Devices => ({ dataDir: DATA, layers: [], cards: cards.map((one) => ({ ...card, ...one })) }),
+      (cards): HostDevices => ({ dataDir: DATA, layers: [], cards: cards.map((one) => ({ ...card, ...one })) }),
     );
-    return networkProblems(all.reduce((before, now, at) => mergeDeviceHistory(now, before, at * 240_000)).cards).map(
-      ({ text }) => text,
-    );
+    return networkCardProblems(
+      all.reduce((before, now, at) => mergeDeviceHistory(now, before, at * 240_000)).cards,
+    ).map(({ text }) => text);
   }
 
   it('finds a pulled cable', async () => {
-    expect(networkProblems((await after(kernel('bond-pulled'))).cards)).toMatchObject([
+    expect(networkCardProblems((await after(kernel('bond-pulled'))).cards)).toMatchObject([
       { level: 'bad', subject: 'bond bond0', text: 'It has 1 of its 2 links: eth1 has no link.' },
     ]);
   });
@@ -196,15 +197,15 @@ describe('network cards', () => {
     ].map((line) => `/sys/class/net/${line}\n`);
     const edit: Edit = (text) => text.replaceAll(/^.*(net\/eth1\/|\/ad_).*\n/gm, '') + files.join('');
     const devices = await after(kernel('bond-pulled', edit));
-    expect(networkProblems(devices.cards).map(({ text }) => text)).toEqual(
+    expect(networkCardProblems(devices.cards).map(({ text }) => text)).toEqual(
       isLost ? ['It has 1 of its 2 links: eth1 is outside the active LACP aggregator.'] : [],
     );
-    expect(networkProblems(mergeDeviceHistory(devices, acceptedDevices(devices), 0).cards)).toEqual([]);
+    expect(networkCardProblems(mergeDeviceHistory(devices, acceptedDeviceBaseline(devices), 0).cards)).toEqual([]);
   });
 
   it('ends the finding for a cable whose absence was accepted', async () => {
     const pulled = await after(kernel('bond-pulled'));
-    expect(networkProblems(mergeDeviceHistory(pulled, acceptedDevices(pulled), 0).cards)).toEqual([]);
+    expect(networkCardProblems(mergeDeviceHistory(pulled, acceptedDeviceBaseline(pulled), 0).cards)).toEqual([]);
   });
 
   it('misses a card that has left its bond, until another has its place', () => {

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import * as z from 'zod';
 import { jsonCodec, StateFile } from '../../../storage/state-file.ts';
-import { type NetworkCard, type Devices, devicesSchema } from '../../../shared/contract/host/devices.ts';
+import { type NetworkCard, type HostDevices, hostDevicesSchema } from '../../../shared/contract/host/devices.ts';
 import { mapSequentially, type KernelRoots, listKernelFolder, readKernelFile } from '../../metrics/kernel-files.ts';
 import { btrfsUuidOf, devicesOfMount, mountAt } from '../../metrics/mount-devices.ts';
 import { isReadOnlyMount, type Mount } from '../../metrics/proc.ts';
@@ -18,10 +18,10 @@ const MAX_CARDS = 64;
 const LACP_SYNCHRONIZED = 0x08;
 const LACP_DEFAULTED = 0x40;
 
-const keptSchema = z.object({ formatVersion: z.literal(1), devices: devicesSchema.nullable() });
+const keptSchema = z.object({ formatVersion: z.literal(1), devices: hostDevicesSchema.nullable() });
 
 /** `dataDir` has no symbolic links. Never rejects. */
-export async function readDevices(dataDir: string, sources: DeviceSources): Promise<Devices> {
+export async function readDevices(dataDir: string, sources: DeviceSources): Promise<HostDevices> {
   const mount = await mountAt(dataDir, sources);
   const answers = new Map<string, Promise<string>>();
   const askOnce: DeviceSources['ask'] = (tool) => {
@@ -33,11 +33,11 @@ export async function readDevices(dataDir: string, sources: DeviceSources): Prom
   return { dataDir, layers: [...layers], cards: await readNetworkCards(sources) };
 }
 
-export const devicesFile = (path: string) => new StateFile(path, jsonCodec(keptSchema));
+export const devicesStateFile = (path: string) => new StateFile(path, jsonCodec(keptSchema));
 
 /** The node's last reading. null: there is no usable one. */
-export async function readSavedDevices(path: string): Promise<Devices | null> {
-  return (await devicesFile(path).read())?.devices ?? null;
+export async function readSavedDevices(path: string): Promise<HostDevices | null> {
+  return (await devicesStateFile(path).read())?.devices ?? null;
 }
 
 async function fileSystemChain(mount: Mount, sources: DeviceSources): Promise<DeviceStack> {

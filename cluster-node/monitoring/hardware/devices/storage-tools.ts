@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { connect, type Socket } from 'node:net';
 import {
-  END_OF_ANSWER,
+  STORAGE_TOOL_END_MARKER,
   STORAGE_TOOLS_SCRIPT,
   STORAGE_SOCKET_VARIABLE,
   type StorageTool,
@@ -15,7 +15,7 @@ const ANSWER_MS = 10_000;
 const MAX_CHARACTERS = 1 << 20;
 
 /** The shell starts at the first query. While a tool hangs, no other tool is started. */
-export function storageTools(open = openShell): RunStorageTool {
+export function createStorageToolRunner(open = openShell): RunStorageTool {
   let shell: Socket | null = null;
   let text = '';
   let waiting: ((answer: string) => void) | null = null;
@@ -27,7 +27,7 @@ export function storageTools(open = openShell): RunStorageTool {
     const socket = open().unref().setEncoding('utf8');
     socket.on('data', (chunk: string) => {
       text += chunk;
-      if (text.endsWith(`${END_OF_ANSWER}\n`)) finish(text.slice(0, -END_OF_ANSWER.length - 1));
+      if (text.endsWith(`${STORAGE_TOOL_END_MARKER}\n`)) finish(text.slice(0, -STORAGE_TOOL_END_MARKER.length - 1));
       else if (text.length > MAX_CHARACTERS) socket.destroy();
     });
     socket.on('error', () => undefined);

@@ -1,13 +1,13 @@
 /** A ZFS pool's state: from `zpool status` (zpoolconcepts(7)), or else from the one word that /proc has. */
 import type { StorageLayer } from '../../../shared/contract/host/devices.ts';
 import { mapSequentially, readKernelFile } from '../../metrics/kernel-files.ts';
-import { devicesOfMount, kernelNameOf, zfsPoolOf } from '../../metrics/mount-devices.ts';
+import { devicesOfMount, kernelDeviceNameOf, zfsPoolOf } from '../../metrics/mount-devices.ts';
 import type { Mount } from '../../metrics/proc.ts';
 import { blockDeviceStack } from './block-devices.ts';
 import {
   type DeviceStack,
   deviceStackOf,
-  lacksDrive,
+  hasUncoveredDriveLoss,
   missingDrive,
   type DeviceSources,
   withLayerState,
@@ -34,12 +34,12 @@ export async function zfsPoolStack(mount: Mount, sources: DeviceSources): Promis
   const dataErrors = /^errors: (\d+) data error/m.exec(status)?.[1];
   const detail = dataErrors && `${dataErrors} data ${dataErrors === '1' ? 'error' : 'errors'}`;
   const pool = { kind: 'pool', name, ...(detail && { detail }) } as const;
-  const isOnline = word === 'ONLINE' && !members.some(lacksDrive);
+  const isOnline = word === 'ONLINE' && !members.some(hasUncoveredDriveLoss);
   if (isOnline && dataErrors) return deviceStackOf({ ...pool, state: 'corrupt' }, members);
   if (word === '' || (isOnline && status === ''))
     return deviceStackOf({ ...pool, state: 'unknown', why: '`zpool status` returned nothing' }, members);
   const state =
-    word === 'ONLINE' && members.some(lacksDrive)
+    word === 'ONLINE' && members.some(hasUncoveredDriveLoss)
       ? 'degraded'
       : stateOf(
           word,
@@ -81,7 +81,7 @@ function chainsOf(rows: readonly Row[], sources: DeviceSources): Promise<DeviceS
     // ZFS reports a drive with too many errors as degraded. Treat that drive as failed.
     const own = state === 'degraded' ? 'failed' : state;
     return withLayerState(
-      await blockDeviceStack(await kernelNameOf(name, sources), sources),
+      await blockDeviceStack(await kernelDeviceNameOf(name, sources), sources),
       own === 'online' ? undefined : own,
     );
   });

@@ -1,14 +1,14 @@
 import { beforeEach, expect, test } from 'vitest';
 import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
-import { clientsSampleSchema, totalOf, clientKey } from '../../../shared/contract/clients/client-calls.ts';
-import { LISTED_TRAFFIC_ROWS, clientTrafficSchema } from '../../../shared/contract/clients/traffic.ts';
+import { clientsSampleSchema, sumCounts, clientKey } from '../../../shared/contract/clients/client-calls.ts';
+import { MAX_LISTED_TRAFFIC_ROWS, clientTrafficSchema } from '../../../shared/contract/clients/traffic.ts';
 import { authErrors, type EtcdError, etcdErrors, grpcCode } from '../../../kv/errors.ts';
 import { ClientMeter } from './client-meter.ts';
-import { CountedCall } from './counted-call.ts';
-import { MethodMeter } from './method-meter.ts';
+import { MeteredCall } from './counted-call.ts';
+import { GrpcMethodMeter } from './method-meter.ts';
 import { MAX_TRAFFIC_ROWS } from './traffic-window.ts';
 
-const range = new MethodMeter('/etcdserverpb.KV/Range', { type: 'unary', isTimed: true });
+const range = new GrpcMethodMeter('/etcdserverpb.KV/Range', { type: 'unary', isTimed: true });
 let nowMs = 0;
 let meter: ClientMeter;
 beforeEach(() => {
@@ -18,7 +18,7 @@ beforeEach(() => {
 
 function call(certificate: string, how: { error?: EtcdError; bytes?: number; ms?: number; prefix?: string } = {}) {
   const client = { address: '10.0.0.1', certificate, user: null };
-  const counted = new CountedCall(meter, range, { key: clientKey(client), client });
+  const counted = new MeteredCall(meter, range, { key: clientKey(client), client });
   nowMs += how.ms ?? 0.001;
   counted.prefix = how.prefix ?? 'a/';
   counted.sent(how.bytes ?? 10);
@@ -63,9 +63,9 @@ test('a client fails from its first failure until it is served, or until a quiet
 });
 
 test('a watcher that gets events is served, unlike one that is only told of its end', () => {
-  const watch = new MethodMeter('/etcdserverpb.Watch/Watch', { type: 'bidi_stream', isTimed: false });
+  const watch = new GrpcMethodMeter('/etcdserverpb.Watch/Watch', { type: 'bidi_stream', isTimed: false });
   const client = { address: '10.0.0.1', certificate: 'api', user: null };
-  const counted = new CountedCall(meter, watch, { key: clientKey(client), client });
+  const counted = new MeteredCall(meter, watch, { key: clientKey(client), client });
   counted.sent(10);
   expect(meter.sample(1).servedMsAgo).toBeNull();
   counted.isDelivering = true;
@@ -106,10 +106,10 @@ test('a flood of names leaves the lists bounded and loses no call', () => {
   for (let at = 0; at < 5000; at++) call(`client-${at}`, { prefix: `folder-${at}/` });
   const traffic = clientTrafficSchema.parse(meter.traffic(0));
   for (const list of [traffic.clients, traffic.prefixes])
-    expect(list.length).toBeLessThanOrEqual(3 * LISTED_TRAFFIC_ROWS);
+    expect(list.length).toBeLessThanOrEqual(3 * MAX_LISTED_TRAFFIC_ROWS);
   expect(traffic.clients[0]).toMatchObject({ address: '', calls: { ok: 5000 - MAX_TRAFFIC_ROWS } });
   expect(traffic.prefixes[0]).toMatchObject({ prefix: null, calls: { ok: 5000 - MAX_TRAFFIC_ROWS } });
-  expect(totalOf(clientsSampleSchema.parse(meter.sample(0)).total.calls)).toBe(5000);
+  expect(sumCounts(clientsSampleSchema.parse(meter.sample(0)).total.calls)).toBe(5000);
 });
 
 test('one slow kind of request takes one row, with its worst case and its time', () => {
@@ -124,10 +124,10 @@ test('one slow kind of request takes one row, with its worst case and its time',
 });
 
 test('compactions are listed by client, and a repeated compaction is not counted as a failed read', () => {
-  const compact = new MethodMeter('/etcdserverpb.KV/Compact', { type: 'unary', isTimed: true });
+  const compact = new GrpcMethodMeter('/etcdserverpb.KV/Compact', { type: 'unary', isTimed: true });
   const client = { address: '10.0.0.1', certificate: 'janitor', user: null };
   const compaction = (compactsAt: number) =>
-    Object.assign(new CountedCall(meter, compact, { key: clientKey(client), client }), { compactsAt });
+    Object.assign(new MeteredCall(meter, compact, { key: clientKey(client), client }), { compactsAt });
   compaction(5).succeeded();
   pass(5);
   compaction(9).succeeded();
@@ -141,14 +141,14 @@ test('compactions are listed by client, and a repeated compaction is not counted
 });
 
 test('a denied lock and a granted lease do not hide that a client has lost its permissions', () => {
-  const grant = new MethodMeter('/etcdserverpb.Lease/LeaseGrant', { type: 'unary', isTimed: true });
+  const grant = new GrpcMethodMeter('/etcdserverpb.Lease/LeaseGrant', { type: 'unary', isTimed: true });
   const client = { address: '10.0.0.1', certificate: 'api', user: null };
   call('api');
   for (let second = 0; second < 6; second++) {
     pass(1);
     // The lock service reports errors with this code.
     call('api', { error: { ...authErrors.permissionDenied, code: grpcCode.unknown } });
-    new CountedCall(meter, grant, { key: clientKey(client), client }).succeeded();
+    new MeteredCall(meter, grant, { key: clientKey(client), client }).succeeded();
   }
   expect(meter.lockouts.read(nowMs)).toEqual([{ client: 'api at 10.0.0.1', failure: 'denied' }]);
 });

@@ -1,34 +1,39 @@
 /** Counts what happens at the client port: for samples, the flight recorder, Prometheus, and the lists of who called. */
 import { type ClientEventKind, clientEventKinds } from '../../../shared/contract/clients/client-events.ts';
 import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
-import type { Latency } from '../../../shared/contract/calls/sample.ts';
+import type { LatencyPercentiles } from '../../../shared/contract/calls/sample.ts';
 import {
   type CallOutcome,
   type ClientsSample,
-  type Counts,
+  type CountsByName,
   callOutcomes,
   type HandshakeCounts,
   type HandshakeRefusal,
   isConsoleClient,
-  outcomeNames,
-  RECENT_CALLS_MS,
-  refusalNames,
+  callOutcomeNames,
+  RECENT_CALLS_WINDOW_MS,
+  handshakeRefusalNames,
   clientKey,
 } from '../../../shared/contract/clients/client-calls.ts';
 import {
   type ClientConflict,
-  LISTED_TRAFFIC_ROWS,
-  mergeClients,
-  mergeTraffic,
+  MAX_LISTED_TRAFFIC_ROWS,
+  mergeClientUsage,
+  mergeTrafficPeriods,
   type ClientTraffic,
-  topRows,
+  topRowsOfEachRanking,
 } from '../../../shared/contract/clients/traffic.ts';
 import { LatencyWindow } from '../latency.ts';
-import type { CallSink, CountedCall, EventSubject } from './counted-call.ts';
-import { LastCallTimes, UsageCounter } from './counter.ts';
-import { FailureSeries, MAX_BACK_OFF_MS, type FailureRun, WriteMonitor } from './failure-series.ts';
-import { LockoutTracker } from './lockouts.ts';
-import type { MethodMeter } from './method-meter.ts';
+import type { CallMetricsSink, MeteredCall, ClientEventSubject } from './counted-call.ts';
+import { LastCallTimes, ClientUsageCounter } from './counter.ts';
+import {
+  ClientFailureTracker,
+  MAX_CLIENT_BACKOFF_MS,
+  type ClientFailureRun,
+  WriteFailureMonitor,
+} from './failure-series.ts';
+import { ClientLockoutTracker } from './lockouts.ts';
+import type { GrpcMethodMeter } from './method-meter.ts';
 import { PresentedCertificates } from './presented-certificates.ts';
 import { TrafficWindow } from './traffic-window.ts';
 import { type ClientResourceUse, topResourceUsers } from '../../../shared/contract/clients/resource-use.ts';
@@ -44,12 +49,12 @@ const CONSOLE_MARK = `,${JSON.stringify(CONSOLE_USER)},`;
 
 type Totals = ClientsSample['total'];
 
-export class ClientMeter implements CallSink {
+export class ClientMeter implements CallMetricsSink {
   /** Keyed by path. The server fills this map. */
-  readonly methods = new Map<string, MethodMeter>();
-  readonly lockouts = new LockoutTracker();
+  readonly methods = new Map<string, GrpcMethodMeter>();
+  readonly lockouts = new ClientLockoutTracker();
   readonly certificates = new PresentedCertificates();
-  readonly writes = new WriteMonitor();
+  readonly writes = new WriteFailureMonitor();
   connections = 0;
   /** What clients hold now. The server sets it. */
   holdings: () => ClientResourceUse[] = () => [];
@@ -59,17 +64,17 @@ export class ClientMeter implements CallSink {
   readonly everySecond = new Set<() => void>();
   /** Monotonic. */
   readonly nowMs: () => number;
-  readonly #total = new UsageCounter();
+  readonly #total = new ClientUsageCounter();
   readonly #refused: HandshakeCounts = {};
   readonly #standing = new LastCallTimes();
-  readonly #series = new FailureSeries();
+  readonly #series = new ClientFailureTracker();
   readonly #standings = new Map<string, LastCallTimes>();
   /** Consoles and the recorder take their samples at different times. */
   readonly #forSample = new LatencyWindow();
   readonly #forRecorder = new LatencyWindow();
   /** The totals at the beginning of each recent second, oldest first. */
   #seconds: Totals[] = [this.totals()];
-  #events: Counts<ClientEventKind> = {};
+  #events: CountsByName<ClientEventKind> = {};
   #secondBeganAtMs: number;
   #window: TrafficWindow;
   #listedAtMs = -Infinity;
@@ -82,7 +87,7 @@ export class ClientMeter implements CallSink {
     this.#window = new TrafficWindow(nowMs(), this.#standings);
   }
 
-  count(call: CountedCall, outcome: CallOutcome | null, nowMs: number): void {
+  count(call: MeteredCall, outcome: CallOutcome | null, nowMs: number): void {
     const { method } = call;
     this.#total.add(outcome, call.receivedBytes, call.sentBytes);
     const client = this.#window.add(call, outcome, nowMs);
@@ -113,7 +118,7 @@ export class ClientMeter implements CallSink {
     this.#forRecorder.record(tookMs);
   }
 
-  onEvent(kind: ClientEventKind, subject: EventSubject, count = 1): void {
+  onEvent(kind: ClientEventKind, subject: ClientEventSubject, count = 1): void {
     if (count === 0 || isConsoleClient(subject.who.client)) return;
     this.#events[kind] = (this.#events[kind] ?? 0) + count;
     this.#window.addEvent(kind, subject, count);
@@ -136,7 +141,7 @@ export class ClientMeter implements CallSink {
   }
 
   /** The clients' failures since any client was last served. */
-  failureSeries(): FailureRun[] {
+  failureSeries(): ClientFailureRun[] {
     return this.#series.read(this.nowMs());
   }
 
@@ -145,7 +150,7 @@ export class ClientMeter implements CallSink {
   }
 
   /** Percentiles since the previous call. */
-  takeLatency(): Latency {
+  takeLatency(): LatencyPercentiles {
     return this.#forSample.take();
   }
 
@@ -153,7 +158,7 @@ export class ClientMeter implements CallSink {
     const nowMs = this.nowMs();
     const total = this.totals();
     const { calls, refusedHandshakes } = since(this.#seconds[0] ?? total, total);
-    const clients = mergeClients([...this.#closed.flatMap((one) => one.clients), ...this.#window.clients()]);
+    const clients = mergeClientUsage([...this.#closed.flatMap((one) => one.clients), ...this.#window.clients()]);
     const standingOf = (key: string) => (this.#standings.get(key) ?? new LastCallTimes()).read(nowMs);
     return {
       total,
@@ -161,14 +166,17 @@ export class ClientMeter implements CallSink {
       ...this.#standing.read(nowMs),
       connections: this.connections,
       watchers,
-      top: topRows(clients, SAMPLED_ROWS).map((client) => ({ ...client, ...standingOf(clientKey(client)) })),
+      top: topRowsOfEachRanking(clients, SAMPLED_ROWS).map((client) => ({
+        ...client,
+        ...standingOf(clientKey(client)),
+      })),
     };
   }
 
   /** The traffic lists of about the last minute. */
   traffic(unixMs: number): ClientTraffic {
-    const lists = mergeTraffic([...this.#closed, this.#window.read(this.nowMs())], LISTED_TRAFFIC_ROWS);
-    return { ...lists, holdings: topResourceUsers(this.holdings(), LISTED_TRAFFIC_ROWS), atUnixMs: unixMs };
+    const lists = mergeTrafficPeriods([...this.#closed, this.#window.read(this.nowMs())], MAX_LISTED_TRAFFIC_ROWS);
+    return { ...lists, holdings: topResourceUsers(this.holdings(), MAX_LISTED_TRAFFIC_ROWS), atUnixMs: unixMs };
   }
 
   /** Call this once a second. Returns the recorder's figures, and on every fifth call any non-empty traffic lists. */
@@ -177,11 +185,11 @@ export class ClientMeter implements CallSink {
     const nowMs = this.nowMs();
     const total = this.totals();
     const { calls, refusedHandshakes, ...bytes } = since(this.#seconds.at(-1) ?? total, total);
-    this.#seconds = [...this.#seconds, total].slice(-RECENT_CALLS_MS / 1000);
+    this.#seconds = [...this.#seconds, total].slice(-RECENT_CALLS_WINDOW_MS / 1000);
     const { p50Ms, p99Ms } = this.#forRecorder.take();
     const figures = {
-      ...named(outcomeNames, calls, 'Calls'),
-      ...named(refusalNames, refusedHandshakes, 'Handshakes'),
+      ...named(callOutcomeNames, calls, 'Calls'),
+      ...named(handshakeRefusalNames, refusedHandshakes, 'Handshakes'),
       ...named(clientEventKinds, this.#events, ''),
       ...bytes,
       callP50Ms: p50Ms,
@@ -207,14 +215,14 @@ export class ClientMeter implements CallSink {
 
   #endWindow(nowMs: number): ClientTraffic | null {
     const window = this.#window;
-    const traffic = mergeTraffic([window.read(nowMs)], LISTED_TRAFFIC_ROWS);
+    const traffic = mergeTrafficPeriods([window.read(nowMs)], MAX_LISTED_TRAFFIC_ROWS);
     const fromMs = nowMs - MINUTE_MS + WINDOW_MS;
     this.#closed = [...this.#closed.filter(({ atUnixMs }) => atUnixMs > fromMs), traffic];
     for (const [key, { servedAtMs, failedAtMs }] of this.#standings)
-      if (nowMs - Math.max(servedAtMs ?? -Infinity, failedAtMs ?? -Infinity) > MAX_BACK_OFF_MS)
+      if (nowMs - Math.max(servedAtMs ?? -Infinity, failedAtMs ?? -Infinity) > MAX_CLIENT_BACKOFF_MS)
         this.#standings.delete(key);
     this.#window = new TrafficWindow(nowMs, this.#standings);
-    const holdings = topResourceUsers(this.holdings(), LISTED_TRAFFIC_ROWS);
+    const holdings = topResourceUsers(this.holdings(), MAX_LISTED_TRAFFIC_ROWS);
     // Clients that send nothing are recorded once a minute, unless they hold excessive resources.
     const isDue = holdings.some(({ excessive }) => excessive !== undefined || nowMs - this.#listedAtMs >= MINUTE_MS);
     if (window.isEmpty && !isDue) return null;
@@ -232,12 +240,12 @@ function since(before: Totals, now: Totals): Totals {
   };
 }
 
-function countsSince(before: Counts<string>, now: Counts<string>): Counts<string> {
+function countsSince(before: CountsByName<string>, now: CountsByName<string>): CountsByName<string> {
   const differences = Object.entries(now).map(([name, count = 0]) => [name, count - (before[name] ?? 0)] as const);
   return Object.fromEntries(differences.filter(([, count]) => count > 0));
 }
 
-function named<Name extends string, End extends string>(names: readonly Name[], counts: Counts<Name>, end: End) {
+function named<Name extends string, End extends string>(names: readonly Name[], counts: CountsByName<Name>, end: End) {
   const entries = names.map((name) => [`${name}${end}`, counts[name] ?? 0]);
   return Object.fromEntries(entries) as Record<`${Name}${End}`, number>;
 }

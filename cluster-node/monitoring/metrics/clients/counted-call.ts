@@ -3,7 +3,7 @@ import { authErrors, type EtcdError, etcdErrors, grpcCode } from '../../../kv/er
 import type { CallOutcome, Client } from '../../../shared/contract/clients/client-calls.ts';
 import type { ClientEventKind } from '../../../shared/contract/clients/client-events.ts';
 import { WRITE_METHODS } from './failure-series.ts';
-import type { MethodMeter } from './method-meter.ts';
+import type { GrpcMethodMeter } from './method-meter.ts';
 
 /** A client that leaves after this long has given up waiting, whatever deadline it named. */
 const GIVEN_UP_MS = 1000;
@@ -47,17 +47,17 @@ export interface KeyedClient {
 }
 
 /** The client and the keys that an event is about. */
-export type EventSubject = Pick<CountedCall, 'who' | 'prefix'>;
+export type ClientEventSubject = Pick<MeteredCall, 'who' | 'prefix'>;
 
-export interface CallSink {
-  onEvent(kind: ClientEventKind, subject: EventSubject, count?: number): void;
+export interface CallMetricsSink {
+  onEvent(kind: ClientEventKind, subject: ClientEventSubject, count?: number): void;
   nowMs(): number;
   /** Adds the call's bytes, and its outcome unless that is null. */
-  count(call: CountedCall, outcome: CallOutcome | null, nowMs: number): void;
+  count(call: MeteredCall, outcome: CallOutcome | null, nowMs: number): void;
 }
 
-export class CountedCall {
-  readonly method: MethodMeter;
+export class MeteredCall {
+  readonly method: GrpcMethodMeter;
   readonly who: KeyedClient;
   /** When the call arrived, or when a limit admitted it. */
   startedAtMs: number;
@@ -82,9 +82,9 @@ export class CountedCall {
   proposal = 0;
   onDeparture: ((proposal: number) => void) | null = null;
   /** null: the call has ended, or is a probe. */
-  #sink: CallSink | null;
+  #sink: CallMetricsSink | null;
 
-  constructor(sink: CallSink | null, method: MethodMeter, who: KeyedClient) {
+  constructor(sink: CallMetricsSink | null, method: GrpcMethodMeter, who: KeyedClient) {
     this.#sink = sink;
     this.method = method;
     this.who = who;

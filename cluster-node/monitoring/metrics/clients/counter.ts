@@ -3,18 +3,18 @@ import {
   type CallCounts,
   type CallOutcome,
   type ClientsSample,
-  outcomeNames,
+  callOutcomeNames,
   type ApiUsage,
 } from '../../../shared/contract/clients/client-calls.ts';
-import { type FailureKind, CLIENT_GAVE_UP_MS } from './failure-series.ts';
+import { type ClientFailureKind, CLIENT_GIVE_UP_TIMEOUT_MS } from './failure-series.ts';
 
-const positions = new Map(outcomeNames.map((name, at) => [name, at]));
+const positions = new Map(callOutcomeNames.map((name, at) => [name, at]));
 
-export class UsageCounter {
+export class ClientUsageCounter {
   receivedBytes = 0;
   sentBytes = 0;
   #ok = 0;
-  /** Indexed like `outcomeNames`. null: all calls were ok. */
+  /** Indexed like `callOutcomeNames`. null: all calls were ok. */
   #others: number[] | null = null;
 
   /** A null outcome counts only the bytes, for a stream that is still open. */
@@ -23,7 +23,7 @@ export class UsageCounter {
     this.sentBytes += sentBytes;
     if (outcome === 'ok') this.#ok += 1;
     else if (outcome !== null) {
-      const others = (this.#others ??= outcomeNames.map(() => 0));
+      const others = (this.#others ??= callOutcomeNames.map(() => 0));
       const at = positions.get(outcome) ?? 0;
       others[at] = (others[at] ?? 0) + 1;
     }
@@ -44,17 +44,17 @@ export class LastCallTimes {
   servedAtMs: number | null = null;
   failedAtMs: number | null = null;
   #failingSinceMs: number | null = null;
-  #lastKind: FailureKind | null = null;
+  #lastKind: ClientFailureKind | null = null;
 
   served(nowMs: number): void {
     this.servedAtMs = nowMs;
     this.#failingSinceMs = null;
   }
 
-  failed(kind: FailureKind, nowMs: number): void {
+  failed(kind: ClientFailureKind, nowMs: number): void {
     // A different kind of failure continues the series only after a short gap. Otherwise one aborted handshake would revive
     // an ended series of refusals.
-    const maxGapMs = kind === this.#lastKind ? SERIES_GAP_MS : CLIENT_GAVE_UP_MS;
+    const maxGapMs = kind === this.#lastKind ? SERIES_GAP_MS : CLIENT_GIVE_UP_TIMEOUT_MS;
     this.#lastKind = kind;
     if (this.#failingSinceMs === null || nowMs - (this.failedAtMs ?? nowMs) > maxGapMs) this.#failingSinceMs = nowMs;
     this.failedAtMs = nowMs;

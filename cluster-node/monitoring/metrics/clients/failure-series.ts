@@ -1,14 +1,14 @@
 /** Tracks recent failures across all of a node's clients. Unlike the traffic lists, it covers infrequent callers. */
 import type { CallOutcome, HandshakeRefusal } from '../../../shared/contract/clients/client-calls.ts';
-import type { ServingReport } from '../../../shared/contract/clients/serving.ts';
+import type { ClientServiceReport } from '../../../shared/contract/clients/serving.ts';
 
 /** gRPC clients wait ever longer between failed connections: up to two minutes, and a fifth more at random. */
-export const MAX_BACK_OFF_MS = 150_000;
+export const MAX_CLIENT_BACKOFF_MS = 150_000;
 
 /** A client keeps failing if its first and its last failure are this far apart. */
 const LASTING_MS = 3000;
 /** A client counts as having given up after this long without a call. */
-export const CLIENT_GAVE_UP_MS = 10_000;
+export const CLIENT_GIVE_UP_TIMEOUT_MS = 10_000;
 /** A client that backs off waits at most this many times as long as before. */
 const BACK_OFF_FACTOR = 2.5;
 /** Fewer failures, such as a password mistyped twice, are not reported. */
@@ -19,11 +19,11 @@ const MIN_DEADLINE_MS = 500;
 
 export const WRITE_METHODS: ReadonlySet<string> = new Set(['KV/Put', 'KV/Txn', 'KV/DeleteRange']);
 
-export type FailureKind = CallOutcome | HandshakeRefusal;
+export type ClientFailureKind = CallOutcome | HandshakeRefusal;
 
-/** Failures of one kind, at most `MAX_BACK_OFF_MS` apart. All fields but `forMs` count from the last success. */
-export interface FailureRun {
-  readonly kind: FailureKind;
+/** Failures of one kind, at most `MAX_CLIENT_BACKOFF_MS` apart. All fields but `forMs` count from the last success. */
+export interface ClientFailureRun {
+  readonly kind: ClientFailureKind;
   /** Time since the run's first failure, even if some client was served after that. */
   readonly forMs: number;
   readonly failures: number;
@@ -35,7 +35,7 @@ export interface FailureRun {
   readonly wasServed: boolean;
 }
 
-interface Kept extends Omit<FailureRun, 'kind' | 'forMs' | 'failedMsAgo'> {
+interface Kept extends Omit<ClientFailureRun, 'kind' | 'forMs' | 'failedMsAgo'> {
   readonly beganAtMs: number;
   readonly failedAtMs: number;
   /** The number of successes before the run's last failure. */
@@ -43,17 +43,17 @@ interface Kept extends Omit<FailureRun, 'kind' | 'forMs' | 'failedMsAgo'> {
 }
 
 /** Times are monotonic. */
-export class FailureSeries {
-  readonly #kept = new Map<FailureKind, Kept>();
+export class ClientFailureTracker {
+  readonly #kept = new Map<ClientFailureKind, Kept>();
   #successes = 0;
 
   served(): void {
     this.#successes += 1;
   }
 
-  failed(kind: FailureKind, nowMs: number, wasServed: boolean): void {
+  failed(kind: ClientFailureKind, nowMs: number, wasServed: boolean): void {
     const known = this.#kept.get(kind);
-    const series = known && nowMs - known.failedAtMs <= MAX_BACK_OFF_MS ? known : undefined;
+    const series = known && nowMs - known.failedAtMs <= MAX_CLIENT_BACKOFF_MS ? known : undefined;
     const unbroken = series?.successes === this.#successes ? series : undefined;
     const pauseMs = nowMs - (unbroken?.failedAtMs ?? nowMs);
     this.#kept.set(kind, {
@@ -68,7 +68,7 @@ export class FailureSeries {
   }
 
   /** The runs of failures that no success has followed. */
-  read(nowMs: number): FailureRun[] {
+  read(nowMs: number): ClientFailureRun[] {
     return [...this.#kept].flatMap(([kind, { beganAtMs, failedAtMs, successes, ...rest }]) =>
       successes === this.#successes
         ? { kind, forMs: Math.round(nowMs - beganAtMs), failedMsAgo: nowMs - failedAtMs, ...rest }
@@ -83,10 +83,12 @@ export function keepsFailing({
   failedMsAgo,
   lastedMs,
   longestPauseMs,
-}: Omit<FailureRun, 'kind' | 'forMs' | 'wasServed'>): boolean {
-  const overdueMs = Math.min(BACK_OFF_FACTOR * longestPauseMs, lastedMs, MAX_BACK_OFF_MS);
+}: Omit<ClientFailureRun, 'kind' | 'forMs' | 'wasServed'>): boolean {
+  const overdueMs = Math.min(BACK_OFF_FACTOR * longestPauseMs, lastedMs, MAX_CLIENT_BACKOFF_MS);
   return (
-    failures >= MIN_REPORTED_FAILURES && lastedMs >= LASTING_MS && failedMsAgo <= Math.max(CLIENT_GAVE_UP_MS, overdueMs)
+    failures >= MIN_REPORTED_FAILURES &&
+    lastedMs >= LASTING_MS &&
+    failedMsAgo <= Math.max(CLIENT_GIVE_UP_TIMEOUT_MS, overdueMs)
   );
 }
 
@@ -115,7 +117,7 @@ export class FailureStreak {
 }
 
 /** Whether the writes at a node get through. Reads say nothing about that, since they need no disk. */
-export class WriteMonitor {
+export class WriteFailureMonitor {
   #wroteAtMs: number | null = null;
   #timeouts: FailureStreak | null = null;
 
@@ -124,13 +126,13 @@ export class WriteMonitor {
       this.#wroteAtMs = nowMs;
       this.#timeouts = null;
     } else if (outcome === 'timedOut' && tookMs >= MIN_DEADLINE_MS) {
-      if (this.#timeouts === null || nowMs - this.#timeouts.failedAtMs > 2 * CLIENT_GAVE_UP_MS)
+      if (this.#timeouts === null || nowMs - this.#timeouts.failedAtMs > 2 * CLIENT_GIVE_UP_TIMEOUT_MS)
         this.#timeouts = new FailureStreak(nowMs);
       this.#timeouts.add(nowMs);
     }
   }
 
-  read(nowMs: number): Pick<ServingReport, 'wroteMsAgo' | 'writesTimeOutForMs'> {
+  read(nowMs: number): Pick<ClientServiceReport, 'wroteMsAgo' | 'writesTimeOutForMs'> {
     return {
       ...(this.#wroteAtMs !== null && { wroteMsAgo: Math.round(nowMs - this.#wroteAtMs) }),
       writesTimeOutForMs: this.#timeouts?.goesOn(nowMs) ? Math.round(nowMs - this.#timeouts.beganAtMs) : 0,

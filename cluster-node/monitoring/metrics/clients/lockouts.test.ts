@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { clientKey } from '../../../shared/contract/clients/client-calls.ts';
-import { type FailureKind, WriteMonitor } from './failure-series.ts';
-import { LockoutTracker } from './lockouts.ts';
+import { type ClientFailureKind, WriteFailureMonitor } from './failure-series.ts';
+import { ClientLockoutTracker } from './lockouts.ts';
 
 function who(certificate: string | null, user: string | null = null, address = '10.0.0.9') {
   const client = { address, certificate, user };
@@ -9,8 +9,8 @@ function who(certificate: string | null, user: string | null = null, address = '
 }
 
 /** The shop is served for 5 s, and a monitor at its address all the time. Then somebody is refused for 5 s. */
-function afterRefusing(refused: ReturnType<typeof who>, kind: FailureKind, isShopServed = false) {
-  const lockouts = new LockoutTracker();
+function afterRefusing(refused: ReturnType<typeof who>, kind: ClientFailureKind, isShopServed = false) {
+  const lockouts = new ClientLockoutTracker();
   for (let atMs = 0; atMs <= 10_000; atMs += 1000) {
     lockouts.served(who('monitor'), atMs);
     if (atMs < 5000 || isShopServed) lockouts.served(who('shop', 'ann'), atMs);
@@ -41,7 +41,7 @@ it('blames nobody for a stranger, for a borrowed name, or for an outage', () => 
 });
 
 it('finds a client among any number of strangers, and forgets that when it is served', () => {
-  const lockouts = new LockoutTracker();
+  const lockouts = new ClientLockoutTracker();
   lockouts.served(who('shop'), 0);
   for (let count = 0; count < 1000; count++) lockouts.failed(who(`stranger ${count}`), 'untrusted', 0);
   for (const atMs of [1000, 3000, 5000]) lockouts.failed(who('shop'), 'expired', atMs);
@@ -51,7 +51,7 @@ it('finds a client among any number of strangers, and forgets that when it is se
 });
 
 it('finds a writer that may still read', () => {
-  const lockouts = new LockoutTracker();
+  const lockouts = new ClientLockoutTracker();
   const write = { ...who('shop'), isWrite: true };
   lockouts.served(write, 0);
   for (const atMs of [1000, 3000, 5000]) {
@@ -65,7 +65,7 @@ it.each([
   [500, 4000],
   [499, 0],
 ])('counts writes that time out after %i ms for %i ms, until one succeeds', (tookMs, writesTimeOutForMs) => {
-  const writes = new WriteMonitor();
+  const writes = new WriteFailureMonitor();
   for (const atMs of [1000, 3000, 5000]) writes.take('timedOut', atMs, tookMs);
   expect(writes.read(5000)).toEqual({ writesTimeOutForMs });
   writes.take('ok', 6000, 1);

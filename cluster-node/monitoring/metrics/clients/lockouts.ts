@@ -1,8 +1,8 @@
 /** Finds the clients that were served before and are now refused, however well other clients do. Times are monotonic. */
 import { type Client, clientName } from '../../../shared/contract/clients/client-calls.ts';
-import { type ClientLockout, lockoutFailures } from '../../../shared/contract/clients/serving.ts';
-import type { CountedCall, KeyedClient } from './counted-call.ts';
-import { type FailureKind, FailureStreak, MAX_BACK_OFF_MS } from './failure-series.ts';
+import { type ClientLockout, clientLockoutFailures } from '../../../shared/contract/clients/serving.ts';
+import type { MeteredCall, KeyedClient } from './counted-call.ts';
+import { type ClientFailureKind, FailureStreak, MAX_CLIENT_BACKOFF_MS } from './failure-series.ts';
 
 const MAX_KNOWN = 4096;
 const MAX_FAILING = 128;
@@ -31,9 +31,9 @@ interface Failing {
   isOfWrites: boolean;
 }
 
-type Call = Pick<CountedCall, 'who' | 'isWrite'>;
+type Call = Pick<MeteredCall, 'who' | 'isWrite'>;
 
-export class LockoutTracker {
+export class ClientLockoutTracker {
   readonly #known = new Map<string, Known>();
   readonly #failing = new Map<string, Failing>();
   /** Names and addresses of the known clients, so that an unknown client needs no search. */
@@ -49,8 +49,8 @@ export class LockoutTracker {
     if (this.#failing.size > 0 && (isWrite || !this.#failing.get(who.key)?.isOfWrites)) this.#failing.delete(who.key);
   }
 
-  failed({ who, isWrite }: Call, kind: FailureKind, nowMs: number): void {
-    const failure = lockoutFailures.find((one) => one === kind);
+  failed({ who, isWrite }: Call, kind: ClientFailureKind, nowMs: number): void {
+    const failure = clientLockoutFailures.find((one) => one === kind);
     if (failure === undefined) return;
     const failing = this.#failing.get(who.key) ?? this.#begin(who, failure, nowMs);
     if (failing === null) return;
@@ -63,7 +63,7 @@ export class LockoutTracker {
   read(nowMs: number): ClientLockout[] {
     const found: ClientLockout[] = [];
     for (const [key, { client, streak, candidates, failure, isOfWrites }] of this.#failing) {
-      if (nowMs - streak.failedAtMs > MAX_BACK_OFF_MS) this.#failing.delete(key);
+      if (nowMs - streak.failedAtMs > MAX_CLIENT_BACKOFF_MS) this.#failing.delete(key);
       const isSilent = ({ servedAtMs, wroteAtMs }: Known) =>
         (isOfWrites ? (wroteAtMs ?? servedAtMs) : servedAtMs) <= streak.beganAtMs + OVERLAP_MS;
       const victim = failure === 'revoked' ? { client } : candidates.find(isSilent);

@@ -3,7 +3,7 @@ import { grpcCode } from '../../../kv/errors.ts';
 import { Histogram } from '../histogram.ts';
 
 /** gRPC's terms, as in the label `grpc_type`. */
-export type MethodType = 'unary' | 'server_stream' | 'bidi_stream';
+export type GrpcMethodType = 'unary' | 'server_stream' | 'bidi_stream';
 
 /**
  * Success of these methods does not show that a client is served: a node answers them in any state, or may refuse the
@@ -19,14 +19,14 @@ const PROVING_NOTHING = new Set([
   'Lease/LeaseGrant',
   'Lease/LeaseKeepAlive',
 ]);
-export const UNKNOWN_METHOD = '/unknown/unknown';
+export const UNKNOWN_GRPC_METHOD = '/unknown/unknown';
 
-export class MethodMeter {
+export class GrpcMethodMeter {
   /** Such as "etcdserverpb.KV", "Range" and "KV/Range". */
   readonly service: string;
   readonly method: string;
   readonly name: string;
-  readonly type: MethodType;
+  readonly type: GrpcMethodType;
   /** Whether the method's duration reflects the node's speed. False for streams and for waits for a lock. */
   readonly isTimed: boolean;
   /** Whether an answer means that the client is served. */
@@ -36,13 +36,13 @@ export class MethodMeter {
   readonly handled = new Float64Array(grpcCode.unauthenticated + 1);
   readonly durations = new Histogram();
 
-  constructor(path: string, kind: { readonly type: MethodType; readonly isTimed: boolean }) {
+  constructor(path: string, kind: { readonly type: GrpcMethodType; readonly isTimed: boolean }) {
     const [, service = '', method = ''] = path.split('/');
     this.service = service;
     this.method = method;
     this.name = `${service.split('.').at(-1)}/${method}`;
     this.type = kind.type;
     this.isTimed = kind.isTimed;
-    this.serves = path !== UNKNOWN_METHOD && !PROVING_NOTHING.has(this.name);
+    this.serves = path !== UNKNOWN_GRPC_METHOD && !PROVING_NOTHING.has(this.name);
   }
 }

@@ -8,16 +8,16 @@ import {
   clientKey,
 } from '../../../shared/contract/clients/client-calls.ts';
 import {
-  totalBytes,
+  totalTrafficBytes,
   type ClientCompactions,
   type ClientConflict,
-  conflictKey,
+  clientConflictKey,
   type NotableRequest,
   rankRows,
   type ClientTraffic,
 } from '../../../shared/contract/clients/traffic.ts';
-import type { CountedCall, EventSubject, KeyedClient } from './counted-call.ts';
-import { LastCallTimes, UsageCounter } from './counter.ts';
+import type { MeteredCall, ClientEventSubject, KeyedClient } from './counted-call.ts';
+import { LastCallTimes, ClientUsageCounter } from './counter.ts';
 
 /** Further clients and prefixes share one row. */
 export const MAX_TRAFFIC_ROWS = 256;
@@ -28,7 +28,7 @@ const MAX_EVENT_PREFIXES = 8;
 const everybodyElse: Client = { address: '', certificate: null, user: null };
 const others: KeyedClient = { key: clientKey(everybodyElse), client: everybodyElse };
 
-class ClientCounter extends UsageCounter {
+class ClientCounter extends ClientUsageCounter {
   readonly refusedHandshakes: HandshakeCounts = {};
   lastFailure: ClientUsage['lastFailure'] = null;
   compactions: ClientCompactions | null = null;
@@ -50,7 +50,7 @@ class WorstRequests {
   #kept: { readonly score: number; readonly key: string; readonly atMs: number; readonly request: NotableRequest }[] =
     [];
 
-  offer(call: CountedCall, score: number, end: { readonly outcome: CallOutcome; readonly atMs: number }): void {
+  offer(call: MeteredCall, score: number, end: { readonly outcome: CallOutcome; readonly atMs: number }): void {
     const { who, prefix, method, receivedBytes, sentBytes } = call;
     const { outcome, atMs } = end;
     const tookMs = Math.round((atMs - call.startedAtMs) * 10) / 10;
@@ -61,7 +61,7 @@ class WorstRequests {
     this.#bar = this.#kept[MAX_REQUESTS - 1]?.score ?? -1;
   }
 
-  wants(call: CountedCall, score: number): boolean {
+  wants(call: MeteredCall, score: number): boolean {
     if (score <= this.#bar) return false;
     for (const one of this.#kept) if (isAlike(one, call)) return score > one.score;
     return true;
@@ -72,7 +72,7 @@ class WorstRequests {
   }
 }
 
-function isAlike({ key, request }: { key: string; request: NotableRequest }, call: CountedCall): boolean {
+function isAlike({ key, request }: { key: string; request: NotableRequest }, call: MeteredCall): boolean {
   return request.prefix === call.prefix && request.method === call.method.name && key === call.who.key;
 }
 
@@ -80,8 +80,8 @@ export class TrafficWindow {
   readonly beganAtMs: number;
   readonly #standings: Map<string, LastCallTimes>;
   readonly #clients = new Map<string, ClientCounter>();
-  readonly #methods = new Map<string, UsageCounter>();
-  readonly #prefixes = new Map<string | null, UsageCounter>();
+  readonly #methods = new Map<string, ClientUsageCounter>();
+  readonly #prefixes = new Map<string | null, ClientUsageCounter>();
   readonly #slowest = new WorstRequests();
   readonly #largest = new WorstRequests();
   readonly #conflicts = new Map<string, ClientConflict>();
@@ -108,7 +108,7 @@ export class TrafficWindow {
   }
 
   /** Returns the row of the call's client. */
-  add(call: CountedCall, outcome: CallOutcome | null, nowMs: number): ClientCounter {
+  add(call: MeteredCall, outcome: CallOutcome | null, nowMs: number): ClientCounter {
     const { method, prefix, receivedBytes, sentBytes } = call;
     const client = this.client(call.who);
     client.add(outcome, receivedBytes, sentBytes);
@@ -123,12 +123,12 @@ export class TrafficWindow {
     if (outcome === null || outcome === 'limited' || !method.isTimed) return client;
     const tookMs = nowMs - call.startedAtMs;
     if (this.#slowest.wants(call, tookMs)) this.#slowest.offer(call, tookMs, { outcome, atMs: nowMs });
-    if (this.#largest.wants(call, totalBytes(call)))
-      this.#largest.offer(call, totalBytes(call), { outcome, atMs: nowMs });
+    if (this.#largest.wants(call, totalTrafficBytes(call)))
+      this.#largest.offer(call, totalTrafficBytes(call), { outcome, atMs: nowMs });
     return client;
   }
 
-  addEvent(kind: ClientEventKind, subject: EventSubject, count: number): void {
+  addEvent(kind: ClientEventKind, subject: ClientEventSubject, count: number): void {
     const { events, client } = this.client(subject.who);
     const rows = (events[kind] ??= new Map<string | null, ClientEvent>());
     const prefix = rows.size < MAX_EVENT_PREFIXES || rows.has(subject.prefix) ? subject.prefix : null;
@@ -138,7 +138,7 @@ export class TrafficWindow {
   }
 
   addConflict(conflict: ClientConflict): void {
-    const key = conflictKey(conflict);
+    const key = clientConflictKey(conflict);
     const count = this.#conflicts.get(key)?.count ?? 0;
     // A busy lock has many holders, so `heldLock` may fill only half of the table. The rest is for other kinds of conflict.
     const maxRows = conflict.kind === 'heldLock' ? MAX_TRAFFIC_ROWS : 2 * MAX_TRAFFIC_ROWS;
@@ -175,8 +175,8 @@ export class TrafficWindow {
   }
 }
 
-function rowOf<Key>(rows: Map<Key, UsageCounter>, key: Key): UsageCounter {
+function rowOf<Key>(rows: Map<Key, ClientUsageCounter>, key: Key): ClientUsageCounter {
   let row = rows.get(key);
-  if (row === undefined) rows.set(key, (row = new UsageCounter()));
+  if (row === undefined) rows.set(key, (row = new ClientUsageCounter()));
   return row;
 }

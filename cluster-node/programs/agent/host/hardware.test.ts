@@ -2,13 +2,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { drivesSchema, hardwareSchema } from '../../../shared/contract/host/hardware.ts';
-import { parseDrive } from '../../../shared/formats/smartctl.ts';
+import { drivesSchema, hardwareReadingsSchema } from '../../../shared/contract/host/hardware.ts';
+import { parseSmartctlDrive } from '../../../shared/formats/smartctl.ts';
 import { readHardware } from '../../../monitoring/hardware/hardware.ts';
 import { parseMdstat } from '../../../monitoring/hardware/mdstat.ts';
 import { BackgroundReader } from './slow-reader.ts';
 import { findRaidControllers, smartctlTypesFor } from '../../../monitoring/hardware/controllers.ts';
-import { listDisks, readDrives, type SmartParts } from '../../../monitoring/hardware/smart-reader.ts';
+import { listDisks, readDrives, type SmartReaderDeps } from '../../../monitoring/hardware/smart-reader.ts';
 
 /** See captures/README.md for where they come from. */
 const capture = (name: string) => readFileSync(new URL(`captures/${name}`, import.meta.url), 'utf8');
@@ -16,12 +16,12 @@ const capture = (name: string) => readFileSync(new URL(`captures/${name}`, impor
 const written = (name: string) =>
   readFileSync(new URL(`../../../../test/fixtures/hardware/${name}`, import.meta.url), 'utf8');
 const at = { device: '/dev/sda', type: 'auto' };
-const valueOf = (drive: ReturnType<typeof parseDrive>, key: string) =>
+const valueOf = (drive: ReturnType<typeof parseSmartctlDrive>, key: string) =>
   drive.attributes.find((attribute) => attribute.key === key)?.value;
 
 describe('what smartctl answers (captures)', () => {
   it('of an ATA drive', () => {
-    const drive = parseDrive(capture('smart-ata.json'), at);
+    const drive = parseSmartctlDrive(capture('smart-ata.json'), at);
     expect(drive).toMatchObject({
       type: 'sat',
       model: 'ST3200820AS',
@@ -34,33 +34,33 @@ describe('what smartctl answers (captures)', () => {
   });
 
   it('of an NVMe drive', () => {
-    const drive = parseDrive(capture('smart-nvme.json'), at);
+    const drive = parseSmartctlDrive(capture('smart-nvme.json'), at);
     expect(drive).toMatchObject({ protocol: 'NVMe', celsius: 29, passed: true, unknown: null });
     expect([valueOf(drive, 'nvme-percentage-used'), valueOf(drive, 'nvme-media-errors')]).toEqual([16, 0]);
   });
 
   it('of a SAS drive behind a MegaRAID controller', () => {
-    const drive = parseDrive(capture('smart-megaraid.json'), { device: '/dev/bus/0', type: 'megaraid,0' });
+    const drive = parseSmartctlDrive(capture('smart-megaraid.json'), { device: '/dev/bus/0', type: 'megaraid,0' });
     expect(drive).toMatchObject({ type: 'megaraid,0', model: 'TOSHIBA AL15SEB24EQY', celsius: 32, passed: true });
     expect([valueOf(drive, 'scsi-grown-defects'), valueOf(drive, 'scsi-read-corrected')]).toEqual([0, 4]);
   });
 
   it('of a virtual disk: nothing, and why', () => {
-    const drive = parseDrive(capture('smart-virtual.json'), at);
+    const drive = parseSmartctlDrive(capture('smart-virtual.json'), at);
     expect(drive).toMatchObject({ passed: null, unknown: 'smartctl says: /dev/vda: Unable to detect device type' });
-    expect(parseDrive('', at).unknown).toBe('the output of smartctl could not be parsed');
+    expect(parseSmartctlDrive('', at).unknown).toBe('the output of smartctl could not be parsed');
   });
 });
 
 describe('what smartctl answers (written after its sources)', () => {
   it.each(['7.3', '7.4'])('of a SAS drive with flash, by version %s: errors and wear', (version) => {
-    const drive = parseDrive(written(`smart-sas-ssd-${version}.json`), at);
+    const drive = parseSmartctlDrive(written(`smart-sas-ssd-${version}.json`), at);
     expect([valueOf(drive, 'scsi-percentage-used'), valueOf(drive, 'scsi-read-uncorrected')]).toEqual([87, 2]);
     expect(drive.isFlash).toBe(true);
   });
 
   it('of a drive that packs several numbers into one', () => {
-    const drive = parseDrive(written('smart-seagate-packed.json'), at);
+    const drive = parseSmartctlDrive(written('smart-seagate-packed.json'), at);
     expect(['ata-5', 'ata-187', 'ata-190'].map((key) => valueOf(drive, key))).toEqual([0, 0, 55]);
     expect(drive.attributes.map(({ isPrefail }) => isPrefail)).toEqual([true, false, false, false]);
   });
@@ -72,7 +72,7 @@ describe('looking for drives', () => {
     disks: { name: string; vendor: string; model: string }[],
   ) => {
     const asked: string[] = [];
-    const parts: SmartParts = {
+    const deps: SmartReaderDeps = {
       run: async (args) => {
         const key = args.filter((word) => !/^--(json|nocheck|info|health|attributes|log|device)/.test(word)).join(' ');
         asked.push(key);
@@ -82,7 +82,7 @@ describe('looking for drives', () => {
       controllers: async () => [],
       nowMs: () => 0,
     };
-    return { parts, asked };
+    return { parts: deps, asked };
   };
 
   it('asks what smartctl finds by itself, and not the volume of its controller', async () => {
@@ -198,7 +198,9 @@ describe('the kernel’s folders (made up after its documentation)', () => {
   };
 
   it('are all unknown where there is nothing, each with its reason', async () => {
-    const nothing = hardwareSchema.parse(await readHardware({ sys: join(root, 'none'), proc: join(root, 'none') }));
+    const nothing = hardwareReadingsSchema.parse(
+      await readHardware({ sys: join(root, 'none'), proc: join(root, 'none') }),
+    );
     expect(Object.values(nothing).map(({ found, unknown }) => [found.length, typeof unknown])).toEqual([
       [0, 'string'],
       [0, 'string'],

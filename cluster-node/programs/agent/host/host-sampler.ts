@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { realpath, statfs } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { readDevices, readSavedDevices } from '../../../monitoring/hardware/devices/read-devices.ts';
-import { storageTools } from '../../../monitoring/hardware/devices/storage-tools.ts';
+import { createStorageToolRunner } from '../../../monitoring/hardware/devices/storage-tools.ts';
 import { mergeDeviceHistory } from '../../../monitoring/hardware/devices/device-history.ts';
 import { readHardware } from '../../../monitoring/hardware/hardware.ts';
 import { readDrives } from '../../../monitoring/hardware/smart-reader.ts';
@@ -15,12 +15,12 @@ import { mapSequentially, KERNEL_ROOTS } from '../../../monitoring/metrics/kerne
 import { countersOfMount, devicesOfMount } from '../../../monitoring/metrics/mount-devices.ts';
 import * as proc from '../../../monitoring/metrics/proc.ts';
 import * as rates from '../../../monitoring/metrics/rates.ts';
-import { readMemory, readProc } from '../../../monitoring/metrics/read-proc.ts';
+import { readMemoryInfo, readProcFile } from '../../../monitoring/metrics/read-proc.ts';
 import { singleFlight, withTimeout } from '../../../server/process/bounded.ts';
 import type { DiskSample, HostSample } from '../../../shared/contract/calls/sample.ts';
-import { DEVICES_INTERVAL_MS, type Devices } from '../../../shared/contract/host/devices.ts';
-import type { Drives, Hardware } from '../../../shared/contract/host/hardware.ts';
-import { DRIVES_INTERVAL_MS } from '../../../shared/contract/host/host-report.ts';
+import { DEVICE_POLL_INTERVAL_MS, type HostDevices } from '../../../shared/contract/host/devices.ts';
+import type { Drives, HardwareReadings } from '../../../shared/contract/host/hardware.ts';
+import { DRIVE_POLL_INTERVAL_MS } from '../../../shared/contract/host/host-report.ts';
 import { agentTimeoutsMs } from '../limits.ts';
 import type { NodeFolder } from '../node-folders.ts';
 import { BackgroundReader } from './slow-reader.ts';
@@ -31,7 +31,7 @@ const MAX_DISKS = 12;
 interface Reading {
   readonly atMs: number;
   readonly cpu: proc.CpuTimes | null;
-  readonly interfaces: readonly proc.InterfaceBytes[];
+  readonly interfaces: readonly proc.NetworkInterfaceBytes[];
   readonly disks: readonly proc.DiskCounters[];
 }
 
@@ -55,27 +55,27 @@ export class HostSampler {
   /** What the last search for mounts had as input, and what it found. */
   #mounts: { readonly input: string; readonly watched: readonly WatchedMount[] } | null = null;
   readonly #findMounts = singleFlight(async () => {
-    const [table, paths] = [readProc('self/mountinfo'), this.#folders.map(({ dataDir }) => dataDir)];
+    const [table, paths] = [readProcFile('self/mountinfo'), this.#folders.map(({ dataDir }) => dataDir)];
     // The member devices of btrfs and ZFS can change without a change in the mount table.
-    const input = [table, ...paths, Math.floor(performance.now() / DEVICES_INTERVAL_MS)].join();
+    const input = [table, ...paths, Math.floor(performance.now() / DEVICE_POLL_INTERVAL_MS)].join();
     if (this.#mounts?.input === input) return this.#mounts.watched;
     const watched = await findMounts(proc.parseMounts(table), paths);
     if (watched.some(({ holdsData }) => holdsData)) this.#mounts = { input, watched };
     return watched;
   });
   readonly #spaces = new Map<string, () => Promise<Space>>();
-  readonly #hardware: BackgroundReader<Hardware>;
+  readonly #hardware: BackgroundReader<HardwareReadings>;
   readonly #drives: BackgroundReader<Drives>;
-  readonly #devices: BackgroundReader<Devices[]>;
+  readonly #devices: BackgroundReader<HostDevices[]>;
 
   constructor(log: (message: string) => void) {
     const nowMs = () => performance.now();
     this.#hardware = new BackgroundReader({ read: () => readHardware(), everyMs: HARDWARE_INTERVAL_MS, nowMs, log });
-    this.#drives = new BackgroundReader({ read: () => readDrives(), everyMs: DRIVES_INTERVAL_MS, nowMs, log });
+    this.#drives = new BackgroundReader({ read: () => readDrives(), everyMs: DRIVE_POLL_INTERVAL_MS, nowMs, log });
     const readDevices = nodeDevicesReader();
     this.#devices = new BackgroundReader({
       read: () => readDevices(this.#folders),
-      everyMs: DEVICES_INTERVAL_MS,
+      everyMs: DEVICE_POLL_INTERVAL_MS,
       nowMs,
       log,
     });
@@ -94,19 +94,19 @@ export class HostSampler {
     const before = this.#previous;
     const now = takeReading();
     this.#previous = now;
-    const memory = readMemory();
+    const memory = readMemoryInfo();
     const network = rates.networkRates(before?.interfaces ?? [], now.interfaces, now.atMs - (before?.atMs ?? now.atMs));
     return {
-      uptimeSeconds: proc.parseUptimeSeconds(readProc('uptime')),
-      cpuRatio: rates.cpuRatio(before?.cpu ?? null, now.cpu),
+      uptimeSeconds: proc.parseUptimeSeconds(readProcFile('uptime')),
+      cpuRatio: rates.cpuBusyRatio(before?.cpu ?? null, now.cpu),
       cpuCount: availableParallelism(),
-      load1: proc.parseLoad1(readProc('loadavg')),
+      load1: proc.parseLoad1(readProcFile('loadavg')),
       memoryTotalBytes: memory.totalBytes,
       memoryAvailableBytes: memory.availableBytes,
       pressure: {
-        cpu: proc.parsePressure(readProc('pressure/cpu')),
-        memory: proc.parsePressure(readProc('pressure/memory')),
-        io: proc.parsePressure(readProc('pressure/io')),
+        cpu: proc.parsePressure(readProcFile('pressure/cpu')),
+        memory: proc.parsePressure(readProcFile('pressure/memory')),
+        io: proc.parsePressure(readProcFile('pressure/io')),
       },
       networkReceiveBytesPerSecond: network.receiveBytesPerSecond,
       networkSendBytesPerSecond: network.sendBytesPerSecond,
@@ -165,15 +165,15 @@ async function spaceOf(mountPoint: string): Promise<Space> {
 }
 
 function takeReading(): Reading {
-  const interfaces = proc.parseInterfaces(readProc('net/dev'));
+  const interfaces = proc.parseNetworkInterfaces(readProcFile('net/dev'));
   const withDevice = new Set(
     interfaces.map(({ name }) => name).filter((name) => existsSync(`/sys/class/net/${name}/device`)),
   );
   return {
     atMs: performance.now(),
-    cpu: proc.parseCpuTimes(readProc('stat')),
-    interfaces: rates.countedInterfaces(interfaces, withDevice),
-    disks: proc.parseDiskCounters(readProc('diskstats')),
+    cpu: proc.parseCpuTimes(readProcFile('stat')),
+    interfaces: rates.interfacesForNetworkRates(interfaces, withDevice),
+    disks: proc.parseDiskCounters(readProcFile('diskstats')),
   };
 }
 
@@ -182,12 +182,12 @@ async function findMounts(mounts: readonly proc.Mount[], dataPaths: readonly str
   for (const path of dataPaths) {
     // A node that never ran has no data folder yet.
     const mount = await realpath(path).then(
-      (real) => proc.mountOf(mounts, real),
+      (real) => proc.mountContaining(mounts, real),
       () => null,
     );
     if (mount) data.add(mount);
   }
-  const root = proc.mountOf(mounts, '/');
+  const root = proc.mountContaining(mounts, '/');
   const named = new Set([...(root ? [root] : []), ...data]);
   const watched = new Set([...named, ...otherDevices(mounts, named)]);
   return mapSequentially([...watched].slice(0, MAX_DISKS), async (mount) => ({
@@ -215,8 +215,8 @@ const IMAGES: ReadonlySet<string> = new Set(['squashfs', 'iso9660', 'erofs', 'cr
 type DataFolder = Pick<NodeFolder, 'dataDir' | 'devicesPath'>;
 
 /** Reads each node's devices as the node does, from its saved device list, so they are shown even while it is down. */
-function nodeDevicesReader(): (folders: readonly DataFolder[]) => Promise<Devices[]> {
-  const sources = { ...KERNEL_ROOTS, ask: storageTools() };
+function nodeDevicesReader(): (folders: readonly DataFolder[]) => Promise<HostDevices[]> {
+  const sources = { ...KERNEL_ROOTS, ask: createStorageToolRunner() };
   const readNotes = singleFlight((folders: readonly DataFolder[]) =>
     mapSequentially(folders, async ({ dataDir, devicesPath }) => ({
       dataDir: await realpath(dataDir).catch(() => dataDir),

@@ -23,13 +23,13 @@ describe('captures of Linux 6.18', () => {
       ];
     const busy = user + nice + system + irq + soft + steal;
     expect(proc.parseCpuTimes(capture('stat'))).toEqual({ busy, total: busy + idle + wait });
-    const ratio = rates.cpuRatio(proc.parseCpuTimes(capture('stat')), proc.parseCpuTimes(capture('stat-later')));
+    const ratio = rates.cpuBusyRatio(proc.parseCpuTimes(capture('stat')), proc.parseCpuTimes(capture('stat-later')));
     expect(ratio).toBeGreaterThan(0);
     expect(ratio).toBeLessThan(1);
   });
 
   it('memory, load, uptime', () => {
-    const { totalBytes, availableBytes } = proc.parseMemory(capture('meminfo'));
+    const { totalBytes, availableBytes } = proc.parseMeminfo(capture('meminfo'));
     expect(totalBytes).toBe(24_684_096 * 1024);
     expect(availableBytes).toBeGreaterThan(24e9);
     expect(proc.parseLoad1(capture('loadavg'))).toBe(Number(capture('loadavg').slice(0, 4)));
@@ -49,27 +49,27 @@ describe('captures of Linux 6.18', () => {
   });
 
   it('network: the card counts, neither loopback nor virtual interfaces', () => {
-    const interfaces = proc.parseInterfaces(capture('net-dev'));
+    const interfaces = proc.parseNetworkInterfaces(capture('net-dev'));
     expect(interfaces.map(({ name }) => name)).toEqual(['lo', 'ifb0', 'ifb1', 'eth0']);
-    const named = (counted: readonly proc.InterfaceBytes[]) => counted.map(({ name }) => name);
-    expect(named(rates.countedInterfaces(interfaces, new Set(['eth0'])))).toEqual(['eth0']);
-    expect(named(rates.countedInterfaces(interfaces, new Set()))).toEqual(['ifb0', 'ifb1', 'eth0']);
+    const named = (counted: readonly proc.NetworkInterfaceBytes[]) => counted.map(({ name }) => name);
+    expect(named(rates.interfacesForNetworkRates(interfaces, new Set(['eth0'])))).toEqual(['eth0']);
+    expect(named(rates.interfacesForNetworkRates(interfaces, new Set()))).toEqual(['ifb0', 'ifb1', 'eth0']);
     const loopback = interfaces.filter(({ name }) => name === 'lo');
-    expect(named(rates.countedInterfaces(loopback, new Set()))).toEqual(['lo']);
-    const later = proc.parseInterfaces(capture('net-dev-later'));
+    expect(named(rates.interfacesForNetworkRates(loopback, new Set()))).toEqual(['lo']);
+    const later = proc.parseNetworkInterfaces(capture('net-dev-later'));
     expect(rates.networkRates(interfaces, later, 1000).receiveBytesPerSecond).toBeGreaterThanOrEqual(0);
   });
 
   it('mounts: the later of two on one point, and no path that merely begins alike', () => {
     const mounts = proc.parseMounts(capture('self-mountinfo'));
-    expect(proc.mountOf(mounts, '/home/me/.synod')).toMatchObject({
+    expect(proc.mountContaining(mounts, '/home/me/.synod')).toMatchObject({
       mountPoint: '/',
       source: '/dev/vda',
       fileSystem: 'ext4',
     });
-    expect(proc.mountOf(mounts, '/dev/shm/x')).toMatchObject({ mountPoint: '/dev/shm', deviceNumber: '0:27' });
-    expect(proc.mountOf(mounts, '/dev/shmx')).toMatchObject({ mountPoint: '/dev' });
-    expect(proc.mountOf([], '/')).toBeNull();
+    expect(proc.mountContaining(mounts, '/dev/shm/x')).toMatchObject({ mountPoint: '/dev/shm', deviceNumber: '0:27' });
+    expect(proc.mountContaining(mounts, '/dev/shmx')).toMatchObject({ mountPoint: '/dev' });
+    expect(proc.mountContaining([], '/')).toBeNull();
   });
 
   it('disks', () => {
@@ -88,15 +88,15 @@ describe('what is not there is unknown, never zero', () => {
     expect(proc.parseCpuTimes('')).toBeNull();
     expect(proc.parseLoad1('')).toBeNull();
     expect(proc.parseUptimeSeconds('')).toBeNull();
-    expect(proc.parseMemory('')).toEqual({ totalBytes: null, availableBytes: null });
+    expect(proc.parseMeminfo('')).toEqual({ totalBytes: null, availableBytes: null });
     expect(proc.parsePressure('')).toBeNull();
-    expect(proc.parseInterfaces('')).toEqual([]);
+    expect(proc.parseNetworkInterfaces('')).toEqual([]);
     expect(proc.parseMounts('')).toEqual([]);
     expect(proc.parseDiskCounters('')).toEqual([]);
   });
 
   it('in the first interval, and when totals went back', () => {
-    expect(rates.cpuRatio(null, { busy: 1, total: 2 })).toBeNull();
+    expect(rates.cpuBusyRatio(null, { busy: 1, total: 2 })).toBeNull();
     expect(rates.networkRates([], [{ name: 'eth0', received: 5, sent: 5 }], 1000).sendBytesPerSecond).toBeNull();
     const disk = proc.parseDiskCounters(capture('diskstats')).find(({ name }) => name === 'vda');
     if (!disk) throw new Error('no vda in the capture');

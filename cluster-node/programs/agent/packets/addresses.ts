@@ -4,9 +4,9 @@ import type { LookupAddress } from 'node:dns';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
-import { isNetwork } from '../../../shared/contract/faults/fault-traffic.ts';
+import { isIpOrCidr } from '../../../shared/contract/faults/fault-traffic.ts';
 import { remoteAddressOf } from '../../../server/net/address.ts';
-import { failCall } from '../../supervisor/socket-call.ts';
+import { callFailedError } from '../../supervisor/socket-call.ts';
 import { withTimeout } from '../../../server/process/bounded.ts';
 
 const LOOKUP_TIMEOUT_MS = 3000;
@@ -16,11 +16,11 @@ const ANY_PORT = 9;
 export async function resolveAddresses(texts: readonly string[]): Promise<string[]> {
   const networks = (await Promise.all(texts.map(networksOf))).flat();
   if (networks.length > 0) return [...new Set(networks)];
-  throw failCall('failed', `this host cannot resolve ${texts.join(', ')}`, 'specify an IP address instead');
+  throw callFailedError('failed', `this host cannot resolve ${texts.join(', ')}`, 'specify an IP address instead');
 }
 
 async function networksOf(text: string): Promise<string[]> {
-  if (isNetwork(text)) return [text.includes('/') ? text : plain(text)];
+  if (isIpOrCidr(text)) return [text.includes('/') ? text : plain(text)];
   const found: LookupAddress[] = await withTimeout(lookup(text, { all: true }), LOOKUP_TIMEOUT_MS, []).catch(() => []);
   return found.map(({ address }) => plain(address));
 }

@@ -9,7 +9,11 @@ import { mkdir, readdir, readFile, rm, rmdir, stat, writeFile } from 'node:fs/pr
 import { basename, join } from 'node:path';
 import * as z from 'zod';
 import { KeyedQueue } from '../../../server/process/bounded.ts';
-import { isWildcard, listenAddressesOf, type NodeAddresses } from '../../../shared/contract/cluster/node-addresses.ts';
+import {
+  isWildcardAddress,
+  listenAddressesOf,
+  type NodeAddresses,
+} from '../../../shared/contract/cluster/node-addresses.ts';
 import { membersInConfig } from '../../../shared/contract/cluster/node-config.ts';
 import { formatDuration } from '../../../shared/contract/common/wording.ts';
 import {
@@ -19,10 +23,10 @@ import {
   type KernelFault,
 } from '../../../shared/contract/faults/fault.ts';
 import { ALL_NETWORKS, type PacketMatch } from '../../../shared/contract/faults/fault-traffic.ts';
-import { nodeLayout, packetFaultsOf } from '../../../shared/contract/host/host-layout.ts';
-import { hostClockMs } from '../../supervisor/downtime-note.ts';
-import { CallFailedError, failCall } from '../../supervisor/socket-call.ts';
-import { type NodeFolder, readConfig } from '../node-folders.ts';
+import { nodeLayout, kernelFaultLocationsOf } from '../../../shared/contract/host/host-layout.ts';
+import { hostMonotonicMs } from '../../supervisor/downtime-note.ts';
+import { CallFailedError, callFailedError } from '../../supervisor/socket-call.ts';
+import { type NodeFolder, readNodeConfigFile } from '../node-folders.ts';
 import { resolveAddresses } from './addresses.ts';
 import { type PacketFlow, nftTableText } from './rules.ts';
 
@@ -34,7 +38,7 @@ const countersSchema = z.object({
   nftables: z.array(z.object({ counter: z.object({ table: z.string(), packets: z.number() }).optional() })),
 });
 
-/** `untilMs` is measured with `hostClockMs`. */
+/** `untilMs` is measured with `hostMonotonicMs`. */
 const noteSchema = z.object({ fault: faultSchema, untilMs: z.number() });
 
 const queue = new KeyedQueue();
@@ -44,7 +48,7 @@ function serially<A extends unknown[], T>(job: (node: NodeFolder, ...rest: A) =>
   return (node, ...rest) => queue.run(node.nodeId, () => job(node, ...rest));
 }
 
-export const injectInKernel = serially(inject);
+export const injectPacketFault = serially(inject);
 
 async function inject(
   node: NodeFolder,
@@ -52,12 +56,12 @@ async function inject(
   aim: PacketMatch | undefined,
 ): Promise<ActiveFault> {
   if (node.keeper !== 'systemd')
-    throw failCall('refused', 'faults in the kernel need root, which requires the system installation mode');
-  if (!aim) throw failCall('badRequest', 'a fault in the kernel needs a target');
+    throw callFailedError('refused', 'faults in the kernel need root, which requires the system installation mode');
+  if (!aim) throw callFailedError('badRequest', 'a fault in the kernel needs a target');
   const { folder, path, table } = placesOf(node, faultId);
   const paths = await packetFlowsOf(fault, await portsOf(node), aim.senders);
   const text = nftTableText({ name: table, fault, ttlMs, sshPort: aim.sshPort, paths });
-  const note = JSON.stringify({ fault, untilMs: hostClockMs() + ttlMs });
+  const note = JSON.stringify({ fault, untilMs: hostMonotonicMs() + ttlMs });
   const write = () => mkdir(folder, { recursive: true, mode: 0o700 }).then(() => writeFile(path, note, { flag: 'wx' }));
   // Retry once, because a sweep may remove the folder while it is still empty.
   await write().catch(write);
@@ -77,7 +81,7 @@ export async function savedPacketFaults(node: NodeFolder): Promise<ActiveFault[]
     const note = await readFile(placesOf(node, faultId).path, 'utf8')
       .then((text) => noteSchema.parse(JSON.parse(text)))
       .catch(() => null);
-    const remainingMs = (note?.untilMs ?? 0) - hostClockMs();
+    const remainingMs = (note?.untilMs ?? 0) - hostMonotonicMs();
     if (note && remainingMs > 0) faults.push({ faultId, fault: note.fault, remainingMs, droppedMessages: 0 });
   }
   return faults;
@@ -120,7 +124,7 @@ async function remove(node: NodeFolder, isMeant: (faultId: string) => Promise<bo
     if (isLoaded) await deleteNftTable(table);
     await rm(path, { force: true });
   }
-  await rmdir(packetFaultsOf(node.nodeId).folder).catch(() => undefined);
+  await rmdir(kernelFaultLocationsOf(node.nodeId).folder).catch(() => undefined);
   return wasAny;
 }
 
@@ -132,23 +136,23 @@ async function mayBeLoading(path: string): Promise<boolean> {
 
 /** null: there is no folder for state files. */
 async function notedIds({ keeper, nodeId }: NodeFolder): Promise<string[] | null> {
-  const names = keeper === 'systemd' ? await readdir(packetFaultsOf(nodeId).folder).catch(() => null) : null;
+  const names = keeper === 'systemd' ? await readdir(kernelFaultLocationsOf(nodeId).folder).catch(() => null) : null;
   return names?.filter((name) => /^f-[a-z0-9]{8}\.json$/.test(name)).map((name) => basename(name, '.json')) ?? null;
 }
 
 function placesOf({ nodeId }: NodeFolder, faultId: string) {
-  const { folder, tablePrefix } = packetFaultsOf(nodeId);
+  const { folder, tablePrefix } = kernelFaultLocationsOf(nodeId);
   return { folder, path: join(folder, `${faultId}.json`), table: `${tablePrefix}${faultId}` };
 }
 
-async function portsOf({ nodeDir, nodeId }: NodeFolder): Promise<OwnPorts> {
-  const config = await readConfig(join(nodeDir, nodeLayout.config));
+async function portsOf({ nodeDir, nodeId }: NodeFolder): Promise<LocalNodeEndpoints> {
+  const config = await readNodeConfigFile(join(nodeDir, nodeLayout.config));
   const self = membersInConfig(config).find((member) => member.nodeId === nodeId);
   if (!self) throw new Error(`the configuration does not name ${nodeId}`);
   return { ...self, listenPeer: config.listenPeer, listenClient: config.listenClient };
 }
 
-export type OwnPorts = NodeAddresses & { readonly peerPort: number; readonly clientPort: number };
+export type LocalNodeEndpoints = NodeAddresses & { readonly peerPort: number; readonly clientPort: number };
 
 /**
  * Which packets a fault affects on this host. Other clusters on the host use other ports or addresses. A link's packets
@@ -156,7 +160,7 @@ export type OwnPorts = NodeAddresses & { readonly peerPort: number; readonly cli
  */
 export async function packetFlowsOf(
   fault: KernelFault,
-  self: OwnPorts,
+  self: LocalNodeEndpoints,
   senders: PacketMatch['senders'],
 ): Promise<PacketFlow[][]> {
   const listens = listenAddressesOf(self);
@@ -186,7 +190,7 @@ export async function packetFlowsOf(
 
 async function boundTo(address: string): Promise<string[]> {
   if (address === '0.0.0.0') return ['0.0.0.0/0'];
-  return isWildcard(address) ? ALL_NETWORKS : resolveAddresses([address]);
+  return isWildcardAddress(address) ? ALL_NETWORKS : resolveAddresses([address]);
 }
 
 /**
@@ -216,13 +220,13 @@ function runNft(words: readonly string[]): Promise<string> {
     execFile('nft', words, options, (error, stdout, stderr) => {
       if (error === null) return resolve(stdout);
       if (error.killed)
-        return reject(failCall('timeout', `${command} did not finish within ${formatDuration(NFT_TIMEOUT_MS)}`));
+        return reject(callFailedError('timeout', `${command} did not finish within ${formatDuration(NFT_TIMEOUT_MS)}`));
       if (error.code === 'ENOENT')
         return reject(
-          failCall('failed', 'this host has no nft', `install the nftables package on the host, ${INSTEAD}`),
+          callFailedError('failed', 'this host has no nft', `install the nftables package on the host, ${INSTEAD}`),
         );
       const message = `${command} failed: ${stderr.trim().slice(0, STDERR_CHARACTERS)}`;
-      reject(failCall('failed', message, `check that 'nft list tables' works for root on the host, ${INSTEAD}`));
+      reject(callFailedError('failed', message, `check that 'nft list tables' works for root on the host, ${INSTEAD}`));
     });
   });
 }

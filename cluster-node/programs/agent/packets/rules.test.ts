@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { KernelFault } from '../../../shared/contract/faults/fault.ts';
 import { resolveAddresses } from './addresses.ts';
-import { type OwnPorts, packetFlowsOf } from './packet-faults.ts';
+import { type LocalNodeEndpoints, packetFlowsOf } from './packet-faults.ts';
 import { nftTableText } from './rules.ts';
 
 const self = { address: '192.0.2.1', peerPort: 2380, clientPort: 2379 };
@@ -10,7 +10,7 @@ const cut = (...networks: string[]): KernelFault => ({ kind: 'cutClients', clien
 const GUARD = 'meta l4proto @lease tcp sport != { 22, 2222 } tcp dport != { 22, 2222 } ';
 
 /** Also checks that each rule depends on the lease and spares SSH. */
-async function matchesOf(fault: KernelFault, own: Partial<OwnPorts> = {}): Promise<string[]> {
+async function matchesOf(fault: KernelFault, own: Partial<LocalNodeEndpoints> = {}): Promise<string[]> {
   const paths = await packetFlowsOf(fault, { ...self, ...own }, senders);
   const text = nftTableText({ name: 't', fault, ttlMs: 1500, sshPort: 2222, paths });
   expect(text).toContain('timeout 1500ms');

@@ -3,7 +3,7 @@
  * matches once the kernel has expired that element. No rule accepts packets, so the host's firewall is never weakened.
  */
 import type { KernelFault } from '../../../shared/contract/faults/fault.ts';
-import { networkSchema } from '../../../shared/contract/faults/fault-traffic.ts';
+import { ipOrCidrSchema } from '../../../shared/contract/faults/fault-traffic.ts';
 
 /** TCP packets between networks, to or from a port of the cluster. */
 export interface PacketFlow {
@@ -14,7 +14,7 @@ export interface PacketFlow {
   readonly port: number;
 }
 
-export interface PacketTable {
+export interface NftFaultTable {
   readonly name: string;
   readonly fault: KernelFault;
   readonly ttlMs: number;
@@ -49,7 +49,7 @@ function effectOf(fault: KernelFault): string {
 }
 
 /** Throws if a network is malformed, so that input cannot inject a rule. */
-export function nftTableText({ name, fault, ttlMs, sshPort, paths }: PacketTable): string {
+export function nftTableText({ name, fault, ttlMs, sshPort, paths }: NftFaultTable): string {
   const effect = effectOf(fault);
   const ssh = `{ ${[...new Set([22, sshPort])].join(', ')} }`;
   const guard = `meta l4proto @lease tcp sport != ${ssh} tcp dport != ${ssh}`;
@@ -74,7 +74,7 @@ export function nftTableText({ name, fault, ttlMs, sshPort, paths }: PacketTable
 
 /** One match per pair of networks of the same family. Older versions of nft refuse a set with overlapping networks. */
 function matchesOf({ from, to, end, port }: PacketFlow): string[] {
-  const familyOf = (network: string) => (networkSchema.parse(network).includes(':') ? 'ip6' : 'ip');
+  const familyOf = (network: string) => (ipOrCidrSchema.parse(network).includes(':') ? 'ip6' : 'ip');
   return from.flatMap((source) => {
     const ip = familyOf(source);
     return to

@@ -1,38 +1,47 @@
 /** Answers reads of the archived history, with the same code as a node. */
 import {
-  inspectionPath,
+  inspectionMethodPath,
   inspectionCalls,
   parseLeaseId,
-  type TailChange,
+  type TailedKeyChange,
 } from '../../../shared/contract/clients/inspection.ts';
 import { RangeRequest, RangeResponse } from '../../../shared/contract/etcd/rpc.ts';
-import type { HistoryAnswer, HistoryRequest } from '../../../shared/contract/services/archived-history.ts';
+import type {
+  ArchivedHistoryAnswer,
+  ArchivedHistoryRequest,
+} from '../../../shared/contract/services/archived-history.ts';
 import type { KeyValueMachine } from '../../../kv/machine.ts';
 import { runToCompletion } from '../../../kv/steps.ts';
 import type { MvccStore } from '../../../kv/store.ts';
 import { throwEtcdError } from '../../../server/api/calls.ts';
 import { GrpcError } from '../../../server/api/grpc-frame.ts';
-import { changeActivityOf, listChanges } from '../../../server/api/inspection/changes.ts';
-import { listFolder } from '../../../server/api/inspection/folders.ts';
-import { findKeys, type MachinePort, keySizesOf, keyVersionsOf } from '../../../server/api/inspection/keys.ts';
+import { changeActivityOf, listKeyChanges } from '../../../server/api/inspection/changes.ts';
+import { listKeyFolder } from '../../../server/api/inspection/folders.ts';
+import { findKeys, type KvMachineAccess, keySizesOf, keyVersionsOf } from '../../../server/api/inspection/keys.ts';
 import { planUndo } from '../../../server/api/inspection/undo.ts';
 
 const { List, Find, Sizes, Versions, RevisionAt, Changes, Activity, Undo } = inspectionCalls;
-const inspectors = new Map<string, (port: MachinePort, request: unknown) => object>([
-  [inspectionPath('List'), (port, request) => runToCompletion(listFolder(port, List.request.parse(request)))],
-  [inspectionPath('Find'), (port, request) => runToCompletion(findKeys(port, Find.request.parse(request)))],
-  [inspectionPath('Sizes'), (port, request) => runToCompletion(keySizesOf(port, Sizes.request.parse(request)))],
-  [inspectionPath('Versions'), (port, request) => keyVersionsOf(port, Versions.request.parse(request))],
-  [inspectionPath('RevisionAt'), (port, request) => port.machine.revisionAt(RevisionAt.request.parse(request).unixMs)],
-  [inspectionPath('Changes'), (port, request) => runToCompletion(listChanges(port, Changes.request.parse(request)))],
+const inspectors = new Map<string, (port: KvMachineAccess, request: unknown) => object>([
+  [inspectionMethodPath('List'), (port, request) => runToCompletion(listKeyFolder(port, List.request.parse(request)))],
+  [inspectionMethodPath('Find'), (port, request) => runToCompletion(findKeys(port, Find.request.parse(request)))],
+  [inspectionMethodPath('Sizes'), (port, request) => runToCompletion(keySizesOf(port, Sizes.request.parse(request)))],
+  [inspectionMethodPath('Versions'), (port, request) => keyVersionsOf(port, Versions.request.parse(request))],
   [
-    inspectionPath('Activity'),
+    inspectionMethodPath('RevisionAt'),
+    (port, request) => port.machine.revisionAt(RevisionAt.request.parse(request).unixMs),
+  ],
+  [
+    inspectionMethodPath('Changes'),
+    (port, request) => runToCompletion(listKeyChanges(port, Changes.request.parse(request))),
+  ],
+  [
+    inspectionMethodPath('Activity'),
     (port, request) => runToCompletion(changeActivityOf(port, Activity.request.parse(request))),
   ],
-  [inspectionPath('Undo'), (port, request) => runToCompletion(planUndo(port, Undo.request.parse(request)))],
+  [inspectionMethodPath('Undo'), (port, request) => runToCompletion(planUndo(port, Undo.request.parse(request)))],
 ]);
 
-export function answerHistoryRequest(machine: KeyValueMachine, request: HistoryRequest): HistoryAnswer {
+export function answerHistoryRequest(machine: KeyValueMachine, request: ArchivedHistoryRequest): ArchivedHistoryAnswer {
   const answer = (code: number, message: string) => ({ code, message, upTo: machine.revision });
   if (request.kind === 'append') {
     append(machine.offlineStore, request.changes);
@@ -58,7 +67,7 @@ function read(machine: KeyValueMachine, path: string, message: Buffer): Buffer {
 }
 
 /** Appends the revisions that the store does not have yet. A gap is fatal, because it would hide a write from an undo. */
-function append(store: MvccStore, changes: readonly TailChange[]): void {
+function append(store: MvccStore, changes: readonly TailedKeyChange[]): void {
   for (const [revision, own] of Map.groupBy(changes, (change) => change.revision)) {
     if (revision <= store.revision) continue;
     for (const change of own) {

@@ -3,11 +3,14 @@ import { createInterface } from 'node:readline';
 import { crc32 } from 'node:zlib';
 import type * as z from 'zod';
 import { setNativeCrc32 } from '../../../shared/basics/digest.ts';
-import { historyJobSchema, historyRequestSchema } from '../../../shared/contract/services/archived-history.ts';
+import {
+  archivedHistoryJobSchema,
+  archivedHistoryRequestSchema,
+} from '../../../shared/contract/services/archived-history.ts';
 import { replayJobSchema } from '../../../shared/contract/services/replay.ts';
 import { answerHistoryRequest } from './answer-history.ts';
 import { loadSnapshot } from './execute-log.ts';
-import { loadHistory } from './load-history.ts';
+import { loadArchivedHistory } from './load-history.ts';
 import { replayArchive } from './replay.ts';
 
 const PROGRESS_INTERVAL_MS = 250;
@@ -19,12 +22,13 @@ export async function runReplayCommand(): Promise<number> {
 }
 
 export async function runHistoryCommand(): Promise<number> {
-  const { job, lines, onProgress } = await begin(historyJobSchema);
+  const { job, lines, onProgress } = await begin(archivedHistoryJobSchema);
   const machine = await loadSnapshot(job.snapshot);
   if ('kind' in machine) await print(machine);
   else {
-    await print(await loadHistory(machine, job, onProgress));
-    for await (const line of lines) await print(answerHistoryRequest(machine, parseLine(historyRequestSchema, line)));
+    await print(await loadArchivedHistory(machine, job, onProgress));
+    for await (const line of lines)
+      await print(answerHistoryRequest(machine, parseLine(archivedHistoryRequestSchema, line)));
   }
   return 0;
 }

@@ -4,12 +4,12 @@ import type { Decrypter } from 'age-encryption';
 import { KeyValueMachine } from '../../../kv/machine.ts';
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
 import {
-  type NamedSegment,
+  type NamedArchivedSegment,
   type ArchivedSegment,
-  readSegmentName,
+  parseArchivedSegmentName,
 } from '../../../shared/contract/services/segments.ts';
-import type { ReplayJob, UnusableFile } from '../../../shared/contract/services/replay.ts';
-import { FileStreamReader } from '../../../shared/formats/file-stream.ts';
+import type { ReplayJob, UnusableReplayFile } from '../../../shared/contract/services/replay.ts';
+import { MultiFileStreamReader } from '../../../shared/formats/file-stream.ts';
 import { PieceError, ArchivedSegmentReader } from '../../../shared/formats/segment-format.ts';
 import { readSnapshotFile } from '../../../storage/snapshot-file.ts';
 
@@ -24,17 +24,17 @@ interface Executor {
   readonly isDone: () => boolean;
 }
 
-export function loadSnapshot(path: string): Promise<KeyValueMachine | UnusableFile> {
+export function loadSnapshot(path: string): Promise<KeyValueMachine | UnusableReplayFile> {
   return KeyValueMachine.restore(readSnapshotFile(path)).catch(
-    (error: Error): UnusableFile => ({ kind: 'badSnapshot', reason: reasonOf(error) }),
+    (error: Error): UnusableReplayFile => ({ kind: 'badSnapshot', reason: reasonOf(error) }),
   );
 }
 
 /** Returns the number of segments that it has executed. */
-export async function executeLog(
+export async function executeArchivedLog(
   job: Pick<ReplayJob, 'files' | 'identity'>,
   executor: Executor,
-): Promise<number | UnusableFile> {
+): Promise<number | UnusableReplayFile> {
   const { machine } = executor;
   let segments = 0;
   for await (const file of readSegmentFiles(job)) {
@@ -65,10 +65,10 @@ function reasonOf(error: NodeJS.ErrnoException): string {
   return error.message;
 }
 
-type Parts = AsyncGenerator<Uint8Array | null, void, void>;
+type Deps = AsyncGenerator<Uint8Array | null, void, void>;
 
 interface SegmentFile {
-  readonly piece: NamedSegment;
+  readonly piece: NamedArchivedSegment;
   /** Must be read to its end before the next segment. Throws an error that says what is wrong with the segment. */
   readonly bytes: AsyncIterable<Uint8Array>;
 }
@@ -80,25 +80,25 @@ async function* readSegmentFiles({
 }: Pick<ReplayJob, 'files' | 'identity'>): AsyncGenerator<SegmentFile, void, void> {
   let decrypter: Promise<Decrypter> | undefined;
   for (const { path, names } of files) {
-    const parts = partsOf(path);
+    const deps = partsOf(path);
     try {
-      for (const piece of names.flatMap((name) => readSegmentName(name) ?? [])) {
-        const bytes = nextFile(parts);
+      for (const piece of names.flatMap((name) => parseArchivedSegmentName(name) ?? [])) {
+        const bytes = nextFile(deps);
         yield { piece, bytes: piece.isEncrypted ? decrypted(bytes, (decrypter ??= decrypterOf(identity))) : bytes };
       }
     } finally {
-      await parts.return();
+      await deps.return();
     }
   }
 }
 
-async function* partsOf(path: string): Parts {
-  const reader = new FileStreamReader();
+async function* partsOf(path: string): Deps {
+  const reader = new MultiFileStreamReader();
   for await (const chunk of createReadStream(path, { highWaterMark: READ_BYTES })) yield* reader.add(chunk as Buffer);
 }
 
-async function* nextFile(parts: Parts): AsyncIterable<Uint8Array> {
-  for (let next = await parts.next(); next.value !== null; next = await parts.next()) {
+async function* nextFile(deps: Deps): AsyncIterable<Uint8Array> {
+  for (let next = await deps.next(); next.value !== null; next = await deps.next()) {
     if (next.done) throw new PieceError('cut');
     yield next.value;
   }

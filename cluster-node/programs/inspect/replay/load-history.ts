@@ -4,15 +4,15 @@
  */
 import { keySelector } from '../../../shared/contract/clients/key-selection.ts';
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
-import type { HistoryJob, HistoryOutcome } from '../../../shared/contract/services/archived-history.ts';
+import type { ArchivedHistoryJob, ArchivedHistoryOutcome } from '../../../shared/contract/services/archived-history.ts';
 import type { KeyValueMachine } from '../../../kv/machine.ts';
-import { executeLog } from './execute-log.ts';
+import { executeArchivedLog } from './execute-log.ts';
 
-export async function loadHistory(
+export async function loadArchivedHistory(
   machine: KeyValueMachine,
-  job: HistoryJob,
+  job: ArchivedHistoryJob,
   onProgress: (slot: Slot) => void,
-): Promise<HistoryOutcome> {
+): Promise<ArchivedHistoryOutcome> {
   const store = machine.offlineStore;
   const backupFrom = Math.max(store.compactedUpTo, 1);
   if (backupFrom > job.from) return { kind: 'snapshotTooLate' };
@@ -31,7 +31,7 @@ export async function loadHistory(
       store.sweepAll(from, null);
     }
   };
-  const segments = await executeLog(job, {
+  const segments = await executeArchivedLog(job, {
     machine,
     apply: (slot, value) => machine.apply(slot, value),
     afterChunk() {

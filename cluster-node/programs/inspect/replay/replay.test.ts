@@ -7,7 +7,7 @@ import { RecordedLog, type StoreFile } from '../../../../test/fixtures/recorded-
 import { encodeSnapshot } from '../../../../test/simulation/fleet/node/snapshot-bytes.ts';
 import { RangeRequest } from '../../../shared/contract/etcd/rpc.ts';
 import type { RestoreTarget } from '../../../shared/contract/services/replay.ts';
-import { FILE_END_MARKER, partHeader } from '../../../shared/formats/file-stream.ts';
+import { FILE_END_MARKER, fileStreamPartHeader } from '../../../shared/formats/file-stream.ts';
 import { KeyValueMachine } from '../../../kv/machine.ts';
 import { readSnapshotFile } from '../../../storage/snapshot-file.ts';
 import { replayArchive } from './replay.ts';
@@ -31,7 +31,7 @@ const grant = (ID: bigint, atUnixMs: number) => log.execute({ kind: 'leaseGrant'
 function replayed(segments: readonly StoreFile[], target: RestoreTarget, identity = '') {
   writeFileSync(
     at('pieces'),
-    Buffer.concat(segments.flatMap(({ bytes }) => [partHeader(bytes.length), bytes, FILE_END_MARKER])),
+    Buffer.concat(segments.flatMap(({ bytes }) => [fileStreamPartHeader(bytes.length), bytes, FILE_END_MARKER])),
   );
   const files = [{ path: at('pieces'), names: segments.map(({ name }) => name) }];
   return replayArchive({ snapshot: at('snapshot'), files, identity, target, to: at('result') }, () => {});

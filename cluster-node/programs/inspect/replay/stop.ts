@@ -6,7 +6,7 @@ import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
 import { isConfigurationValue } from '../../../shared/contract/cluster/configuration.ts';
 import type { ArchivedSegment } from '../../../shared/contract/services/segments.ts';
 import type { RestoreTarget } from '../../../shared/contract/services/replay.ts';
-import { type Command, decodeCommand, encodeCommand, stampTimeOf } from '../../../kv/command.ts';
+import { type KvCommand, decodeCommand, encodeCommand, commandTimeOf } from '../../../kv/command.ts';
 import type { LeaseExpiry } from '../../../kv/lease-request.ts';
 import { KeyValueMachine } from '../../../kv/machine.ts';
 import type { MachineSnapshot } from '../../../kv/snapshot-view.ts';
@@ -78,7 +78,7 @@ export class ReplayStopCondition {
    */
   #towardsTime(slot: Slot, value: Uint8Array, { atUnixMs, untilUnixMs }: { atUnixMs: number; untilUnixMs: number }) {
     const machine = this.#machine;
-    const stampedAt = stampTimeOf(value);
+    const stampedAt = commandTimeOf(value);
     const { revision } = machine;
     if (stampedAt !== null && stampedAt > atUnixMs) this.#kept ??= stateOf(machine);
     else if (stampedAt !== null) this.unsureAfter = null;
@@ -106,7 +106,11 @@ function stateOf(machine: KeyValueMachine): ReplayState {
  * An expiry creates one revision for each lease that has keys. Returns the expiry cut off at `revision`, or null if it
  * ends earlier.
  */
-function partUpTo(machine: KeyValueMachine, { operation, ...envelope }: Command, revision: number): Uint8Array | null {
+function partUpTo(
+  machine: KeyValueMachine,
+  { operation, ...envelope }: KvCommand,
+  revision: number,
+): Uint8Array | null {
   if (operation.kind !== 'leaseEnd' || machine.revision + operation.request.length <= revision) return null;
   const { leases } = machine;
   const ended = new Set<bigint>();

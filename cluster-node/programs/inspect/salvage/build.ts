@@ -1,33 +1,33 @@
 /** Executes salvaged values on a salvaged snapshot, and writes the result as a snapshot file. */
 import type { SalvageBuildRequest, SalvagedSnapshot } from '../../../shared/contract/cluster/salvage.ts';
 import { KeyValueMachine } from '../../../kv/machine.ts';
-import { leaveSlotZero, machineOfSeed } from '../../../server/startup/seed-content.ts';
+import { advancePastSlotZero, loadSeedMachine } from '../../../server/startup/seed-content.ts';
 import { readSnapshotFile } from '../../../storage/snapshot-file.ts';
-import { writeSeedFile } from '../seed-file.ts';
-import { readEntries } from './entries.ts';
+import { writeSeedSnapshot } from '../seed-file.ts';
+import { readSalvagedEntries } from './entries.ts';
 
 const NOTHING = new Uint8Array(0);
 
 /** Throws if an input is damaged or a slot is missing. The file is durable when this resolves. */
-export async function buildSnapshot(order: SalvageBuildRequest): Promise<SalvagedSnapshot> {
+export async function buildSalvagedSnapshotFile(order: SalvageBuildRequest): Promise<SalvagedSnapshot> {
   const machine = await firstState(order);
   await execute(machine, order);
-  leaveSlotZero(machine);
+  advancePastSlotZero(machine);
   const { revision, keyCount: keys } = machine;
-  return { revision, keys, ...(await writeSeedFile(machine.snapshot(), order.to)) };
+  return { revision, keys, ...(await writeSeedSnapshot(machine.snapshot(), order.to)) };
 }
 
 async function firstState({ snapshot, revisionBump }: SalvageBuildRequest): Promise<KeyValueMachine> {
   if (snapshot === null) return new KeyValueMachine();
   if (revisionBump === undefined) return KeyValueMachine.restore(readSnapshotFile(snapshot));
-  const machine = await machineOfSeed(snapshot, revisionBump);
-  leaveSlotZero(machine);
+  const machine = await loadSeedMachine(snapshot, revisionBump);
+  advancePastSlotZero(machine);
   return machine;
 }
 
 async function execute(machine: KeyValueMachine, { entries, empty, upTo }: SalvageBuildRequest): Promise<void> {
   const streams = await Promise.all(
-    entries.map(readEntries).map(async (stream) => ({ stream, next: (await stream.next()).value })),
+    entries.map(readSalvagedEntries).map(async (stream) => ({ stream, next: (await stream.next()).value })),
   );
   for (let slot = machine.appliedUpTo + 1; slot <= upTo; slot++) {
     const source = streams.find(({ next }) => next?.slot === slot);

@@ -6,9 +6,9 @@ import { writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { parseArgs } from 'node:util';
-import { parseRanges } from '../../../shared/contract/cluster/salvage.ts';
-import { buildSnapshot } from './build.ts';
-import { encodeEntries } from './entries.ts';
+import { parseSlotRanges } from '../../../shared/contract/cluster/salvage.ts';
+import { buildSalvagedSnapshotFile } from './build.ts';
+import { encodeSalvagedEntries } from './entries.ts';
 import { openSalvagedLog } from './salvaged-log.ts';
 import { surveyDisk } from './survey.ts';
 
@@ -25,7 +25,7 @@ const options = {
   to: text,
 } as const;
 
-export async function runSalvage(argv: readonly string[]): Promise<number> {
+export async function runSalvageCommand(argv: readonly string[]): Promise<number> {
   const { values, positionals } = parseArgs({ args: [...argv], options, allowPositionals: true });
   const given = (name: 'data' | 'slots' | 'up-to' | 'to'): string => {
     const value = values[name];
@@ -38,12 +38,12 @@ export async function runSalvage(argv: readonly string[]): Promise<number> {
     case 'survey':
       return print([JSON.stringify(await surveyDisk(source()))]);
     case 'entries':
-      return print(encodeEntries(openSalvagedLog(source()), parseRanges(given('slots'))));
+      return print(encodeSalvagedEntries(openSalvagedLog(source()), parseSlotRanges(given('slots'))));
     case 'build': {
       const { snapshot = null, entries = [], empty = '', 'revision-bump': bump } = values;
       const revisionBump = bump === undefined ? undefined : Number(bump);
-      const order = { snapshot, entries, empty: parseRanges(empty), upTo: Number(given('up-to')), to: given('to') };
-      return print([JSON.stringify(await buildSnapshot({ ...order, revisionBump }))]);
+      const order = { snapshot, entries, empty: parseSlotRanges(empty), upTo: Number(given('up-to')), to: given('to') };
+      return print([JSON.stringify(await buildSalvagedSnapshotFile({ ...order, revisionBump }))]);
     }
     default:
       throw new Error('expected survey, entries or build');

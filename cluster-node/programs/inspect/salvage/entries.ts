@@ -11,7 +11,10 @@ const HEADER_BYTES = 16;
 const BLOCK_BYTES = 1 << 20;
 
 /** Throws if the log has no intact value for one of the slots. */
-export function* encodeEntries(log: Pick<SalvagedLog, 'entry'>, ranges: readonly SlotRange[]): Generator<Buffer> {
+export function* encodeSalvagedEntries(
+  log: Pick<SalvagedLog, 'entry'>,
+  ranges: readonly SlotRange[],
+): Generator<Buffer> {
   let block: Uint8Array[] = [];
   let bytes = 0;
   for (const { from, upTo } of ranges)
@@ -33,7 +36,9 @@ export function* encodeEntries(log: Pick<SalvagedLog, 'entry'>, ranges: readonly
 }
 
 /** Throws if a value is damaged or cut off. */
-export async function* readEntries(path: string): AsyncGenerator<{ slot: Slot; value: Uint8Array }, void, void> {
+export async function* readSalvagedEntries(
+  path: string,
+): AsyncGenerator<{ slot: Slot; value: Uint8Array }, void, void> {
   const rest = new ByteQueue();
   for await (const chunk of createReadStream(path, { highWaterMark: BLOCK_BYTES })) {
     rest.push(chunk as Buffer);

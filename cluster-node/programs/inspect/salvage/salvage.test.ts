@@ -9,18 +9,18 @@ import { encodeConfiguration, firstConfiguration } from '../../../shared/contrac
 import { PutRequest } from '../../../shared/contract/etcd/rpc.ts';
 import { encodeCommand } from '../../../kv/command.ts';
 import { KeyValueMachine } from '../../../kv/machine.ts';
-import type { DurableRecord } from '../../../paxos/interface.ts';
+import type { DurablePaxosRecord } from '../../../paxos/interface.ts';
 import { installSeedSnapshot } from '../../../server/startup/seed.ts';
 import { LogComparisonFiles } from '../../../server/state/log-notes.ts';
-import { WorkMeter } from '../../../server/telemetry/work-meter.ts';
+import { WorkProgressMeter } from '../../../server/telemetry/work-meter.ts';
 import { SYNC_MARK_FILE } from '../../../storage/log/commands.ts';
-import { KNOWN_DISKS_FILE } from '../../../shared/contract/host/host-layout.ts';
-import { encodeKnownDisks } from '../../../storage/notes.ts';
+import { PEER_DISKS_FILE } from '../../../shared/contract/host/host-layout.ts';
+import { encodePeerDisks } from '../../../storage/notes.ts';
 import { readSnapshotFile, SnapshotEncoder } from '../../../storage/snapshot-file.ts';
 import { openSnapshotStore } from '../../../storage/snapshot-store.ts';
 import { open, segmentPaths } from '../../../storage/storage-under-test.ts';
-import { buildSnapshot } from './build.ts';
-import { encodeEntries } from './entries.ts';
+import { buildSalvagedSnapshotFile } from './build.ts';
+import { encodeSalvagedEntries } from './entries.ts';
 import { openSalvagedLog } from './salvaged-log.ts';
 import { surveyDisk } from './survey.ts';
 
@@ -34,7 +34,7 @@ function put(slot: number): Uint8Array {
   return encodeCommand(envelope, { kind: 'put', request });
 }
 
-function accepted(slot: number): DurableRecord {
+function accepted(slot: number): DurablePaxosRecord {
   const value = put(slot);
   return { kind: 'accepted', entry: { slot, ballot: BALLOT, value, digest: crc32(value) } };
 }
@@ -137,21 +137,25 @@ test('a snapshot and values from several streams become one state, and a missing
   ].map((slots, at) => {
     const ranges = slots.map((slot) => ({ from: slot, upTo: slot }));
     const path = join(root, `entries-${at}`);
-    writeFileSync(path, Buffer.concat([...encodeEntries(openSalvagedLog(source), ranges)]));
+    writeFileSync(path, Buffer.concat([...encodeSalvagedEntries(openSalvagedLog(source), ranges)]));
     return path;
   });
   const order = { snapshot, entries, empty: [{ from: 6, upTo: 6 }], upTo: 7, to: join(root, 'built') };
-  expect(await buildSnapshot(order)).toMatchObject({ slot: 7, keys: 6, revision: 7 });
+  expect(await buildSalvagedSnapshotFile(order)).toMatchObject({ slot: 7, keys: 6, revision: 7 });
   expect((await KeyValueMachine.restore(readSnapshotFile(order.to))).keyCount).toBe(6);
-  expect(await buildSnapshot({ ...order, revisionBump: 1000 })).toMatchObject({ slot: 7, keys: 6, revision: 1007 });
-  await expect(buildSnapshot({ ...order, empty: [] })).rejects.toThrow('the value of slot 6 is missing');
+  expect(await buildSalvagedSnapshotFile({ ...order, revisionBump: 1000 })).toMatchObject({
+    slot: 7,
+    keys: 6,
+    revision: 1007,
+  });
+  await expect(buildSalvagedSnapshotFile({ ...order, empty: [] })).rejects.toThrow('the value of slot 6 is missing');
   flip(entries[1] ?? '', 'value-7');
-  await expect(buildSnapshot(order)).rejects.toThrow('the value of slot 7 is damaged');
+  await expect(buildSalvagedSnapshotFile(order)).rejects.toThrow('the value of slot 7 is damaged');
 });
 
 test('a survey says which disk this is, and which ones the peers had', async () => {
   const peerMarks = { 2: { incarnation: 'b', syncedUpTo: 9 } };
-  writeFileSync(join(source.dataDir, KNOWN_DISKS_FILE), encodeKnownDisks(peerMarks));
+  writeFileSync(join(source.dataDir, PEER_DISKS_FILE), encodePeerDisks(peerMarks));
   const survey = await surveyDisk(source);
   expect(survey.peerMarks).toEqual(peerMarks);
   expect(readFileSync(join(root, 'born.json'), 'utf8')).toContain(`"${survey.mark?.incarnation}"`);
@@ -169,7 +173,7 @@ test('a survey says what the node had noted of logs that differ', async () => {
 
 test('a seed that is built of nothing is of slot 1, so that a node that joins later must fetch it', async () => {
   const order = { snapshot: null, entries: [], empty: [], upTo: 0, to: join(root, 'built') };
-  expect(await buildSnapshot(order)).toMatchObject({ slot: 1, keys: 0, revision: 1 });
+  expect(await buildSalvagedSnapshotFile(order)).toMatchObject({ slot: 1, keys: 0, revision: 1 });
 });
 
 test('a backup of slot 0 is planted, and salvaged, as a seed of slot 1', async () => {
@@ -180,14 +184,14 @@ test('a backup of slot 0 is planted, and salvaged, as a seed of slot 1', async (
   const bytes = Buffer.concat([...blocks, encoder.finish().bytes]);
   writeFileSync(path, bytes);
   const order = { snapshot: path, revisionBump: 1000, entries: [], empty: [], upTo: 1, to: join(root, 'built') };
-  expect(await buildSnapshot(order)).toMatchObject({ slot: 1, revision: 1001 });
+  expect(await buildSalvagedSnapshotFile(order)).toMatchObject({ slot: 1, revision: 1001 });
 
   const seed = { path, slot: 1, sha256: createHash('sha256').update(bytes).digest('hex'), revisionBump: 1000 };
   const member = { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: 'db1', peerPort: 1, clientPort: 2 };
   const store = await openSnapshotStore({ dataDir: source.dataDir, clusterId: 'c-test0001' });
   const blank = { firstSlot: 1, recovered: { decidedUpTo: 0, accepted: [] } };
   const parts = { loaded: { seed, config: { members: [member] } }, storage: blank, store, onProgress: () => undefined };
-  await installSeedSnapshot({ ...parts, work: new WorkMeter() } as unknown as Parameters<
+  await installSeedSnapshot({ ...parts, work: new WorkProgressMeter() } as unknown as Parameters<
     typeof installSeedSnapshot
   >[0]);
   const planted = join(source.dataDir, (await surveyDisk(source)).snapshot?.file ?? '');

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
 import type { PaxosEntry } from '../../../shared/contract/cluster/peer.ts';
-import { FORMER_SUPERBLOCK, type SalvageSource } from '../../../shared/contract/cluster/salvage.ts';
-import { LOG_FOLDER, SYNC_MARK_FILE, segmentFile, parseSegmentNumber } from '../../../storage/log/commands.ts';
+import { FORMER_SUPERBLOCK_FILE, type SalvageSource } from '../../../shared/contract/cluster/salvage.ts';
+import { LOG_FOLDER, SYNC_MARK_FILE, logSegmentPath, parseLogSegmentNumber } from '../../../storage/log/commands.ts';
 import { decodeSyncMark } from '../../../storage/log/mark.ts';
-import { saltOf } from '../../../storage/log/record.ts';
+import { logChecksumSaltOf } from '../../../storage/log/record.ts';
 import { readLogEntry, type RecoveredLog, recoverLog } from '../../../storage/log/scan.ts';
 import { productionLogSizes } from '../../../storage/sizes.ts';
 import { superblockCopies } from '../../../shared/formats/superblock-format.ts';
@@ -35,14 +35,14 @@ export function openSalvagedLog({ dataDir, stateDir }: SalvageSource): SalvagedL
   const troubles: string[] = [];
   const identity = superblockIn(dataDir);
   if (identity === null) troubles.push('its superblock is lost');
-  const segments = listFileNames(join(dataDir, LOG_FOLDER)).flatMap((name) => parseSegmentNumber(name) ?? []);
+  const segments = listFileNames(join(dataDir, LOG_FOLDER)).flatMap((name) => parseLogSegmentNumber(name) ?? []);
   let cached: { readonly segment: number; readonly bytes: Uint8Array } | null = null;
   const read = (segment: number): Uint8Array => {
-    if (cached?.segment !== segment) cached = { segment, bytes: bytesOf(join(dataDir, segmentFile(segment))) };
+    if (cached?.segment !== segment) cached = { segment, bytes: bytesOf(join(dataDir, logSegmentPath(segment))) };
     return cached.bytes;
   };
   for (const { incarnation } of identity === null ? firstStartsIn(stateDir) : [identity]) {
-    const salt = saltOf(incarnation);
+    const salt = logChecksumSaltOf(incarnation);
     const mark = decodeSyncMark(bytesOf(join(dataDir, SYNC_MARK_FILE)), salt);
     const options = { salt, mark: mark ?? { upTo: 0, slot: 0 }, segmentBytes: productionLogSizes.segmentBytes };
     const found = recoverLog({ segments, read }, options);
@@ -62,7 +62,9 @@ export function openSalvagedLog({ dataDir, stateDir }: SalvageSource): SalvagedL
 
 /** One intact copy is enough, since no node votes with this data. */
 function superblockIn(dataDir: string): Identity | null {
-  const copies = ['superblock', FORMER_SUPERBLOCK].flatMap((name) => superblockCopies(bytesOf(join(dataDir, name))));
+  const copies = ['superblock', FORMER_SUPERBLOCK_FILE].flatMap((name) =>
+    superblockCopies(bytesOf(join(dataDir, name))),
+  );
   return copies.flatMap(identityIn)[0] ?? null;
 }
 

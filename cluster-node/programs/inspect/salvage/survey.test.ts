@@ -2,15 +2,15 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { trackFilePath, formatRecordLine, recorderFolder } from '../../../monitoring/recorder/format.ts';
-import { type Measurement, packSample, recordedSampleSchema } from '../../../shared/contract/calls/recording.ts';
+import { trackFilePath, formatFlightRecordLine, recorderFolder } from '../../../monitoring/recorder/format.ts';
+import { type UntimedSample, packSample, recordedSampleSchema } from '../../../shared/contract/calls/recording.ts';
 import { caughtUpTimes } from './survey.ts';
 
 const START = 1_700_000_000_000;
 const stampAt = (ms: number) => ({ unixMs: START + ms, bootId: 'b', uptimeMs: ms });
 
 /** One sample a second of a node that follows a leader. They are read a minute after the first. */
-function timesOf(samples: readonly Partial<Measurement>[], { generation = 1, clockStepMs = 0 } = {}) {
+function timesOf(samples: readonly Partial<UntimedSample>[], { generation = 1, clockStepMs = 0 } = {}) {
   const dataDir = mkdtempSync(join(tmpdir(), 'synod-caught-up-'));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const following = recordedSampleSchema.parse({
@@ -21,7 +21,7 @@ function timesOf(samples: readonly Partial<Measurement>[], { generation = 1, clo
     peers: [],
   });
   const lines = samples.map((sample, at) =>
-    formatRecordLine(stampAt(at * 1000), packSample({ ...following, ...sample })),
+    formatFlightRecordLine(stampAt(at * 1000), packSample({ ...following, ...sample })),
   );
   mkdirSync(recorderFolder(dataDir));
   writeFileSync(trackFilePath(recorderFolder(dataDir), 'seconds', 1), lines.join(''));

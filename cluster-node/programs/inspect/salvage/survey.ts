@@ -1,8 +1,12 @@
 /** Says what a data folder can contribute to a recovery. Only reads, so the node may be running. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { recordTimeNow } from '../../../monitoring/recorder/format.ts';
-import { type RecordLine, RecordFiles, parseSampleLine } from '../../../monitoring/recorder/record-files.ts';
+import { recorderTimestampNow } from '../../../monitoring/recorder/format.ts';
+import {
+  type FlightRecordLine,
+  FlightRecordFiles,
+  parseSampleLine,
+} from '../../../monitoring/recorder/record-files.ts';
 import { toDisplayValue } from '../../../server/admin/shown-value.ts';
 import { LogComparisonFiles } from '../../../server/state/log-notes.ts';
 import { readQuarantine } from '../../../server/state/quarantine.ts';
@@ -10,11 +14,11 @@ import type { Ballot, Slot } from '../../../shared/contract/cluster/ballot.ts';
 import { decodeBarrier } from '../../../shared/contract/cluster/barrier.ts';
 import { decodeConfiguration, isConfigurationValue } from '../../../shared/contract/cluster/configuration.ts';
 import { parseGenerationId } from '../../../shared/contract/cluster/generation.ts';
-import { addSlot, type DiskSurvey, type SalvageSource } from '../../../shared/contract/cluster/salvage.ts';
-import { KNOWN_DISKS_FILE } from '../../../shared/contract/host/host-layout.ts';
+import { addSlotToRanges, type SalvageSurvey, type SalvageSource } from '../../../shared/contract/cluster/salvage.ts';
+import { PEER_DISKS_FILE } from '../../../shared/contract/host/host-layout.ts';
 import { barrierInSnapshot } from '../../../shared/formats/snapshot-format.ts';
 import { DataDamagedError } from '../../../storage/errors.ts';
-import { LATEST_DISKS_FILE, parseKnownDisks, withLatestDisks } from '../../../storage/notes.ts';
+import { LATEST_PEER_DISKS_FILE, parsePeerDisks, withLatestPeerDisks } from '../../../storage/notes.ts';
 import { readSnapshotFile, type SnapshotInfo, verifySnapshotFile } from '../../../storage/snapshot-file.ts';
 import { snapshotSlotOf } from '../../../storage/snapshot-store.ts';
 import { isDataLossError, listFileNames, openSalvagedLog, type SalvagedLog } from './salvaged-log.ts';
@@ -23,14 +27,14 @@ const MAX_SHOWN = 50;
 /** Maximum number of caught-up times per track. Older times are needed to date a log that ends early. */
 const MAX_TIMES = 600;
 
-export async function surveyDisk(source: SalvageSource): Promise<DiskSurvey> {
+export async function surveyDisk(source: SalvageSource): Promise<SalvageSurvey> {
   const salvaged = openSalvagedLog(source);
   const { identity, log, troubles } = salvaged;
   const snapshot = await newestSnapshot(source.dataDir, { generationId: identity?.clusterId, troubles });
   const chosenUpTo = Math.max(log?.knownDecidedUpTo ?? 0, snapshot?.slot ?? 0);
-  const damaged: DiskSurvey['damaged'] = [];
+  const damaged: SalvageSurvey['damaged'] = [];
   const faulty = log?.faulty.filter(({ slot }) => slot > (snapshot?.slot ?? 0)) ?? [];
-  for (const { slot, ballot } of faulty) addSlot(damaged, slot, { ballot });
+  for (const { slot, ballot } of faulty) addSlotToRanges(damaged, slot, { ballot });
   if (faulty.length > 0)
     troubles.push(`its log has lost ${faulty.length === 1 ? 'a value' : `${faulty.length} values`}`);
   const generationId = identity?.clusterId ?? snapshot?.clusterId ?? null;
@@ -51,18 +55,21 @@ export async function surveyDisk(source: SalvageSource): Promise<DiskSurvey> {
   };
 }
 
-async function peerMarksIn(dataDir: string): Promise<DiskSurvey['peerMarks']> {
+async function peerMarksIn(dataDir: string): Promise<SalvageSurvey['peerMarks']> {
   const read = (name: string) => readFile(join(dataDir, name), 'utf8');
-  return withLatestDisks(parseKnownDisks(await read(KNOWN_DISKS_FILE)), await read(LATEST_DISKS_FILE).catch(() => ''));
+  return withLatestPeerDisks(
+    parsePeerDisks(await read(PEER_DISKS_FILE)),
+    await read(LATEST_PEER_DISKS_FILE).catch(() => ''),
+  );
 }
 
-async function differencesIn(dataDir: string): Promise<Pick<DiskSurvey, 'differsAt' | 'differsFrom'>> {
+async function differencesIn(dataDir: string): Promise<Pick<SalvageSurvey, 'differsAt' | 'differsFrom'>> {
   const notes = new LogComparisonFiles(dataDir, { warn: () => undefined });
   const differsAt = await notes.readOddAt();
   return { ...(differsAt !== null && { differsAt }), differsFrom: [...(await notes.readDiffering()).keys()] };
 }
 
-type Values = Pick<DiskSurvey, 'chosen' | 'accepted' | 'configurations' | 'shown'> & {
+type Values = Pick<SalvageSurvey, 'chosen' | 'accepted' | 'configurations' | 'shown'> & {
   barriers: { slot: Slot; ballot: Ballot }[];
 };
 type Snapshot = SnapshotInfo & { readonly file: string; readonly barrier: Ballot | null };
@@ -79,8 +86,8 @@ function valuesIn(salvaged: SalvagedLog, known: { snapshot: Snapshot | null; cho
     if (entry === null) continue;
     const { ballot, value } = entry;
     const isChosen = slot <= chosenUpTo;
-    if (isChosen) addSlot(values.chosen, slot, {});
-    else addSlot(values.accepted, slot, { ballot });
+    if (isChosen) addSlotToRanges(values.chosen, slot, {});
+    else addSlotToRanges(values.accepted, slot, { ballot });
     if (!isChosen && values.shown.length < MAX_SHOWN) values.shown.push({ slot, ballot, value: toDisplayValue(value) });
     const barrier = decodeBarrier(value);
     if (barrier !== null) values.barriers.push({ slot, ballot: barrier.ballot });
@@ -121,21 +128,21 @@ async function barrierOf(snapshotPath: string, generationId: string): Promise<Ba
   return null;
 }
 
-type Times = DiskSurvey['caughtUp'];
+type Times = SalvageSurvey['caughtUp'];
 
 /**
  * Reads from a flight record the times at which its node had every acknowledged write (server/clients/caught-up.ts).
  * Empty for the records of earlier releases, which only say that the node followed a leader.
  */
-export async function caughtUpTimes(dataDir: string, generation: number, now = recordTimeNow()): Promise<Times> {
+export async function caughtUpTimes(dataDir: string, generation: number, now = recorderTimestampNow()): Promise<Times> {
   const tracks = ['seconds', 'tens'] as const;
   const lines = await Promise.all(
-    tracks.map((track) => new RecordFiles(dataDir, { now }).linesAfter(track, 0).catch(() => [])),
+    tracks.map((track) => new FlightRecordFiles(dataDir, { now }).linesAfter(track, 0).catch(() => [])),
   );
   return lines.flatMap((track) => newestIn(track, generation)).sort((a, b) => b.atUnixMs - a.atUnixMs);
 }
 
-function newestIn(lines: readonly RecordLine[], generation: number): Times {
+function newestIn(lines: readonly FlightRecordLine[], generation: number): Times {
   const found: Times = [];
   for (const line of lines.toReversed()) {
     const sample = parseSampleLine(line);

@@ -2,21 +2,21 @@
 import type { MemberSlot } from '../../../shared/contract/cluster/ballot.ts';
 import type { Heartbeat } from '../../../shared/contract/cluster/peer.ts';
 import { AdaptiveElectionTimeout } from '../../../paxos/delays.ts';
-import type { CoreOptions } from '../../../paxos/interface.ts';
-import { CoreMembership } from '../../../paxos/membership.ts';
+import type { PaxosCoreOptions } from '../../../paxos/interface.ts';
+import { PaxosCoreMembership } from '../../../paxos/membership.ts';
 import { EffectOutbox } from '../../../paxos/outbox.ts';
-import { type PeerState, Peers } from '../../../paxos/peers.ts';
+import { type PeerState, PeerTracker } from '../../../paxos/peers.ts';
 import { ReplicaLog } from '../../../paxos/replica-log.ts';
 import { PAXOS_RULES as rules } from '../../../paxos/rules.ts';
 import { heartbeat, OPTIONS } from './lone-core.ts';
 
-export function coreParts(given: Partial<CoreOptions> = {}) {
+export function coreParts(given: Partial<PaxosCoreOptions> = {}) {
   const options = { ...OPTIONS, ...given };
   const out = new EffectOutbox(rules, 0);
   out.begin(1000);
-  const membership = new CoreMembership(options.self, options.configuration, rules);
+  const membership = new PaxosCoreMembership(options.self, options.configuration, rules);
   const delays = new AdaptiveElectionTimeout(options.electionTimeoutMs);
-  const peers = new Peers({ membership, rules, delays, heartbeatMs: options.heartbeatMs });
+  const peers = new PeerTracker({ membership, rules, delays, heartbeatMs: options.heartbeatMs });
   /** The member's heartbeat arrives now. */
   const hear = (member: MemberSlot, view: Partial<Heartbeat> = {}): PeerState => {
     const peer = peers.meet(member, out.nowMs);

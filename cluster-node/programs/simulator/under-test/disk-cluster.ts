@@ -4,15 +4,15 @@ import { decodeBarrier } from '../../../shared/contract/cluster/barrier.ts';
 import type { Configuration, ConfigurationChange } from '../../../shared/contract/cluster/configuration.ts';
 import type { PaxosEntry, PeerMessage } from '../../../shared/contract/cluster/peer.ts';
 import type {
-  CoreEvent,
-  CoreOptions,
-  CoreStatus,
-  CoreEffect,
-  CoreInput,
-  RecoveredState,
+  PaxosCoreEvent,
+  PaxosCoreOptions,
+  PaxosCoreStatus,
+  PaxosCoreEffect,
+  PaxosCoreInput,
+  RecoveredPaxosState,
 } from '../../../paxos/interface.ts';
 import { PAXOS_RULES, type PaxosRules } from '../../../paxos/rules.ts';
-import { entriesFrom, MemoryDisk } from '../memory-disk.ts';
+import { readMemoryDiskEntries, MemoryDisk } from '../memory-disk.ts';
 import { type Parcel, SteppedCluster, TICK_MS } from './stepped-cluster.ts';
 
 const ENTRIES_PER_READ = 8;
@@ -27,14 +27,18 @@ class OpenDisk extends MemoryDisk {
 }
 
 export class DiskCluster extends SteppedCluster {
-  readonly effects: { member: MemberSlot; effect: CoreEffect }[] = [];
+  readonly effects: { member: MemberSlot; effect: PaxosCoreEffect }[] = [];
   /** Links that lose everything, as "from-to". */
   readonly cut = new Set<string>();
   /** Members whose disks take writes and never answer. */
   readonly hanging = new Set<MemberSlot>();
   readonly #disks = new Map<MemberSlot, OpenDisk>();
 
-  constructor(members: readonly MemberSlot[], options: Partial<CoreOptions> = {}, rules: PaxosRules = PAXOS_RULES) {
+  constructor(
+    members: readonly MemberSlot[],
+    options: Partial<PaxosCoreOptions> = {},
+    rules: PaxosRules = PAXOS_RULES,
+  ) {
     super(members, options, rules);
     for (const self of members) this.start(self);
   }
@@ -44,7 +48,7 @@ export class DiskCluster extends SteppedCluster {
   }
 
   /** Throws if the member is not running. */
-  status(member: MemberSlot): CoreStatus {
+  status(member: MemberSlot): PaxosCoreStatus {
     const process = this.processes.get(member);
     if (process === undefined) throw new Error(`member ${member} does not run`);
     return process.core.status(this.nowMs);
@@ -58,7 +62,7 @@ export class DiskCluster extends SteppedCluster {
   }
 
   /** Starts a node from its disk; `lose` stands for what recovery could not read. */
-  restart(member: MemberSlot, lose: (state: RecoveredState) => RecoveredState = (state) => state): void {
+  restart(member: MemberSlot, lose: (state: RecoveredPaxosState) => RecoveredPaxosState = (state) => state): void {
     const disk = this.disk(member);
     const recovered = lose(disk.recover());
     const configuration = disk.configurations.findLast((one, slot) => one && slot <= recovered.decidedUpTo);
@@ -69,7 +73,7 @@ export class DiskCluster extends SteppedCluster {
     });
   }
 
-  give(member: MemberSlot, input: CoreInput): void {
+  give(member: MemberSlot, input: PaxosCoreInput): void {
     this.enqueue(member, input);
     this.settle();
   }
@@ -120,14 +124,14 @@ export class DiskCluster extends SteppedCluster {
   }
 
   /** Effects of one kind at one node so far. */
-  effectsOf<K extends CoreEffect['kind']>(member: MemberSlot, kind: K): Extract<CoreEffect, { kind: K }>[] {
+  effectsOf<K extends PaxosCoreEffect['kind']>(member: MemberSlot, kind: K): Extract<PaxosCoreEffect, { kind: K }>[] {
     const found = this.effects.filter(({ member: at, effect }) => at === member && effect.kind === kind);
-    return found.map(({ effect }) => effect as Extract<CoreEffect, { kind: K }>);
+    return found.map(({ effect }) => effect as Extract<PaxosCoreEffect, { kind: K }>);
   }
 
-  events<K extends CoreEvent['kind']>(member: MemberSlot, kind: K): Extract<CoreEvent, { kind: K }>[] {
+  events<K extends PaxosCoreEvent['kind']>(member: MemberSlot, kind: K): Extract<PaxosCoreEvent, { kind: K }>[] {
     const events = this.effectsOf(member, 'event').map(({ event }) => event);
-    return events.filter((event): event is Extract<CoreEvent, { kind: K }> => event.kind === kind);
+    return events.filter((event): event is Extract<PaxosCoreEvent, { kind: K }> => event.kind === kind);
   }
 
   messagesOf<K extends PeerMessage['kind']>(member: MemberSlot, kind: K): Extract<PeerMessage, { kind: K }>[] {
@@ -159,7 +163,7 @@ export class DiskCluster extends SteppedCluster {
     return this.hanging.has(member);
   }
 
-  protected carryOut(member: MemberSlot, effects: readonly CoreEffect[]): void {
+  protected carryOut(member: MemberSlot, effects: readonly PaxosCoreEffect[]): void {
     for (const effect of effects) {
       this.effects.push({ member, effect });
       if (effect.kind === 'deliver') this.enqueue(member, { kind: 'applied', upTo: effect.entry.slot });
@@ -174,11 +178,17 @@ export class DiskCluster extends SteppedCluster {
       if (!this.cut.has(`${from}-${to}`)) this.enqueue(to, { kind: 'message', from, message });
   }
 
-  #readLog(member: MemberSlot, { to, fromSlot }: Extract<CoreEffect, { kind: 'readLog' }>): CoreInput {
+  #readLog(member: MemberSlot, { to, fromSlot }: Extract<PaxosCoreEffect, { kind: 'readLog' }>): PaxosCoreInput {
     const disk = this.disk(member);
     const snapshotSlot = fromSlot <= disk.snapshotSlot ? disk.snapshotSlot : 0;
     const range = { fromSlot, upTo: fromSlot + ENTRIES_PER_READ - 1, maxBytes: Number.POSITIVE_INFINITY };
-    return { kind: 'logRead', to, fromSlot, entries: snapshotSlot > 0 ? [] : entriesFrom(disk, range), snapshotSlot };
+    return {
+      kind: 'logRead',
+      to,
+      fromSlot,
+      entries: snapshotSlot > 0 ? [] : readMemoryDiskEntries(disk, range),
+      snapshotSlot,
+    };
   }
 }
 

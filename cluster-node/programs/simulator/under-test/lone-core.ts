@@ -21,7 +21,12 @@ import type {
   PromiseMessage,
 } from '../../../shared/contract/cluster/peer.ts';
 import { PaxosCore } from '../../../paxos/core.ts';
-import type { CoreOptions, CoreEffect, CoreInput, RecoveredState } from '../../../paxos/interface.ts';
+import type {
+  PaxosCoreOptions,
+  PaxosCoreEffect,
+  PaxosCoreInput,
+  RecoveredPaxosState,
+} from '../../../paxos/interface.ts';
 import { PAXOS_RULES, type PaxosRules } from '../../../paxos/rules.ts';
 import { exampleMember } from '../example-member.ts';
 import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from './stepped-cluster.ts';
@@ -29,7 +34,7 @@ import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from './stepped-cluster.ts
 /** Ascending ballots of the other members. */
 export const [LOW, MID, HIGH] = [ballotOf(1, 2), ballotOf(2, 3), ballotOf(9, 2)];
 export const HEALTHY = { syncMs: 0, loopLagMs: 0, isDiskFull: false };
-export const OPTIONS: CoreOptions = {
+export const OPTIONS: PaxosCoreOptions = {
   self: 1,
   configuration: voters(3),
   heartbeatMs: HEARTBEAT_MS,
@@ -64,14 +69,14 @@ export function heartbeat(fields: Partial<Heartbeat> = {}): Heartbeat {
 
 /** The effects of one or more steps. */
 class Effects {
-  readonly all: readonly CoreEffect[];
+  readonly all: readonly PaxosCoreEffect[];
 
-  constructor(all: readonly CoreEffect[]) {
+  constructor(all: readonly PaxosCoreEffect[]) {
     this.all = all;
   }
 
-  of<Kind extends CoreEffect['kind']>(kind: Kind) {
-    return this.all.filter((effect): effect is Extract<CoreEffect, { kind: Kind }> => effect.kind === kind);
+  of<Kind extends PaxosCoreEffect['kind']>(kind: Kind) {
+    return this.all.filter((effect): effect is Extract<PaxosCoreEffect, { kind: Kind }> => effect.kind === kind);
   }
 
   sent<Kind extends PeerMessage['kind']>(kind: Kind, only?: MemberSlot) {
@@ -114,8 +119,8 @@ export class LoneCore {
   round = 0;
 
   constructor(
-    recovered: Partial<RecoveredState> = {},
-    options: Partial<CoreOptions> = {},
+    recovered: Partial<RecoveredPaxosState> = {},
+    options: Partial<PaxosCoreOptions> = {},
     broken: Partial<PaxosRules> = {},
   ) {
     const promised = Math.max(0, ...(recovered.accepted ?? []).map(({ ballot }) => ballot));
@@ -131,7 +136,7 @@ export class LoneCore {
     return this.status.promised;
   }
 
-  give(input: CoreInput): Effects {
+  give(input: PaxosCoreInput): Effects {
     const effects = new Effects(this.core.step(input, this.nowMs));
     this.lastRecord = effects.of('persist').at(-1)?.sequence ?? this.lastRecord;
     this.round = effects.sent('heartbeat').at(-1)?.sequence ?? this.round;
@@ -218,6 +223,6 @@ export class LoneCore {
 }
 
 /** A leader that proposes new values at once, from slot 3 on. Its barrier is in slot 2. */
-export function establishedLeader(options: Partial<CoreOptions> = {}): LoneCore {
+export function establishedLeader(options: Partial<PaxosCoreOptions> = {}): LoneCore {
   return new LoneCore({ decidedUpTo: 1 }, options).establish();
 }

@@ -1,7 +1,7 @@
-/** Simulated nodes with a preferred site: the real core, and the real `LeaderSite` beside it, on links that can be cut. */
+/** Simulated nodes with a preferred site: the real core, and the real `LeaderSitePolicy` beside it, on links that can be cut. */
 import type { MemberSlot } from '../../../shared/contract/cluster/ballot.ts';
-import type { CoreStatus } from '../../../paxos/interface.ts';
-import { LeaderSite } from '../../../server/members/leader-site.ts';
+import type { PaxosCoreStatus } from '../../../paxos/interface.ts';
+import { LeaderSitePolicy } from '../../../server/members/leader-site.ts';
 import { SimulatedNode } from '../node.ts';
 import { SimulatedWorld } from '../world.ts';
 
@@ -18,7 +18,7 @@ export class SitedCluster {
   /** The hand-overs that the site preference has caused. */
   readonly handOvers: MemberSlot[] = [];
   readonly #nodes = new Map<MemberSlot, SimulatedNode>();
-  readonly #sites = new Map<MemberSlot, LeaderSite>();
+  readonly #sites = new Map<MemberSlot, LeaderSitePolicy>();
   readonly #inSite: readonly MemberSlot[];
 
   /** The nodes of the preferred site start last, so a node of another site leads. */
@@ -52,12 +52,12 @@ export class SitedCluster {
     const { world } = this;
     const node = this.node(self);
     node.start();
-    const site = new LeaderSite({
+    const site = new LeaderSitePolicy({
       self,
       site: 'a',
       isInSite: this.#inSite.includes(self),
       electionTimeoutMs: TIMEOUT_MS,
-      status: () => node.status() as CoreStatus,
+      status: () => node.status() as PaxosCoreStatus,
       condition: () => ({ health: node.strain.health(0), hasFault: this.faulty.has(self), isStrained: false }),
       send: (to, call) => {
         if (!this.cut.has(`${self}>${to}`)) world.after(1, () => this.#sites.get(to)?.onCall(self, call, world.nowMs));

@@ -7,7 +7,12 @@ import type { MemberSlot } from '../../../shared/contract/cluster/ballot.ts';
 import { firstConfiguration } from '../../../shared/contract/cluster/configuration.ts';
 import type { PeerMessage } from '../../../shared/contract/cluster/peer.ts';
 import { PaxosCore } from '../../../paxos/core.ts';
-import type { CoreOptions, CoreEffect, CoreInput, RecoveredState } from '../../../paxos/interface.ts';
+import type {
+  PaxosCoreOptions,
+  PaxosCoreEffect,
+  PaxosCoreInput,
+  RecoveredPaxosState,
+} from '../../../paxos/interface.ts';
 import type { PaxosRules } from '../../../paxos/rules.ts';
 import { exampleMember } from '../example-member.ts';
 import type { MemoryDisk } from '../memory-disk.ts';
@@ -26,18 +31,18 @@ export interface Parcel {
 interface Process {
   readonly core: PaxosCore;
   durable: number;
-  unsent: Extract<CoreEffect, { kind: 'send' }>[];
+  unsent: Extract<PaxosCoreEffect, { kind: 'send' }>[];
 }
 
 export abstract class SteppedCluster {
   nowMs = 0;
-  readonly options: Omit<CoreOptions, 'self'>;
+  readonly options: Omit<PaxosCoreOptions, 'self'>;
   /** The members that run. */
   readonly processes = new Map<MemberSlot, Process>();
   readonly #rules: PaxosRules;
-  readonly #queue: { readonly member: MemberSlot; readonly input: CoreInput }[] = [];
+  readonly #queue: { readonly member: MemberSlot; readonly input: PaxosCoreInput }[] = [];
 
-  constructor(members: readonly MemberSlot[], options: Partial<CoreOptions>, rules: PaxosRules) {
+  constructor(members: readonly MemberSlot[], options: Partial<PaxosCoreOptions>, rules: PaxosRules) {
     this.#rules = rules;
     this.options = {
       configuration: firstConfiguration(members.map(exampleMember)),
@@ -54,11 +59,11 @@ export abstract class SteppedCluster {
   /** Whether the member's disk syncs only when `sync` is called. */
   protected abstract isDiskHeld(member: MemberSlot): boolean;
   /** Sees all effects of one step, and carries out those that are neither `persist` nor `send`. */
-  protected abstract carryOut(member: MemberSlot, effects: readonly CoreEffect[]): void;
+  protected abstract carryOut(member: MemberSlot, effects: readonly PaxosCoreEffect[]): void;
   /** Delivers the messages that a node sent in one step. */
   protected abstract send(parcels: readonly Parcel[]): void;
 
-  boot(self: MemberSlot, recovered: RecoveredState | null, own: Partial<CoreOptions>): void {
+  boot(self: MemberSlot, recovered: RecoveredPaxosState | null, own: Partial<PaxosCoreOptions>): void {
     const core = new PaxosCore({ ...this.options, ...own, self }, recovered, this.#rules);
     this.processes.set(self, { core, durable: 0, unsent: [] });
   }
@@ -68,7 +73,7 @@ export abstract class SteppedCluster {
   }
 
   /** The member takes this input in `settle`. */
-  enqueue(member: MemberSlot, input: CoreInput): void {
+  enqueue(member: MemberSlot, input: PaxosCoreInput): void {
     this.#queue.push({ member, input });
   }
 
@@ -89,7 +94,7 @@ export abstract class SteppedCluster {
     this.enqueue(member, { kind: 'durable', upTo: last.sequence });
   }
 
-  protected step(member: MemberSlot, input: CoreInput): void {
+  protected step(member: MemberSlot, input: PaxosCoreInput): void {
     const process = this.processes.get(member);
     if (process === undefined) return;
     const effects = process.core.step(input, this.nowMs);

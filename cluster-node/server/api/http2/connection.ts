@@ -10,24 +10,24 @@
 import type { Socket } from 'node:net';
 import { NumberMap } from '../../../shared/basics/number-map.ts';
 import { onClientGone } from '../../net/client-gone.ts';
-import { FrameInput } from './frame-input.ts';
-import { zeroTableSizeUpdate } from './header-block.ts';
-import { HeaderDecoder, type RequestHeaders } from './header-decoder.ts';
-import { FrameOutput } from './output.ts';
+import { Http2FrameReader } from './frame-input.ts';
+import { hpackZeroTableSizeUpdate } from './header-block.ts';
+import { HpackDecoder, type RequestHeaders } from './header-decoder.ts';
+import { Http2FrameWriter } from './output.ts';
 import { Http2Pings } from './pings.ts';
-import { encodeSettings, readSettings, SETTING_BYTES } from './settings.ts';
-import { Http2Stream, STREAM_WINDOW, type StreamHost } from './stream.ts';
+import { encodeHttp2Settings, decodeHttp2Settings, HTTP2_SETTING_BYTES } from './settings.ts';
+import { Http2Stream, STREAM_RECEIVE_WINDOW_BYTES, type Http2StreamOwner } from './stream.ts';
 import {
-  protocolError,
+  http2ProtocolError,
   ConnectionError,
-  DEFAULT_WINDOW,
-  errorCode,
+  DEFAULT_HTTP2_WINDOW_BYTES,
+  http2ErrorCode,
   assertFrameShape,
   type Http2Frame,
-  frameFlag,
-  frameType,
-  MAX_WINDOW,
-  uint32,
+  http2FrameFlag,
+  http2FrameType,
+  MAX_HTTP2_WINDOW_BYTES,
+  encodeUint32,
   withoutPadding,
 } from './wire.ts';
 
@@ -35,7 +35,7 @@ import {
  * Deliberately more streams than a connection's byte budget allows: the budget refuses a call at once, whereas clients
  * that reach this limit wait without an error.
  */
-export const MAX_STREAMS = 32_768;
+export const MAX_HTTP2_STREAMS = 32_768;
 const CONNECTION_WINDOW = 4 << 20;
 /** Largest list of headers, and largest block from which one is decoded. */
 const MAX_HEADER_BYTES = 32 * 1024;
@@ -46,31 +46,31 @@ const MAX_ENDED = 1024;
 const LINGER_MS = 1000;
 /** Resets with these codes are our own decision, not a client's breach of the protocol. */
 const BLAMELESS = new Set<number>([
-  errorCode.noError,
-  errorCode.cancel,
-  errorCode.refusedStream,
-  errorCode.internalError,
-  errorCode.enhanceYourCalm,
+  http2ErrorCode.noError,
+  http2ErrorCode.cancel,
+  http2ErrorCode.refusedStream,
+  http2ErrorCode.internalError,
+  http2ErrorCode.enhanceYourCalm,
 ]);
 const NOTHING = Buffer.alloc(0);
 const BURST = 1000;
 const PER_SECOND = 33;
 
-export interface ConnectionOptions {
+export interface Http2ConnectionOptions {
   /** HTTP/2 has begun: the client's settings have arrived. */
   readonly onReady: () => void;
   readonly onStream: (stream: Http2Stream, headers: RequestHeaders) => void;
 }
 
-export class Http2Connection implements StreamHost {
-  readonly output: FrameOutput;
+export class Http2Connection implements Http2StreamOwner {
+  readonly output: Http2FrameWriter;
   round = 0;
-  sendWindow = DEFAULT_WINDOW;
-  initialSendWindow = DEFAULT_WINDOW;
+  sendWindow = DEFAULT_HTTP2_WINDOW_BYTES;
+  initialSendWindow = DEFAULT_HTTP2_WINDOW_BYTES;
   readonly #socket: Socket;
-  readonly #options: ConnectionOptions;
-  readonly #input = new FrameInput(MAX_HEADER_BYTES, (frame) => this.#onFrame(frame));
-  readonly #decoder = new HeaderDecoder(MAX_HEADER_BYTES);
+  readonly #options: Http2ConnectionOptions;
+  readonly #input = new Http2FrameReader(MAX_HEADER_BYTES, (frame) => this.#onFrame(frame));
+  readonly #decoder = new HpackDecoder(MAX_HEADER_BYTES);
   readonly #pings: Http2Pings;
   readonly #resets = new StreamResetLimit();
   readonly #streams = new NumberMap<Http2Stream>();
@@ -88,10 +88,10 @@ export class Http2Connection implements StreamHost {
   #writtenAt = 0;
 
   /** The socket is past the client's preface and not yet read from. */
-  constructor(socket: Socket, options: ConnectionOptions) {
+  constructor(socket: Socket, options: Http2ConnectionOptions) {
     this.#socket = socket;
     this.#options = options;
-    this.output = new FrameOutput(socket, () => this.#onWritten());
+    this.output = new Http2FrameWriter(socket, () => this.#onWritten());
     this.#pings = new Http2Pings(this.output);
     this.#sendSettings();
     socket.on('data', (chunk: Buffer) => this.#receive(chunk));
@@ -107,7 +107,7 @@ export class Http2Connection implements StreamHost {
   close(): void {
     if (this.#isClosing || this.#isOver) return;
     this.#isClosing = true;
-    this.#sendGoaway(errorCode.noError, '');
+    this.#sendGoaway(http2ErrorCode.noError, '');
     this.#endIfDone();
   }
 
@@ -129,14 +129,14 @@ export class Http2Connection implements StreamHost {
   }
 
   sendHeaders(streamId: number, block: Buffer, isLast: boolean): void {
-    const flags = frameFlag.endHeaders | (isLast ? frameFlag.endStream : 0);
-    const payload = this.#mustSayNoTable ? Buffer.concat([zeroTableSizeUpdate, block]) : block;
+    const flags = http2FrameFlag.endHeaders | (isLast ? http2FrameFlag.endStream : 0);
+    const payload = this.#mustSayNoTable ? Buffer.concat([hpackZeroTableSizeUpdate, block]) : block;
     this.#mustSayNoTable = false;
-    this.output.frame({ type: frameType.headers, flags, streamId }, payload);
+    this.output.frame({ type: http2FrameType.headers, flags, streamId }, payload);
   }
 
   grant(streamId: number, bytes: number): void {
-    this.output.frame({ type: frameType.windowUpdate, flags: 0, streamId }, uint32(bytes));
+    this.output.frame({ type: http2FrameType.windowUpdate, flags: 0, streamId }, encodeUint32(bytes));
   }
 
   wait(stream: Http2Stream): void {
@@ -154,7 +154,7 @@ export class Http2Connection implements StreamHost {
     try {
       this.#input.push(chunk);
       if (this.output.unsent > MAX_UNSENT_BYTES)
-        throw new ConnectionError(errorCode.enhanceYourCalm, 'too much is sent and too little read');
+        throw new ConnectionError(http2ErrorCode.enhanceYourCalm, 'too much is sent and too little read');
     } catch (error) {
       if (!(error instanceof ConnectionError)) throw error;
       this.#fail(error);
@@ -163,26 +163,26 @@ export class Http2Connection implements StreamHost {
   }
 
   #onFrame(frame: Http2Frame): void {
-    if (!this.#hasSettings && (frame.type !== frameType.settings || frame.flags & frameFlag.ack))
-      throw protocolError('the first frame is not SETTINGS');
+    if (!this.#hasSettings && (frame.type !== http2FrameType.settings || frame.flags & http2FrameFlag.ack))
+      throw http2ProtocolError('the first frame is not SETTINGS');
     switch (frame.type) {
-      case frameType.data:
+      case http2FrameType.data:
         return this.#onData(frame);
-      case frameType.headers:
+      case http2FrameType.headers:
         return this.#onHeaders(frame);
-      case frameType.priority:
+      case http2FrameType.priority:
         return this.#onPriority(frame);
-      case frameType.rstStream:
+      case http2FrameType.rstStream:
         return this.#onReset(frame);
-      case frameType.settings:
+      case http2FrameType.settings:
         return this.#onSettings(frame);
-      case frameType.pushPromise:
-        throw protocolError('a client cannot push');
-      case frameType.ping:
+      case http2FrameType.pushPromise:
+        throw http2ProtocolError('a client cannot push');
+      case http2FrameType.ping:
         return this.#onPing(frame);
-      case frameType.goaway:
+      case http2FrameType.goaway:
         return assertFrameShape(frame, { isOfStream: false, bytes: Math.max(8, frame.payload.length) });
-      case frameType.windowUpdate:
+      case http2FrameType.windowUpdate:
         return this.#onWindowUpdate(frame);
     }
     // Other frame types are extensions and are ignored (4.1).
@@ -197,24 +197,25 @@ export class Http2Connection implements StreamHost {
     const stream = this.#streams.get(streamId);
     if (!stream) {
       // The client may not know yet that the stream has ended.
-      if (!this.#ended.has(streamId)) this.#sendReset(streamId, errorCode.streamClosed);
+      if (!this.#ended.has(streamId)) this.#sendReset(streamId, http2ErrorCode.streamClosed);
       return;
     }
     stream.receive(data, bytes);
-    if (flags & frameFlag.endStream) stream.receiveEnd();
+    if (flags & http2FrameFlag.endStream) stream.receiveEnd();
   }
 
   #onHeaders({ streamId, flags, payload }: Http2Frame): void {
-    if (streamId % 2 === 0) throw protocolError('a client opens streams with odd numbers');
-    const isLast = (flags & frameFlag.endStream) !== 0;
+    if (streamId % 2 === 0) throw http2ProtocolError('a client opens streams with odd numbers');
+    const isLast = (flags & http2FrameFlag.endStream) !== 0;
     if (streamId <= this.#lastStreamId) {
       this.#decoder.fields(payload);
       return this.#onTrailers(streamId, isLast);
     }
     const headers = this.#decoder.request(payload);
     this.#lastStreamId = streamId;
-    if (!headers) return this.#refuse(streamId, errorCode.protocolError);
-    if (this.#isClosing || this.#streams.size >= MAX_STREAMS) return this.#refuse(streamId, errorCode.refusedStream);
+    if (!headers) return this.#refuse(streamId, http2ErrorCode.protocolError);
+    if (this.#isClosing || this.#streams.size >= MAX_HTTP2_STREAMS)
+      return this.#refuse(streamId, http2ErrorCode.refusedStream);
     const stream = new Http2Stream(this, streamId);
     this.#streams.set(streamId, stream);
     this.#options.onStream(stream, headers);
@@ -225,16 +226,16 @@ export class Http2Connection implements StreamHost {
     const stream = this.#streams.get(streamId);
     if (!stream) {
       if (this.#ended.has(streamId)) return;
-      throw new ConnectionError(errorCode.streamClosed, `headers on stream ${streamId}, which is over`);
+      throw new ConnectionError(http2ErrorCode.streamClosed, `headers on stream ${streamId}, which is over`);
     }
-    if (stream.hasRequest) stream.reset(errorCode.streamClosed);
+    if (stream.hasRequest) stream.reset(http2ErrorCode.streamClosed);
     else if (isLast) stream.receiveEnd();
-    else stream.reset(errorCode.protocolError);
+    else stream.reset(http2ErrorCode.protocolError);
   }
 
   #onPriority({ streamId, payload }: Http2Frame): void {
-    if (streamId === 0) throw protocolError('a priority of no stream');
-    if (payload.length !== 5) this.#resetStream(streamId, errorCode.frameSizeError);
+    if (streamId === 0) throw http2ProtocolError('a priority of no stream');
+    if (payload.length !== 5) this.#resetStream(streamId, http2ErrorCode.frameSizeError);
   }
 
   #onReset(frame: Http2Frame): void {
@@ -247,12 +248,12 @@ export class Http2Connection implements StreamHost {
 
   #onSettings(frame: Http2Frame): void {
     const { flags, payload } = frame;
-    if (flags & frameFlag.ack) return assertFrameShape(frame, { isOfStream: false, bytes: 0 });
-    assertFrameShape(frame, { isOfStream: false, bytes: payload.length - (payload.length % SETTING_BYTES) });
-    const { streamWindow, hasTableSize } = readSettings(payload);
+    if (flags & http2FrameFlag.ack) return assertFrameShape(frame, { isOfStream: false, bytes: 0 });
+    assertFrameShape(frame, { isOfStream: false, bytes: payload.length - (payload.length % HTTP2_SETTING_BYTES) });
+    const { streamWindow, hasTableSize } = decodeHttp2Settings(payload);
     this.initialSendWindow = streamWindow ?? this.initialSendWindow;
     if (hasTableSize) this.#mustSayNoTable = true;
-    this.output.frame({ type: frameType.settings, flags: frameFlag.ack, streamId: 0 }, NOTHING);
+    this.output.frame({ type: http2FrameType.settings, flags: http2FrameFlag.ack, streamId: 0 }, NOTHING);
     this.#mayPump = true;
     if (this.#hasSettings) return;
     this.#hasSettings = true;
@@ -261,30 +262,33 @@ export class Http2Connection implements StreamHost {
 
   #onPing(frame: Http2Frame): void {
     assertFrameShape(frame, { isOfStream: false, bytes: 8 });
-    if ((frame.flags & frameFlag.ack) === 0) this.#pings.onPing(frame.payload);
+    if ((frame.flags & http2FrameFlag.ack) === 0) this.#pings.onPing(frame.payload);
   }
 
   #onWindowUpdate(frame: Http2Frame): void {
     const { streamId, payload } = frame;
     assertFrameShape(frame, { isOfStream: streamId !== 0, bytes: 4 });
-    const bytes = payload.readUInt32BE(0) & MAX_WINDOW;
+    const bytes = payload.readUInt32BE(0) & MAX_HTTP2_WINDOW_BYTES;
     this.#mayPump = true;
     if (streamId !== 0) {
       this.#expectKnown(streamId);
       this.#streams.get(streamId)?.credit(bytes);
       return;
     }
-    if (bytes === 0) throw protocolError('a window grows by nothing');
+    if (bytes === 0) throw http2ProtocolError('a window grows by nothing');
     this.sendWindow += bytes;
-    if (this.sendWindow > MAX_WINDOW)
-      throw new ConnectionError(errorCode.flowControlError, 'the window of the connection is too large');
+    if (this.sendWindow > MAX_HTTP2_WINDOW_BYTES)
+      throw new ConnectionError(http2ErrorCode.flowControlError, 'the window of the connection is too large');
   }
 
   /** The window is refilled when half is used; stream memory is accounted for elsewhere. */
   #takeWindow(bytes: number): void {
     this.#receiveWindow -= bytes;
     if (this.#receiveWindow < 0)
-      throw new ConnectionError(errorCode.flowControlError, 'more was sent than the window of the connection takes');
+      throw new ConnectionError(
+        http2ErrorCode.flowControlError,
+        'more was sent than the window of the connection takes',
+      );
     const used = CONNECTION_WINDOW - this.#receiveWindow;
     if (used < CONNECTION_WINDOW / 2) return;
     this.#receiveWindow = CONNECTION_WINDOW;
@@ -292,7 +296,8 @@ export class Http2Connection implements StreamHost {
   }
 
   #expectKnown(streamId: number): void {
-    if (streamId % 2 === 0 || streamId > this.#lastStreamId) throw protocolError(`stream ${streamId} was not opened`);
+    if (streamId % 2 === 0 || streamId > this.#lastStreamId)
+      throw http2ProtocolError(`stream ${streamId} was not opened`);
   }
 
   #refuse(streamId: number, code: number): void {
@@ -307,7 +312,7 @@ export class Http2Connection implements StreamHost {
   }
 
   #sendReset(streamId: number, code: number): void {
-    this.output.frame({ type: frameType.rstStream, flags: 0, streamId }, uint32(code));
+    this.output.frame({ type: http2FrameType.rstStream, flags: 0, streamId }, encodeUint32(code));
   }
 
   #remember(streamId: number): void {
@@ -339,18 +344,18 @@ export class Http2Connection implements StreamHost {
   }
 
   #sendSettings(): void {
-    const payload = encodeSettings({
-      streams: MAX_STREAMS,
-      streamWindow: STREAM_WINDOW,
+    const payload = encodeHttp2Settings({
+      streams: MAX_HTTP2_STREAMS,
+      streamWindow: STREAM_RECEIVE_WINDOW_BYTES,
       headerBytes: MAX_HEADER_BYTES,
     });
-    this.output.frame({ type: frameType.settings, flags: 0, streamId: 0 }, payload);
-    this.grant(0, CONNECTION_WINDOW - DEFAULT_WINDOW);
+    this.output.frame({ type: http2FrameType.settings, flags: 0, streamId: 0 }, payload);
+    this.grant(0, CONNECTION_WINDOW - DEFAULT_HTTP2_WINDOW_BYTES);
   }
 
   #sendGoaway(code: number, reason: string): void {
-    const payload = Buffer.concat([uint32(this.#lastStreamId), uint32(code), Buffer.from(reason)]);
-    this.output.frame({ type: frameType.goaway, flags: 0, streamId: 0 }, payload);
+    const payload = Buffer.concat([encodeUint32(this.#lastStreamId), encodeUint32(code), Buffer.from(reason)]);
+    this.output.frame({ type: http2FrameType.goaway, flags: 0, streamId: 0 }, payload);
   }
 
   #fail(error: ConnectionError): void {
@@ -392,6 +397,6 @@ class StreamResetLimit {
     const nowMs = performance.now();
     this.#left = Math.min(BURST, this.#left + ((nowMs - this.#sinceMs) / 1000) * PER_SECOND) - 1;
     this.#sinceMs = nowMs;
-    if (this.#left < 0) throw new ConnectionError(errorCode.enhanceYourCalm, 'too many streams were reset');
+    if (this.#left < 0) throw new ConnectionError(http2ErrorCode.enhanceYourCalm, 'too many streams were reset');
   }
 }

@@ -3,15 +3,15 @@
  * frame may come between them, so no other code needs to know. At most one frame and one block are buffered.
  */
 import {
-  protocolError,
+  http2ProtocolError,
   ConnectionError,
-  errorCode,
-  FRAME_HEAD_BYTES,
+  http2ErrorCode,
+  HTTP2_FRAME_HEADER_BYTES,
   type Http2Frame,
-  frameFlag,
-  frameType,
-  MAX_FRAME_BYTES,
-  MAX_WINDOW,
+  http2FrameFlag,
+  http2FrameType,
+  MAX_HTTP2_FRAME_BYTES,
+  MAX_HTTP2_WINDOW_BYTES,
   withoutPadding,
 } from './wire.ts';
 
@@ -25,7 +25,7 @@ interface OpenBlock {
   bytes: number;
 }
 
-export class FrameInput {
+export class Http2FrameReader {
   readonly #maxBlockBytes: number;
   readonly #onFrame: (frame: Http2Frame) => void;
   /** Memory for the head of an unfinished frame, then for all of it. */
@@ -62,7 +62,7 @@ export class FrameInput {
 
   /** Copies the next bytes of a frame that spans chunks. Returns how far the chunk is used. */
   #gather(chunk: Buffer, at: number): number {
-    if (this.#filled === 0) this.#unfinished = Buffer.allocUnsafe(FRAME_HEAD_BYTES);
+    if (this.#filled === 0) this.#unfinished = Buffer.allocUnsafe(HTTP2_FRAME_HEADER_BYTES);
     const copied = chunk.copy(this.#unfinished, this.#filled, at);
     this.#filled += copied;
     if (this.#filled < this.#unfinished.length) return at + copied;
@@ -82,52 +82,57 @@ export class FrameInput {
   #take(frame: Http2Frame): void {
     const block = this.#block;
     if (block) {
-      if (frame.type !== frameType.continuation || frame.streamId !== block.streamId)
-        throw protocolError('a header block is interrupted');
+      if (frame.type !== http2FrameType.continuation || frame.streamId !== block.streamId)
+        throw http2ProtocolError('a header block is interrupted');
       return this.#continue(block, frame);
     }
-    if (frame.type === frameType.continuation) throw protocolError('a header block is continued that was not begun');
-    if (frame.type === frameType.headers) this.#begin(frame);
+    if (frame.type === http2FrameType.continuation)
+      throw http2ProtocolError('a header block is continued that was not begun');
+    if (frame.type === http2FrameType.headers) this.#begin(frame);
     else this.#onFrame(frame);
   }
 
   #begin(frame: Http2Frame): void {
     const { type, flags, streamId } = frame;
     let payload = withoutPadding(frame);
-    if (flags & frameFlag.priority) {
-      if (payload.length < PRIORITY_BYTES) throw new ConnectionError(errorCode.frameSizeError, 'a priority is cut off');
+    if (flags & http2FrameFlag.priority) {
+      if (payload.length < PRIORITY_BYTES)
+        throw new ConnectionError(http2ErrorCode.frameSizeError, 'a priority is cut off');
       payload = payload.subarray(PRIORITY_BYTES);
     }
-    if (flags & frameFlag.endHeaders) this.#onFrame({ type, flags, streamId, payload });
+    if (flags & http2FrameFlag.endHeaders) this.#onFrame({ type, flags, streamId, payload });
     else this.#block = { streamId, flags, parts: [Buffer.from(payload)], bytes: payload.length };
   }
 
   #continue(block: OpenBlock, { flags, payload }: Http2Frame): void {
     // Count the frame header too, so that empty frames also count towards the limit.
-    block.bytes += FRAME_HEAD_BYTES + payload.length;
+    block.bytes += HTTP2_FRAME_HEADER_BYTES + payload.length;
     if (block.bytes > this.#maxBlockBytes)
-      throw new ConnectionError(errorCode.enhanceYourCalm, `a header block of more than ${this.#maxBlockBytes} bytes`);
+      throw new ConnectionError(
+        http2ErrorCode.enhanceYourCalm,
+        `a header block of more than ${this.#maxBlockBytes} bytes`,
+      );
     block.parts.push(Buffer.from(payload));
-    if ((flags & frameFlag.endHeaders) === 0) return;
+    if ((flags & http2FrameFlag.endHeaders) === 0) return;
     this.#block = null;
     const { streamId, parts } = block;
-    this.#onFrame({ type: frameType.headers, flags: block.flags, streamId, payload: Buffer.concat(parts) });
+    this.#onFrame({ type: http2FrameType.headers, flags: block.flags, streamId, payload: Buffer.concat(parts) });
   }
 }
 
 /** The frame's size including its header; Infinity if the header is incomplete. */
 function sizeAt(bytes: Buffer, at: number): number {
-  if (bytes.length - at < FRAME_HEAD_BYTES) return Infinity;
+  if (bytes.length - at < HTTP2_FRAME_HEADER_BYTES) return Infinity;
   const length = bytes.readUIntBE(at, 3);
-  if (length <= MAX_FRAME_BYTES) return FRAME_HEAD_BYTES + length;
-  throw new ConnectionError(errorCode.frameSizeError, `a frame of ${length} bytes is too large`);
+  if (length <= MAX_HTTP2_FRAME_BYTES) return HTTP2_FRAME_HEADER_BYTES + length;
+  throw new ConnectionError(http2ErrorCode.frameSizeError, `a frame of ${length} bytes is too large`);
 }
 
 function frameAt(bytes: Buffer, at: number, size: number): Http2Frame {
   return {
     type: bytes[at + 3] as number,
     flags: bytes[at + 4] as number,
-    streamId: bytes.readUInt32BE(at + 5) & MAX_WINDOW,
-    payload: bytes.subarray(at + FRAME_HEAD_BYTES, at + size),
+    streamId: bytes.readUInt32BE(at + 5) & MAX_HTTP2_WINDOW_BYTES,
+    payload: bytes.subarray(at + HTTP2_FRAME_HEADER_BYTES, at + size),
   };
 }

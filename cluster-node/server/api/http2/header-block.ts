@@ -7,10 +7,10 @@ const STATUS_200 = 0x88;
 const LENGTH_MASK = 0x7f;
 
 /** Sent once after a peer sets the size of our table, to say that we use none of it (RFC 7541, 4.2). */
-export const zeroTableSizeUpdate = Buffer.from([0x20]);
+export const hpackZeroTableSizeUpdate = Buffer.from([0x20]);
 
 /** Names in lower case, pseudo-headers first. Strings hold one byte a character. */
-export function headerBlock(headers: Readonly<Record<string, string>>): Buffer {
+export function encodeHpackHeaders(headers: Readonly<Record<string, string>>): Buffer {
   return Buffer.concat(
     Object.entries(headers).map(([name, value]) =>
       name === ':status' && value === '200'

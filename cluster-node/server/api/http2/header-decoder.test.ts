@@ -1,12 +1,12 @@
 /** RFC 7541, appendix C, and what its text forbids. */
 import { expect, test } from 'vitest';
-import { headerBlock } from './header-block.ts';
-import { HeaderDecoder } from './header-decoder.ts';
+import { encodeHpackHeaders } from './header-block.ts';
+import { HpackDecoder } from './header-decoder.ts';
 import { decodeHuffman } from './huffman.ts';
 
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(/\s/g, ''), 'hex');
-const decoder = (): HeaderDecoder => new HeaderDecoder(32 * 1024);
-const listOf = (using: HeaderDecoder, block: string): string[] =>
+const decoder = (): HpackDecoder => new HpackDecoder(32 * 1024);
+const listOf = (using: HpackDecoder, block: string): string[] =>
   using.fields(hex(block)).map(({ name, value }) => `${name}: ${value}`);
 
 test.each([
@@ -135,21 +135,21 @@ test.each([
   ['an empty path', { ':path': '' }],
 ])('no request: %s', (_, more: Record<string, string>) => {
   const pseudo = { ':method': 'POST', ':scheme': 'http', ':path': '/' };
-  expect(decoder().request(headerBlock(pseudo))?.get(':path')).toBe('/');
-  expect(decoder().request(headerBlock({ ...pseudo, ...more }))).toBeNull();
+  expect(decoder().request(encodeHpackHeaders(pseudo))?.get(':path')).toBe('/');
+  expect(decoder().request(encodeHpackHeaders({ ...pseudo, ...more }))).toBeNull();
 });
 
 test('a header that comes twice is joined, a pseudo-header must not', () => {
-  const pseudo = headerBlock({ ':method': 'POST', ':scheme': 'http', ':path': '/' });
+  const pseudo = encodeHpackHeaders({ ':method': 'POST', ':scheme': 'http', ':path': '/' });
   const twice = (block: Buffer) => decoder().request(Buffer.concat([pseudo, block, block]));
-  expect(twice(headerBlock({ a: '1' }))?.get('a')).toBe('1, 1');
-  expect(twice(headerBlock({ ':authority': 'x' }))).toBeNull();
+  expect(twice(encodeHpackHeaders({ a: '1' }))?.get('a')).toBe('1, 1');
+  expect(twice(encodeHpackHeaders({ ':authority': 'x' }))).toBeNull();
 });
 
 test('strings of any length are written as they are read', () => {
   for (const length of [0, 1, 126, 127, 128, 254, 255, 300, 5000]) {
     const value = 'v'.repeat(length);
-    expect(decoder().fields(headerBlock({ ':status': '200', k: value }))).toEqual([
+    expect(decoder().fields(encodeHpackHeaders({ ':status': '200', k: value }))).toEqual([
       { name: ':status', value: '200' },
       { name: 'k', value },
     ]);

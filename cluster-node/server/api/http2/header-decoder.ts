@@ -2,9 +2,9 @@
  * Decodes header blocks (HPACK, RFC 7541) into requests (RFC 9113, 8.2 and 8.3). Blocks of one connection build on each
  * other, so each must be read, and one that cannot be read ends the connection.
  */
-import { type HeaderField, HeaderTable, headerFieldSize } from './header-table.ts';
+import { type HpackHeaderField, HpackTable, hpackFieldSize } from './header-table.ts';
 import { decodeHuffman } from './huffman.ts';
-import { ConnectionError, errorCode } from './wire.ts';
+import { ConnectionError, http2ErrorCode } from './wire.ts';
 
 /** Names are in lower case; ":path" and the like are among them. Repeated headers are joined by ", ". */
 export type RequestHeaders = ReadonlyMap<string, string>;
@@ -20,8 +20,8 @@ interface Remembered {
   readonly headers: RequestHeaders | null;
 }
 
-export class HeaderDecoder {
-  readonly #table = new HeaderTable(TABLE_BYTES);
+export class HpackDecoder {
+  readonly #table = new HpackTable(TABLE_BYTES);
   readonly #maxListBytes: number;
   #block: Buffer = Buffer.alloc(0);
   #at = 0;
@@ -44,26 +44,26 @@ export class HeaderDecoder {
   }
 
   /** Throws ConnectionError. */
-  fields(block: Buffer): HeaderField[] {
+  fields(block: Buffer): HpackHeaderField[] {
     this.#block = block;
     this.#at = 0;
-    const fields: HeaderField[] = [];
+    const fields: HpackHeaderField[] = [];
     let bytes = 0;
     while (this.#at < block.length) {
       const field = this.#field(fields.length === 0);
       if (!field) continue;
-      bytes += headerFieldSize(field);
+      bytes += hpackFieldSize(field);
       // One byte can expand to a 4 kB table entry. End the connection: refusing only this request would require decoding
       // the rest of the block.
       if (bytes > this.#maxListBytes)
-        throw new ConnectionError(errorCode.enhanceYourCalm, `headers of more than ${this.#maxListBytes} bytes`);
+        throw new ConnectionError(http2ErrorCode.enhanceYourCalm, `headers of more than ${this.#maxListBytes} bytes`);
       fields.push(field);
     }
     return fields;
   }
 
   /** The next field, or null when it was a change of the table's size. */
-  #field(mayResize: boolean): HeaderField | null {
+  #field(mayResize: boolean): HpackHeaderField | null {
     const byte = this.#block[this.#at] as number;
     if (byte & 0x80) return this.#indexed(this.#integer(0x7f));
     if (byte & 0x40) {
@@ -78,13 +78,13 @@ export class HeaderDecoder {
     return null;
   }
 
-  #literal(indexMask: number): HeaderField {
+  #literal(indexMask: number): HpackHeaderField {
     const index = this.#integer(indexMask);
     const name = index === 0 ? this.#string() : this.#indexed(index).name;
     return { name, value: this.#string() };
   }
 
-  #indexed(index: number): HeaderField {
+  #indexed(index: number): HpackHeaderField {
     const field = this.#table.at(index);
     if (!field) throw damaged(`no header has index ${index}`);
     return field;
@@ -135,13 +135,13 @@ export class HeaderDecoder {
 }
 
 function damaged(flaw: string): ConnectionError {
-  return new ConnectionError(errorCode.compressionError, flaw);
+  return new ConnectionError(http2ErrorCode.compressionError, flaw);
 }
 
 const pseudoNames = new Set([':method', ':scheme', ':path', ':authority']);
 const connectionNames = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade']);
 
-function requestOf(fields: readonly HeaderField[]): RequestHeaders | null {
+function requestOf(fields: readonly HpackHeaderField[]): RequestHeaders | null {
   const headers = new Map<string, string>();
   let isRegular = false;
   for (const { name, value } of fields) {

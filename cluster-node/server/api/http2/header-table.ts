@@ -1,6 +1,6 @@
 /** HPACK's index of header fields (RFC 7541, 2.3): 61 that never change, then what the connection has seen, latest first. */
 
-export interface HeaderField {
+export interface HpackHeaderField {
   readonly name: string;
   readonly value: string;
 }
@@ -8,11 +8,11 @@ export interface HeaderField {
 const ENTRY_OVERHEAD_BYTES = 32;
 
 /** As RFC 7541 counts (4.1): in bytes, and strings here hold one byte a character. */
-export function headerFieldSize({ name, value }: HeaderField): number {
+export function hpackFieldSize({ name, value }: HpackHeaderField): number {
   return name.length + value.length + ENTRY_OVERHEAD_BYTES;
 }
 
-const staticFields: readonly HeaderField[] = `:authority
+const staticFields: readonly HpackHeaderField[] = `:authority
 :method GET
 :method POST
 :path /
@@ -79,9 +79,9 @@ www-authenticate`
     return { name, value: words.join(' ') };
   });
 
-export class HeaderTable {
+export class HpackTable {
   /** Newest last. */
-  readonly #seen: HeaderField[] = [];
+  readonly #seen: HpackHeaderField[] = [];
   #bytes = 0;
   #maxBytes: number;
   #changes = 0;
@@ -99,15 +99,15 @@ export class HeaderTable {
   }
 
   /** Indices begin at 1. */
-  at(index: number): HeaderField | undefined {
+  at(index: number): HpackHeaderField | undefined {
     return index <= staticFields.length
       ? staticFields[index - 1]
       : this.#seen[this.#seen.length - (index - staticFields.length)];
   }
 
-  add(field: HeaderField): void {
+  add(field: HpackHeaderField): void {
     this.#changes++;
-    this.#bytes += headerFieldSize(field);
+    this.#bytes += hpackFieldSize(field);
     this.#seen.push(field);
     // A field larger than the whole table empties it (4.4).
     this.#evict();
@@ -121,7 +121,7 @@ export class HeaderTable {
 
   #evict(): void {
     let gone = 0;
-    while (this.#bytes > this.#maxBytes) this.#bytes -= headerFieldSize(this.#seen[gone++] as HeaderField);
+    while (this.#bytes > this.#maxBytes) this.#bytes -= hpackFieldSize(this.#seen[gone++] as HpackHeaderField);
     if (gone > 0) this.#seen.splice(0, gone);
   }
 }

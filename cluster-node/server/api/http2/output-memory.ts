@@ -1,17 +1,17 @@
 /** Output buffers, shared by all connections, so that an idle connection holds none and a busy one allocates none. */
-import { MAX_FRAME_BYTES } from './wire.ts';
+import { MAX_HTTP2_FRAME_BYTES } from './wire.ts';
 
-export const WRITE_BUFFER_BYTES = 64 * 1024;
+export const HTTP2_WRITE_BUFFER_BYTES = 64 * 1024;
 /** Each write costs an event loop iteration and wakes the client, so long responses use larger writes. */
-export const BULK_WRITE_BYTES = 256 * 1024;
+export const HTTP2_BULK_WRITE_BYTES = 256 * 1024;
 /** A client that stops reading keeps its buffers. When this many are in use, connections get small buffers. */
-export const MAX_BULK_BUFFERS = 16;
+export const MAX_BULK_WRITE_BUFFERS = 16;
 /** Extra room for the frame that crosses the write size, and for some trailers. */
-const MARGIN_BYTES = MAX_FRAME_BYTES + 1024;
-const BUFFER_BYTES = WRITE_BUFFER_BYTES + MARGIN_BYTES;
+const MARGIN_BYTES = MAX_HTTP2_FRAME_BYTES + 1024;
+const BUFFER_BYTES = HTTP2_WRITE_BUFFER_BYTES + MARGIN_BYTES;
 const MAX_SPARE_BUFFERS = 32;
 
-export class OutputMemory {
+export class Http2WriteBufferPool {
   readonly #spare: Buffer[] = [];
   readonly #spareBulk: Buffer[] = [];
   readonly #bulkInUse = new Set<Buffer>();
@@ -22,10 +22,10 @@ export class OutputMemory {
     return this.#spare.pop() ?? Buffer.allocUnsafeSlow(BUFFER_BYTES);
   }
 
-  /** Returns a buffer for `BULK_WRITE_BYTES`, or null if all are in use. */
+  /** Returns a buffer for `HTTP2_BULK_WRITE_BYTES`, or null if all are in use. */
   takeBulk(): Buffer | null {
-    if (this.#bulkInUse.size >= MAX_BULK_BUFFERS) return null;
-    const buffer = this.#spareBulk.pop() ?? Buffer.allocUnsafeSlow(BULK_WRITE_BYTES + MARGIN_BYTES);
+    if (this.#bulkInUse.size >= MAX_BULK_WRITE_BUFFERS) return null;
+    const buffer = this.#spareBulk.pop() ?? Buffer.allocUnsafeSlow(HTTP2_BULK_WRITE_BYTES + MARGIN_BYTES);
     this.#bulkInUse.add(buffer);
     return buffer;
   }

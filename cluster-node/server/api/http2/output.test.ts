@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { Writable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
-import { FrameOutput } from './output.ts';
-import { BULK_WRITE_BYTES, MAX_BULK_BUFFERS, WRITE_BUFFER_BYTES } from './output-memory.ts';
-import { FRAME_HEAD_BYTES, frameType } from './wire.ts';
+import { Http2FrameWriter } from './output.ts';
+import { HTTP2_BULK_WRITE_BYTES, MAX_BULK_WRITE_BUFFERS, HTTP2_WRITE_BUFFER_BYTES } from './output-memory.ts';
+import { HTTP2_FRAME_HEADER_BYTES, http2FrameType } from './wire.ts';
 
 const FRAME_BYTES = 1024;
 
@@ -11,10 +11,10 @@ const FRAME_BYTES = 1024;
 function connection(mark: number) {
   const writes: { bytes: Buffer; done: (error?: Error) => void }[] = [];
   const socket = new Writable({ write: (bytes: Buffer, _, done) => void writes.push({ bytes, done }) });
-  const output = new FrameOutput(socket, () => {});
-  const payload = Buffer.alloc(FRAME_BYTES - FRAME_HEAD_BYTES, mark);
+  const output = new Http2FrameWriter(socket, () => {});
+  const payload = Buffer.alloc(FRAME_BYTES - HTTP2_FRAME_HEADER_BYTES, mark);
   const fill = () => {
-    while (output.hasRoom()) output.frame({ type: frameType.data, flags: 0, streamId: 1 }, payload);
+    while (output.hasRoom()) output.frame({ type: http2FrameType.data, flags: 0, streamId: 1 }, payload);
   };
   /** Completes one write, and returns its size. */
   const read = () => {
@@ -36,19 +36,24 @@ function connection(mark: number) {
 
 test('long responses get larger writes, and connections never share a buffer', () => {
   const connections = [connection(1), connection(2)];
-  for (const bytes of [WRITE_BUFFER_BYTES, BULK_WRITE_BYTES, BULK_WRITE_BYTES, BULK_WRITE_BYTES])
+  for (const bytes of [
+    HTTP2_WRITE_BUFFER_BYTES,
+    HTTP2_BULK_WRITE_BYTES,
+    HTTP2_BULK_WRITE_BYTES,
+    HTTP2_BULK_WRITE_BYTES,
+  ])
     expect(connections.map(({ read }) => read())).toEqual([bytes, bytes]);
 });
 
 test('clients that stop reading hold a bounded number of large buffers, until they disconnect', async () => {
   for (let round = 0; round < 2; round++) {
-    const stalled = Array.from({ length: MAX_BULK_BUFFERS }, (_, at) => {
+    const stalled = Array.from({ length: MAX_BULK_WRITE_BUFFERS }, (_, at) => {
       const one = connection(at);
       one.read();
       return one;
     });
     const heldBytes = stalled.reduce((sum, { output }) => sum + output.unsent, 0);
-    expect(heldBytes).toBe(MAX_BULK_BUFFERS * (BULK_WRITE_BYTES + WRITE_BUFFER_BYTES));
+    expect(heldBytes).toBe(MAX_BULK_WRITE_BUFFERS * (HTTP2_BULK_WRITE_BYTES + HTTP2_WRITE_BUFFER_BYTES));
     await Promise.all(stalled.map(({ close }) => close()));
   }
 });

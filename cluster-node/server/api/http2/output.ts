@@ -4,13 +4,13 @@
  * under way, the next buffer fills.
  */
 import type { Writable } from 'node:stream';
-import { BULK_WRITE_BYTES, OutputMemory, WRITE_BUFFER_BYTES } from './output-memory.ts';
-import { FRAME_HEAD_BYTES, type FrameHead } from './wire.ts';
+import { HTTP2_BULK_WRITE_BYTES, Http2WriteBufferPool, HTTP2_WRITE_BUFFER_BYTES } from './output-memory.ts';
+import { HTTP2_FRAME_HEADER_BYTES, type Http2FrameHeader } from './wire.ts';
 
 const NOTHING = Buffer.alloc(0);
-const memory = new OutputMemory();
+const memory = new Http2WriteBufferPool();
 
-export class FrameOutput {
+export class Http2FrameWriter {
   /** The payload of all frames so far. */
   totalBytes = 0;
   readonly #socket: Writable;
@@ -18,7 +18,7 @@ export class FrameOutput {
   #bytes: Buffer = NOTHING;
   #used = 0;
   /** Streams wait while the buffer holds this much and cannot be written. */
-  #writeBytes = WRITE_BUFFER_BYTES;
+  #writeBytes = HTTP2_WRITE_BUFFER_BYTES;
   #wasLastWriteFull = false;
   #isFlushDue = false;
   readonly #flushSoon = (): void => {
@@ -45,9 +45,9 @@ export class FrameOutput {
   }
 
   /** Appends a frame; the payload is copied. */
-  frame({ type, flags, streamId }: FrameHead, payload: Uint8Array): void {
+  frame({ type, flags, streamId }: Http2FrameHeader, payload: Uint8Array): void {
     const at = this.#used;
-    const end = at + FRAME_HEAD_BYTES + payload.length;
+    const end = at + HTTP2_FRAME_HEADER_BYTES + payload.length;
     if (end > this.#bytes.length) this.#grow(end);
     const bytes = this.#bytes;
     bytes[at] = payload.length >>> 16;
@@ -59,7 +59,7 @@ export class FrameOutput {
     bytes[at + 6] = streamId >>> 16;
     bytes[at + 7] = streamId >>> 8;
     bytes[at + 8] = streamId;
-    bytes.set(payload, at + FRAME_HEAD_BYTES);
+    bytes.set(payload, at + HTTP2_FRAME_HEADER_BYTES);
     this.#used = end;
     this.totalBytes += payload.length;
     if (this.#isFlushDue) return;
@@ -73,7 +73,7 @@ export class FrameOutput {
     if (this.#used === 0 || !this.#socket.writable) return;
     const used = this.#used;
     const buffer = this.#detach();
-    this.#wasLastWriteFull = used >= WRITE_BUFFER_BYTES;
+    this.#wasLastWriteFull = used >= HTTP2_WRITE_BUFFER_BYTES;
     this.#socket.write(buffer.subarray(0, used), (error) => {
       memory.release(buffer, !error);
       this.#flushIfFree();
@@ -93,7 +93,7 @@ export class FrameOutput {
   }
 
   #grow(needed: number): void {
-    const isBulk = this.#wasLastWriteFull && needed <= BULK_WRITE_BYTES && this.#socket.writable;
+    const isBulk = this.#wasLastWriteFull && needed <= HTTP2_BULK_WRITE_BYTES && this.#socket.writable;
     const bulk = isBulk ? memory.takeBulk() : null;
     const grown = bulk ?? memory.take(needed);
     if (this.#used > 0) {
@@ -101,6 +101,6 @@ export class FrameOutput {
       memory.release(this.#bytes, true);
     }
     this.#bytes = grown;
-    this.#writeBytes = bulk === null ? WRITE_BUFFER_BYTES : BULK_WRITE_BYTES;
+    this.#writeBytes = bulk === null ? HTTP2_WRITE_BUFFER_BYTES : HTTP2_BULK_WRITE_BYTES;
   }
 }

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { BANDWIDTH_PING, Http2Pings } from './pings.ts';
+import { BANDWIDTH_PING_PAYLOAD, Http2Pings } from './pings.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -8,7 +8,7 @@ function pinged() {
   const answers: Uint8Array[] = [];
   const output = { totalBytes: 100, frame: (_: unknown, payload: Uint8Array) => void answers.push(payload) };
   const pings = new Http2Pings(output);
-  pings.onPing(BANDWIDTH_PING);
+  pings.onPing(BANDWIDTH_PING_PAYLOAD);
   pings.onWritten();
   expect(answers).toEqual([]);
   return { answers, output, pings };
@@ -17,7 +17,7 @@ function pinged() {
 test('a ping for the bandwidth is answered late while little is sent', () => {
   const { answers } = pinged();
   vi.advanceTimersByTime(50);
-  expect(answers).toEqual([BANDWIDTH_PING]);
+  expect(answers).toEqual([BANDWIDTH_PING_PAYLOAD]);
 });
 
 test('it is answered at once when much is sent, after it or before it', () => {
@@ -26,12 +26,12 @@ test('it is answered at once when much is sent, after it or before it', () => {
   pings.onWritten();
   expect(answers).toHaveLength(1);
   output.totalBytes += 20_000;
-  pings.onPing(BANDWIDTH_PING);
+  pings.onPing(BANDWIDTH_PING_PAYLOAD);
   expect([answers.length, vi.getTimerCount()]).toEqual([2, 0]);
 });
 
 test('any other ping is answered at once, and in order', () => {
   const { answers, pings } = pinged();
   pings.onPing(Buffer.alloc(8));
-  expect(answers).toEqual([BANDWIDTH_PING, Buffer.alloc(8)]);
+  expect(answers).toEqual([BANDWIDTH_PING_PAYLOAD, Buffer.alloc(8)]);
 });

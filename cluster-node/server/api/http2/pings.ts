@@ -3,18 +3,18 @@
  * unanswered. For a caller that waits for each small response, that doubles the messages. So while little is sent, the
  * answer to this one kind of ping waits. The client's windows still grow at once under large responses.
  */
-import type { FrameOutput } from './output.ts';
-import { DEFAULT_WINDOW, frameFlag, frameType } from './wire.ts';
+import type { Http2FrameWriter } from './output.ts';
+import { DEFAULT_HTTP2_WINDOW_BYTES, http2FrameFlag, http2FrameType } from './wire.ts';
 
-export const BANDWIDTH_PING = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
+export const BANDWIDTH_PING_PAYLOAD = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
 const WAIT_MS = 50;
 /**
  * Up to this many bytes sent, a ping's answer may wait: the client enlarges its windows only when two thirds of them
  * are used during one ping.
  */
-const LITTLE_BYTES = DEFAULT_WINDOW / 4;
+const LITTLE_BYTES = DEFAULT_HTTP2_WINDOW_BYTES / 4;
 
-type PingOutput = Pick<FrameOutput, 'frame' | 'totalBytes'>;
+type PingOutput = Pick<Http2FrameWriter, 'frame' | 'totalBytes'>;
 
 export class Http2Pings {
   readonly #output: PingOutput;
@@ -27,7 +27,7 @@ export class Http2Pings {
 
   onPing(payload: Buffer): void {
     this.#answerWaiting();
-    if (this.#hasSentMuch || !payload.equals(BANDWIDTH_PING)) this.#answer(payload);
+    if (this.#hasSentMuch || !payload.equals(BANDWIDTH_PING_PAYLOAD)) this.#answer(payload);
     else this.#waiting = setTimeout(() => this.#answerWaiting(), WAIT_MS).unref();
   }
 
@@ -43,11 +43,11 @@ export class Http2Pings {
     if (this.#waiting === null) return;
     clearTimeout(this.#waiting);
     this.#waiting = null;
-    this.#answer(BANDWIDTH_PING);
+    this.#answer(BANDWIDTH_PING_PAYLOAD);
   }
 
   #answer(payload: Buffer): void {
     this.#answeredAtBytes = this.#output.totalBytes;
-    this.#output.frame({ type: frameType.ping, flags: frameFlag.ack, streamId: 0 }, payload);
+    this.#output.frame({ type: http2FrameType.ping, flags: http2FrameFlag.ack, streamId: 0 }, payload);
   }
 }

@@ -5,7 +5,7 @@ import { HTTP2_PREFACE } from './wire.ts';
 /**
  * Calls one of the handlers. HTTP/2's preface is consumed; for any other protocol every byte is still in the socket.
  */
-export function readPreface(
+export function readHttp2Preface(
   socket: Socket,
   then: { readonly isHttp2: () => void; readonly isOther: () => void },
 ): void {

@@ -2,10 +2,10 @@
  * One stream of a connection. The client's data goes to its listener; answers wait here for room in the client's
  * flow-control windows. Any number of messages may go either way; a unary call has one each way.
  */
-import type { FrameOutput } from './output.ts';
-import { errorCode, frameType, MAX_FRAME_BYTES, MAX_WINDOW } from './wire.ts';
+import type { Http2FrameWriter } from './output.ts';
+import { http2ErrorCode, http2FrameType, MAX_HTTP2_FRAME_BYTES, MAX_HTTP2_WINDOW_BYTES } from './wire.ts';
 
-export interface StreamListener {
+export interface Http2StreamListener {
   /** The chunk is part of the block in which it was received; copy it if you keep a small part for long. */
   onData(chunk: Buffer): void;
   /** True while nothing is expected of the client, though it has not finished sending. */
@@ -26,8 +26,8 @@ export interface StreamListener {
 }
 
 /** What a stream needs of its connection. */
-export interface StreamHost {
-  readonly output: FrameOutput;
+export interface Http2StreamOwner {
+  readonly output: Http2FrameWriter;
   /** Incremented at each check for stalled streams. */
   readonly round: number;
   /** The connection's send window in bytes. */
@@ -46,15 +46,15 @@ export interface StreamHost {
  * Our receive window for a stream. It is refilled as data arrives unless the listener is behind, since the listener
  * accounts for what it keeps.
  */
-export const STREAM_WINDOW = 1 << 20;
+export const STREAM_RECEIVE_WINDOW_BYTES = 1 << 20;
 
-const nobody: StreamListener = { onData: () => {}, onEnd: () => {}, onClose: () => {} };
+const nobody: Http2StreamListener = { onData: () => {}, onEnd: () => {}, onClose: () => {} };
 
 export class Http2Stream {
   readonly id: number;
-  readonly #host: StreamHost;
-  #listener: StreamListener = nobody;
-  #receiveWindow = STREAM_WINDOW;
+  readonly #host: Http2StreamOwner;
+  #listener: Http2StreamListener = nobody;
+  #receiveWindow = STREAM_RECEIVE_WINDOW_BYTES;
   /** Bytes granted minus bytes sent. */
   #credit = 0;
   #queue: Uint8Array[] = [];
@@ -69,7 +69,7 @@ export class Http2Stream {
   #isOpen = true;
   #movedAt: number;
 
-  constructor(host: StreamHost, id: number) {
+  constructor(host: Http2StreamOwner, id: number) {
     this.#host = host;
     this.id = id;
     this.#movedAt = host.round;
@@ -92,11 +92,11 @@ export class Http2Stream {
     return this.#listener.mayWait === true;
   }
 
-  listen(listener: StreamListener): void {
+  listen(listener: Http2StreamListener): void {
     this.#listener = listener;
   }
 
-  /** Sends headers without ending the stream. Blocks come from `headerBlock`. */
+  /** Sends headers without ending the stream. Blocks come from `encodeHpackHeaders`. */
   respond(headers: Buffer): void {
     if (!this.#isOpen) return;
     this.#hasResponded = true;
@@ -128,9 +128,9 @@ export class Http2Stream {
 
   /** For the connection: a DATA frame of this stream; `bytes` with its padding. */
   receive(data: Buffer, bytes: number): void {
-    if (this.#hasRequest) return this.reset(errorCode.streamClosed);
+    if (this.#hasRequest) return this.reset(http2ErrorCode.streamClosed);
     this.#receiveWindow -= bytes;
-    if (this.#receiveWindow < 0) return this.reset(errorCode.flowControlError);
+    if (this.#receiveWindow < 0) return this.reset(http2ErrorCode.flowControlError);
     if (data.length > 0) this.#listener.onData(data);
     this.takeMore();
   }
@@ -139,9 +139,9 @@ export class Http2Stream {
   takeMore(): void {
     if (!this.#isOpen || this.#listener.isBehind === true) return;
     this.#movedAt = this.#host.round;
-    const used = STREAM_WINDOW - this.#receiveWindow;
-    if (used <= STREAM_WINDOW / 2) return;
-    this.#receiveWindow = STREAM_WINDOW;
+    const used = STREAM_RECEIVE_WINDOW_BYTES - this.#receiveWindow;
+    if (used <= STREAM_RECEIVE_WINDOW_BYTES / 2) return;
+    this.#receiveWindow = STREAM_RECEIVE_WINDOW_BYTES;
     this.#host.grant(this.id, used);
   }
 
@@ -155,15 +155,16 @@ export class Http2Stream {
   /** For the connection: the client extended the send window. */
   credit(bytes: number): void {
     this.#credit += bytes;
-    if (bytes === 0) return this.reset(errorCode.protocolError);
-    if (this.#credit + this.#host.initialSendWindow > MAX_WINDOW) this.reset(errorCode.flowControlError);
+    if (bytes === 0) return this.reset(http2ErrorCode.protocolError);
+    if (this.#credit + this.#host.initialSendWindow > MAX_HTTP2_WINDOW_BYTES)
+      this.reset(http2ErrorCode.flowControlError);
   }
 
   /** For the connection: sends what may be sent now. False when something is left. */
   pump(): boolean {
     for (let first = this.#first(); first !== undefined && this.#isOpen; first = this.#first()) {
       const window = Math.min(this.#host.sendWindow, this.#host.initialSendWindow + this.#credit);
-      const length = Math.min(first.length - this.#sentOfFirst, window, MAX_FRAME_BYTES);
+      const length = Math.min(first.length - this.#sentOfFirst, window, MAX_HTTP2_FRAME_BYTES);
       if (length <= 0 || !this.#host.output.hasRoom()) return false;
       this.#sendData(first, length);
     }
@@ -172,7 +173,7 @@ export class Http2Stream {
     else {
       this.#host.sendHeaders(this.id, this.#trailers, true);
       // A client that still sends may stop: it has its answer (RFC 9113, 8.1).
-      this.#host.leave(this, this.#hasRequest ? null : errorCode.noError);
+      this.#host.leave(this, this.#hasRequest ? null : http2ErrorCode.noError);
     }
     return true;
   }
@@ -183,11 +184,11 @@ export class Http2Stream {
    */
   resetIfStalled(rounds: number): void {
     if (this.#host.round - this.#movedAt <= rounds) return;
-    if (!this.#hasRequest && this.#listener.isContent !== true) return this.reset(errorCode.cancel);
+    if (!this.#hasRequest && this.#listener.isContent !== true) return this.reset(http2ErrorCode.cancel);
     if (this.#first() === undefined || this.mayWait) return;
     // Reset long-lived streams with an internal error: etcd's clients reopen a watch after that, but not after a
     // cancellation.
-    this.reset(this.#listener.mayWait === undefined ? errorCode.cancel : errorCode.internalError);
+    this.reset(this.#listener.mayWait === undefined ? http2ErrorCode.cancel : http2ErrorCode.internalError);
   }
 
   /** Called by the connection when the stream has closed. */
@@ -218,7 +219,7 @@ export class Http2Stream {
     this.#credit -= length;
     this.#movedAt = this.#host.round;
     const payload = length === first.length ? first : first.subarray(from, from + length);
-    this.#host.output.frame({ type: frameType.data, flags: 0, streamId: this.id }, payload);
+    this.#host.output.frame({ type: http2FrameType.data, flags: 0, streamId: this.id }, payload);
     this.#sentOfFirst = from + length;
     if (this.#sentOfFirst < first.length) return;
     this.#leaving.pop();

@@ -2,29 +2,29 @@
 import {
   type InspectionAnswer,
   type InspectionRequest,
-  MAX_SHOWN_BYTES,
+  MAX_LISTED_KEY_VALUE_BYTES,
 } from '../../../shared/contract/clients/inspection.ts';
 import {
-  type ActivityBucket,
-  type ChangeFilter,
+  type WriteActivityBucket,
+  type KeyChangeFilter,
   commonPrefix,
-  type ListedChange,
+  type ListedKeyChange,
 } from '../../../shared/contract/clients/key-changes.ts';
-import { keySelector, TEST_KEY_START } from '../../../shared/contract/clients/key-selection.ts';
+import { keySelector, TEST_KEY_COMMON_PREFIX } from '../../../shared/contract/clients/key-selection.ts';
 import {
   type RevisionAuthor,
-  type AuthorText,
+  type EncodedAuthor,
   parseAuthor,
   isAuthorNamed,
-  NODE_AUTHOR,
+  LEASE_EXPIRY_AUTHOR,
 } from '../../../shared/contract/clients/stamp.ts';
 import type { KeyText } from '../../../kv/ordered-map.ts';
 import { KEYS_PER_WORK_STEP, type WorkSteps } from '../../../kv/steps.ts';
 import type { VersionRef, VersionStore } from '../../../kv/versions.ts';
-import { type MachinePort, ROW_OVERHEAD_BYTES } from './keys.ts';
+import { type KvMachineAccess, INSPECTION_ROW_OVERHEAD_BYTES } from './keys.ts';
 import { revisionStampOf } from './stamps.ts';
 
-type Request = ChangeFilter & { readonly upTo: number | null };
+type Request = KeyChangeFilter & { readonly upTo: number | null };
 
 const STEPS_PER_ANSWER = 256;
 const ANSWER_BYTES = 256 * 1024;
@@ -37,18 +37,18 @@ interface Summary {
   common: KeyText | null;
 }
 
-export function* listChanges(
-  port: MachinePort,
+export function* listKeyChanges(
+  port: KvMachineAccess,
   request: InspectionRequest<'Changes'>,
 ): WorkSteps<InspectionAnswer<'Changes'>> {
-  const changes: ListedChange[] = [];
+  const changes: ListedKeyChange[] = [];
   let bytes = 0;
   const walked = yield* walk(port, { ...request, withKeys: true }, ({ revision, puts, deletes, common }) => {
     if (changes.length === request.limit || bytes > ANSWER_BYTES) return false;
-    const isOneKey = puts + deletes === 1 && common !== null && common.length <= MAX_SHOWN_BYTES;
-    const prefix = (common ?? '').slice(0, MAX_SHOWN_BYTES);
+    const isOneKey = puts + deletes === 1 && common !== null && common.length <= MAX_LISTED_KEY_VALUE_BYTES;
+    const prefix = (common ?? '').slice(0, MAX_LISTED_KEY_VALUE_BYTES);
     changes.push({ revision, stamp: revisionStampOf(port, revision), puts, deletes, prefix, isOneKey });
-    bytes += ROW_OVERHEAD_BYTES + prefix.length;
+    bytes += INSPECTION_ROW_OVERHEAD_BYTES + prefix.length;
     return true;
   });
   const { machine } = port;
@@ -61,11 +61,11 @@ export function* listChanges(
 }
 
 export function* changeActivityOf(
-  port: MachinePort,
+  port: KvMachineAccess,
   request: InspectionRequest<'Activity'>,
 ): WorkSteps<InspectionAnswer<'Activity'>> {
   const { bucketMs } = request;
-  const buckets: ActivityBucket[] = [];
+  const buckets: WriteActivityBucket[] = [];
   let largest: InspectionAnswer<'Activity'>['largest'] = null;
   const walked = yield* walk(port, { ...request, withKeys: false }, ({ revision, puts, deletes }) => {
     const stamp = port.machine.stamps.of(revision);
@@ -73,7 +73,7 @@ export function* changeActivityOf(
       const atUnixMs = stamp.atUnixMs - (stamp.atUnixMs % bucketMs);
       let bucket = buckets.at(-1);
       if (bucket?.atUnixMs !== atUnixMs) {
-        if (buckets.length * ROW_OVERHEAD_BYTES > ANSWER_BYTES) return false;
+        if (buckets.length * INSPECTION_ROW_OVERHEAD_BYTES > ANSWER_BYTES) return false;
         buckets.push((bucket = { atUnixMs, puts: 0, deletes: 0 }));
       }
       bucket.puts += puts;
@@ -86,10 +86,10 @@ export function* changeActivityOf(
 }
 
 /** The first revision whose change is known. An empty store is at revision 1. */
-const oldestOf = ({ machine }: MachinePort): number => Math.max(machine.keys.compactedUpTo, 1) + 1;
+const oldestOf = ({ machine }: KvMachineAccess): number => Math.max(machine.keys.compactedUpTo, 1) + 1;
 
 /** Calls `take` for each matching revision until it returns false. That revision is left to the next response. */
-function* walk(port: MachinePort, request: Request & { withKeys: boolean }, take: (summary: Summary) => boolean) {
+function* walk(port: KvMachineAccess, request: Request & { withKeys: boolean }, take: (summary: Summary) => boolean) {
   const { revision } = port.machine;
   const stamps = new StampFilter(port, request);
   const isSelected = changeSelector(request);
@@ -127,7 +127,7 @@ function changeSelector(request: Request): Part['isSelected'] {
   const isSelected = keySelector(request);
   return (versions, ref) => {
     if (prefix !== '' && !versions.changedKeyStartsWith(ref, prefix)) return false;
-    const needsKey = match.length > 0 || versions.changedKeyStartsWith(ref, TEST_KEY_START);
+    const needsKey = match.length > 0 || versions.changedKeyStartsWith(ref, TEST_KEY_COMMON_PREFIX);
     return !needsKey || isSelected(versions.changedKey(ref));
   };
 }
@@ -142,7 +142,7 @@ interface Part {
 }
 
 /** Adds one step's changes to the ascending `summaries`. Returns whether there are more. */
-function summarize({ machine }: MachinePort, part: Part, summaries: Summary[]): boolean {
+function summarize({ machine }: KvMachineAccess, part: Part, summaries: Summary[]): boolean {
   const { versions, byRevision } = machine.history;
   const { isSelected, withKeys, isWanted } = part;
   let left = KEYS_PER_WORK_STEP;
@@ -161,7 +161,7 @@ function summarize({ machine }: MachinePort, part: Part, summaries: Summary[]): 
 }
 
 /** False only if one step's worth of scanning proves that these revisions contain no deletion. */
-function mayHaveDeletion({ machine }: MachinePort, from: number, upTo: number): boolean {
+function mayHaveDeletion({ machine }: KvMachineAccess, from: number, upTo: number): boolean {
   const { versions, byRevision } = machine.history;
   let [left, mayHave] = [KEYS_PER_WORK_STEP, false];
   byRevision.forEach(from, upTo, (ref) => !(mayHave = left-- === 0 || versions.isDeletion(ref)));
@@ -174,11 +174,11 @@ class StampFilter {
   isPast = false;
   /** A revision without a stamp was skipped, although it might match the filter. */
   hasUnrecorded = false;
-  readonly #port: MachinePort;
-  readonly #filter: ChangeFilter;
-  readonly #matches = new Map<AuthorText, boolean>();
+  readonly #port: KvMachineAccess;
+  readonly #filter: KeyChangeFilter;
+  readonly #matches = new Map<EncodedAuthor, boolean>();
 
-  constructor(port: MachinePort, filter: ChangeFilter) {
+  constructor(port: KvMachineAccess, filter: KeyChangeFilter) {
     this.#port = port;
     this.#filter = filter;
   }
@@ -200,9 +200,9 @@ class StampFilter {
     return wanted.includes(1) ? (revision) => wanted[revision - from] === 1 : null;
   }
 
-  #isBy(text: AuthorText, revision: number): boolean {
+  #isBy(text: EncodedAuthor, revision: number): boolean {
     // Do not cache the result for an expiry: its author name includes the lease, which differs by revision.
-    if (text === NODE_AUTHOR) return this.#isNamed(revisionStampOf(this.#port, revision)?.author ?? null);
+    if (text === LEASE_EXPIRY_AUTHOR) return this.#isNamed(revisionStampOf(this.#port, revision)?.author ?? null);
     let isMatch = this.#matches.get(text);
     if (isMatch === undefined) this.#matches.set(text, (isMatch = this.#isNamed(parseAuthor(text))));
     return isMatch;

@@ -3,14 +3,19 @@ import type { InspectionAnswer, InspectionRequest } from '../../../shared/contra
 import type { KeyText } from '../../../kv/ordered-map.ts';
 import type { WorkSteps } from '../../../kv/steps.ts';
 import { NO_VERSION } from '../../../kv/versions.ts';
-import { KEYS_PER_STEP, storeAtRevision, type MachinePort, ROW_OVERHEAD_BYTES } from './keys.ts';
+import {
+  KEYS_PER_INSPECTION_STEP,
+  storeAtRevision,
+  type KvMachineAccess,
+  INSPECTION_ROW_OVERHEAD_BYTES,
+} from './keys.ts';
 
 /** Key characters are bytes, so a prefix plus this character sorts after all its keys and before all later keys. */
 const ABOVE_BYTES = '\u0100';
 const MAX_ANSWER_BYTES = 8 << 20;
 
-export function* listFolder(
-  port: MachinePort,
+export function* listKeyFolder(
+  port: KvMachineAccess,
   request: InspectionRequest<'List'>,
 ): WorkSteps<InspectionAnswer<'List'>> {
   const { prefix, delimiter, limit } = request;
@@ -20,7 +25,7 @@ export function* listFolder(
   const entries: InspectionAnswer<'List'>['entries'] = [];
   let [from, listedKeys, bytes, work] = [first, 0, 0, 0];
   while (listedKeys < keys) {
-    if (++work > KEYS_PER_STEP) {
+    if (++work > KEYS_PER_INSPECTION_STEP) {
       work = 0;
       yield;
     }
@@ -28,7 +33,7 @@ export function* listFolder(
     from = `${key}\0`;
     if (pair === null) continue;
     if (entries.length >= limit || bytes > MAX_ANSWER_BYTES) return { revision, keys, entries, next: key };
-    bytes += ROW_OVERHEAD_BYTES + key.length;
+    bytes += INSPECTION_ROW_OVERHEAD_BYTES + key.length;
     const at = key.indexOf(delimiter, prefix.length);
     if (at < 0) {
       entries.push({ key, ...pair });
@@ -46,7 +51,7 @@ export function* listFolder(
 }
 
 /** The first key that is not below `from`. `pair` is null if it does not exist at the revision. */
-function keyFrom(port: MachinePort, from: KeyText, revision: number) {
+function keyFrom(port: KvMachineAccess, from: KeyText, revision: number) {
   const keys = storeAtRevision(port, revision);
   const { versions } = keys;
   let [key, ref] = ['', NO_VERSION];
@@ -60,13 +65,13 @@ function keyFrom(port: MachinePort, from: KeyText, revision: number) {
 }
 
 function* countKeys(
-  port: MachinePort,
+  port: KvMachineAccess,
   { prefix, first, revision }: { prefix: KeyText; first: KeyText; revision: number },
 ): WorkSteps<number> {
   for (let [from, count] = [first, 0]; ; yield) {
     const some = storeAtRevision(port, revision).countSome(from, prefix + ABOVE_BYTES, {
       revision,
-      atMost: KEYS_PER_STEP,
+      atMost: KEYS_PER_INSPECTION_STEP,
     });
     count += some.count;
     if (some.next === null) return count;

@@ -3,21 +3,21 @@ import { clientSelectorsOf } from '../../../shared/contract/clients/client-calls
 import {
   type InspectionAnswer,
   type InspectionRequest,
-  MAX_SHOWN_BYTES,
+  MAX_LISTED_KEY_VALUE_BYTES,
 } from '../../../shared/contract/clients/inspection.ts';
-import { parseAuthor, authorName, type AuthorText } from '../../../shared/contract/clients/stamp.ts';
+import { parseAuthor, authorName, type EncodedAuthor } from '../../../shared/contract/clients/stamp.ts';
 import type { WorkSteps } from '../../../kv/steps.ts';
-import type { NodePort } from '../port.ts';
-import type { MachinePort } from './keys.ts';
+import type { ClientApiBackend } from '../port.ts';
+import type { KvMachineAccess } from './keys.ts';
 import { lockKeySuffixes } from './leases.ts';
 
 /** Leases and keys in one step: about a millisecond. */
-export const LEASES_PER_STEP = 4000;
+export const LEASES_PER_INSPECTION_STEP = 4000;
 const EXAMPLE_KEYS = 10;
 
 /** Maps each grantor that matches `name` to its full name. The name is matched in the same way as for a client limit. */
-export function grantorsNamed({ machine }: MachinePort, name: string): ReadonlyMap<AuthorText | null, string> {
-  const found = new Map<AuthorText, string>();
+export function grantorsNamed({ machine }: KvMachineAccess, name: string): ReadonlyMap<EncodedAuthor | null, string> {
+  const found = new Map<EncodedAuthor, string>();
   for (const text of machine.leases.grantors.keys()) {
     const author = text === null ? null : parseAuthor(text);
     if (text === null || author === null) continue;
@@ -27,11 +27,11 @@ export function grantorsNamed({ machine }: MachinePort, name: string): ReadonlyM
   return found;
 }
 
-export const leaseCountOf = ({ machine }: MachinePort, author: AuthorText | null): number =>
+export const leaseCountOf = ({ machine }: KvMachineAccess, author: EncodedAuthor | null): number =>
   machine.leases.grantors.get(author)?.count ?? 0;
 
 export function* grantedLeases(
-  port: MachinePort & Pick<NodePort, 'generation'>,
+  port: KvMachineAccess & Pick<ClientApiBackend, 'generation'>,
   { by }: InspectionRequest<'GrantedLeases'>,
 ): WorkSteps<InspectionAnswer<'GrantedLeases'>> {
   const { appliedUpTo: grantedUpTo, revision: attachedUpTo } = port.machine;
@@ -41,15 +41,15 @@ export function* grantedLeases(
   const sum = { keyCount: 0, keys: [] as string[], lockKeys: 0, renewed: 0 };
   let work = 0;
   for (const lease of names.size === 0 ? [] : port.machine.leases.all()) {
-    if (++work % LEASES_PER_STEP === 0) yield;
+    if (++work % LEASES_PER_INSPECTION_STEP === 0) yield;
     const name = names.get(lease.grantor.author);
     if (name === undefined || lease.grantedAt > grantedUpTo) continue;
     counts.set(name, (counts.get(name) ?? 0) + 1);
     if (lease.renewedAt > lease.grantedAt) sum.renewed++;
     for (const key of lease.keys) {
-      if (sum.keyCount++ < EXAMPLE_KEYS) sum.keys.push(key.slice(0, MAX_SHOWN_BYTES));
+      if (sum.keyCount++ < EXAMPLE_KEYS) sum.keys.push(key.slice(0, MAX_LISTED_KEY_VALUE_BYTES));
       if (lockKeySuffixes(lease.id).some((end) => key.endsWith(end))) sum.lockKeys++;
-      if (++work % LEASES_PER_STEP === 0) yield;
+      if (++work % LEASES_PER_INSPECTION_STEP === 0) yield;
     }
   }
   const grantors = Array.from(counts, ([name, leases]) => ({ name, leases })).sort((a, b) => b.leases - a.leases);

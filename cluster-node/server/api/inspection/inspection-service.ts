@@ -5,30 +5,30 @@ import type * as z from 'zod';
 import type { WorkSteps } from '../../../kv/steps.ts';
 import type { VersionRef } from '../../../kv/versions.ts';
 import {
-  type InspectionName,
+  type InspectionCallName,
   type InspectionAnswer,
   type InspectionRequest,
-  inspectionPath,
+  inspectionMethodPath,
   inspectionCalls,
   formatLeaseId,
-  type TailChange,
+  type TailedKeyChange,
 } from '../../../shared/contract/clients/inspection.ts';
 import { decodeRequest, rethrowAsGrpcError } from '../calls.ts';
-import { tooManyRequests } from '../grpc-frame.ts';
+import { tooManyRequestsError } from '../grpc-frame.ts';
 import type { UnaryMethod } from '../grpc-server.ts';
 import { leaseClients } from '../lease-clients.ts';
-import type { NodePort } from '../port.ts';
+import type { ClientApiBackend } from '../port.ts';
 import { waitUntilApplied } from '../settled.ts';
 import { membersBeforeRelease } from '../upgrading.ts';
-import { changeActivityOf, listChanges } from './changes.ts';
-import { listFolder } from './folders.ts';
+import { changeActivityOf, listKeyChanges } from './changes.ts';
+import { listKeyFolder } from './folders.ts';
 import { grantedLeases } from './grantors.ts';
 import {
   findKeys,
   storeAtRevision,
   versionLeaseOf,
-  type MachinePort,
-  ROW_OVERHEAD_BYTES,
+  type KvMachineAccess,
+  INSPECTION_ROW_OVERHEAD_BYTES,
   keySizesOf,
   keyVersionsOf,
 } from './keys.ts';
@@ -38,13 +38,13 @@ import { planUndo } from './undo.ts';
 const ANSWER_BYTES = 256 * 1024;
 
 /** A machine that was loaded from a snapshot may have the changes of a revision in another order. */
-const orderIds = new WeakMap<MachinePort['machine'], string>();
+const orderIds = new WeakMap<KvMachineAccess['machine'], string>();
 
-export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
-  function method<Name extends InspectionName, Request extends { serializable: boolean }>(
+export function inspectionMethods(port: ClientApiBackend): [string, UnaryMethod][] {
+  function method<Name extends InspectionCallName, Request extends { serializable: boolean }>(
     name: Name,
     schema: z.ZodType<Request>,
-    answerTo: (port: NodePort, request: Request) => WorkSteps<InspectionAnswer<Name>> | InspectionAnswer<Name>,
+    answerTo: (port: ClientApiBackend, request: Request) => WorkSteps<InspectionAnswer<Name>> | InspectionAnswer<Name>,
   ): [string, UnaryMethod] {
     const decode = (bytes: Uint8Array) => schema.parse(JSON.parse(Buffer.from(bytes).toString()));
     const answer: UnaryMethod = async (bytes, call) => {
@@ -54,18 +54,18 @@ export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
       const encoded = Buffer.from(
         JSON.stringify(Symbol.iterator in work ? await runTimeSliced(work, port, call.timeoutMs) : work),
       );
-      if (!call.keepAnswer(encoded.length)) throw tooManyRequests();
+      if (!call.keepAnswer(encoded.length)) throw tooManyRequestsError();
       return encoded;
     };
-    return [inspectionPath(name), answer];
+    return [inspectionMethodPath(name), answer];
   }
   return [
-    method('List', inspectionCalls.List.request, listFolder),
+    method('List', inspectionCalls.List.request, listKeyFolder),
     method('Find', inspectionCalls.Find.request, findKeys),
     method('Sizes', inspectionCalls.Sizes.request, keySizesOf),
     method('Versions', inspectionCalls.Versions.request, keyVersionsOf),
     method('RevisionAt', inspectionCalls.RevisionAt.request, ({ machine }, { unixMs }) => machine.revisionAt(unixMs)),
-    method('Changes', inspectionCalls.Changes.request, listChanges),
+    method('Changes', inspectionCalls.Changes.request, listKeyChanges),
     method('Activity', inspectionCalls.Activity.request, changeActivityOf),
     method('Undo', inspectionCalls.Undo.request, planUndo),
     method('OlderMembers', inspectionCalls.OlderMembers.request, olderMembers),
@@ -81,7 +81,7 @@ export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
 /** The number of steps per response is bounded, so they have no overall deadline, even on a busy node. */
 export async function runTimeSliced<Result>(
   steps: WorkSteps<Result>,
-  port: NodePort,
+  port: ClientApiBackend,
   timeoutMs: number,
 ): Promise<Result> {
   for (;;) {
@@ -94,25 +94,25 @@ export async function runTimeSliced<Result>(
 }
 
 /** Omits members whose release is unknown. If such a member leads with an older release, it refuses the write itself. */
-function olderMembers(port: NodePort): InspectionAnswer<'OlderMembers'> {
+function olderMembers(port: ClientApiBackend): InspectionAnswer<'OlderMembers'> {
   const older = membersBeforeRelease(port, 'checkedWrites').filter(
     ({ memberSlot }) => port.releaseOf(memberSlot) !== null,
   );
   return { names: older.map(({ name }) => name) };
 }
 
-function accessOf({ machine }: NodePort): InspectionAnswer<'Access'> {
+function accessOf({ machine }: ClientApiBackend): InspectionAnswer<'Access'> {
   const { isEnabled, users, roles } = machine.admin.auth.content();
   const shown = users.map((user) => ({ name: user.name, hasPassword: user.passwordHash !== null, roles: user.roles }));
   return { isEnabled, users: shown, roles };
 }
 
 /** The latest changes with their values. A console appends them to the archived history, which ends a little earlier. */
-function tailChanges(port: MachinePort, request: InspectionRequest<'Tail'>): InspectionAnswer<'Tail'> {
+function tailChanges(port: KvMachineAccess, request: InspectionRequest<'Tail'>): InspectionAnswer<'Tail'> {
   const { machine } = port;
   const { versions } = storeAtRevision(port, request.after);
   const upTo = Math.min(request.upTo ?? Infinity, machine.revision);
-  const changes: TailChange[] = [];
+  const changes: TailedKeyChange[] = [];
   let [bytes, completeUpTo] = [0, upTo];
   const add = (ref: VersionRef, revision: number) => {
     if (bytes > ANSWER_BYTES) {
@@ -123,7 +123,7 @@ function tailChanges(port: MachinePort, request: InspectionRequest<'Tail'>): Ins
     const value = versions.isDeletion(ref) ? null : Buffer.from(versions.value(ref)).toString('base64');
     const stamp = changes.at(-1)?.revision === revision ? null : machine.stamps.of(revision);
     changes.push({ revision, key, value, lease: versionLeaseOf(versions, ref), stamp });
-    bytes += ROW_OVERHEAD_BYTES + key.length + (value?.length ?? 0) + (stamp?.author.length ?? 0);
+    bytes += INSPECTION_ROW_OVERHEAD_BYTES + key.length + (value?.length ?? 0) + (stamp?.author.length ?? 0);
     return true;
   };
   machine.history.byRevision.forEach(request.after + 1, upTo, add, request.skip);

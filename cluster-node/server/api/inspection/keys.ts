@@ -10,34 +10,38 @@ import { type KeyText, keyText } from '../../../kv/ordered-map.ts';
 import type { WorkSteps } from '../../../kv/steps.ts';
 import { NO_VERSION, type VersionRef, type VersionStore } from '../../../kv/versions.ts';
 import { throwEtcdError } from '../calls.ts';
-import type { NodePort } from '../port.ts';
+import type { ClientApiBackend } from '../port.ts';
 import { substringMatcher } from './matcher.ts';
 import { revisionStampOf } from './stamps.ts';
 
-export type MachinePort = Pick<NodePort, 'machine'>;
+export type KvMachineAccess = Pick<ClientApiBackend, 'machine'>;
 type Scanning = Pick<InspectionRequest<'Find'>, 'prefix' | 'from' | 'revision'>;
 type Scanned = Pick<InspectionAnswer<'Find'>, 'revision' | 'next' | 'looked'>;
 
 /** Keys examined in one step, which takes about a millisecond. Every `BYTES_AS_A_KEY` bytes examined count as one more key. */
-export const KEYS_PER_STEP = 1000;
+export const KEYS_PER_INSPECTION_STEP = 1000;
 const BYTES_AS_A_KEY = 512;
 const STEPS_PER_ANSWER = 100;
 /** A response exceeds this size only if it has a single key that does. */
 const ANSWER_BYTES = 512 * 1024;
-export const ROW_OVERHEAD_BYTES = 64;
+export const INSPECTION_ROW_OVERHEAD_BYTES = 64;
 
 /** Returns the bytes examined, or `full`: the key is left to the next answer. */
 type Visit = (key: KeyText, ref: VersionRef, versions: VersionStore) => number | 'full';
 
 /** The store, for one step. Throws if it cannot be read at this revision. */
-export function storeAtRevision({ machine: { keys } }: MachinePort, revision: number | null) {
+export function storeAtRevision({ machine: { keys } }: KvMachineAccess, revision: number | null) {
   if (revision !== null && revision > keys.revision) throwEtcdError(etcdErrors.futureRevision);
   if (revision !== null && revision < keys.compactedUpTo) throwEtcdError(etcdErrors.compacted);
   return keys;
 }
 
 /** Visits each key's version at the revision. The store may change between steps, so no refs are kept across them. */
-export function* scanKeys(port: MachinePort, { prefix, from, revision }: Scanning, visit: Visit): WorkSteps<Scanned> {
+export function* scanKeys(
+  port: KvMachineAccess,
+  { prefix, from, revision }: Scanning,
+  visit: Visit,
+): WorkSteps<Scanned> {
   let next: KeyText | null = from !== null && from > prefix ? from : prefix;
   let looked = 0;
   const answer = { isFull: false };
@@ -49,7 +53,7 @@ export function* scanKeys(port: MachinePort, { prefix, from, revision }: Scannin
     next = null;
     keys.forEachFrom(first, (newest, key) => {
       if (!key.startsWith(prefix)) return false;
-      if (work < KEYS_PER_STEP) {
+      if (work < KEYS_PER_INSPECTION_STEP) {
         const ref = keys.versions.at(newest, revision ?? keys.revision);
         const bytes = ref === NO_VERSION ? 0 : visit(key, ref, keys.versions);
         if (bytes !== 'full') {
@@ -66,7 +70,10 @@ export function* scanKeys(port: MachinePort, { prefix, from, revision }: Scannin
   return { revision: revision ?? port.machine.revision, next, looked };
 }
 
-export function* findKeys(port: MachinePort, request: InspectionRequest<'Find'>): WorkSteps<InspectionAnswer<'Find'>> {
+export function* findKeys(
+  port: KvMachineAccess,
+  request: InspectionRequest<'Find'>,
+): WorkSteps<InspectionAnswer<'Find'>> {
   const { pageBytes = ANSWER_BYTES } = request;
   const matches = substringMatcher(request.text);
   const found: InspectionAnswer<'Find'>['found'] = [];
@@ -80,7 +87,7 @@ export function* findKeys(port: MachinePort, request: InspectionRequest<'Find'>)
     const searched = request.inValues ? versions.valueBytes(pair) : 0;
     if (!matches(key) && !(request.inValues && matches(keyText(versions.value(pair))))) return searched;
     const sent = request.withValues ? versions.valueBytes(pair) : 0;
-    answerBytes += ROW_OVERHEAD_BYTES + key.length + sent;
+    answerBytes += INSPECTION_ROW_OVERHEAD_BYTES + key.length + sent;
     if (found.length >= request.limit || (found.length > 0 && answerBytes > pageBytes)) return 'full';
     const value = request.withValues ? Buffer.from(versions.value(pair)).toString('base64') : '';
     found.push({ key, modRevision, version: versions.version(ref), lease: versionLeaseOf(versions, pair), value });
@@ -90,7 +97,7 @@ export function* findKeys(port: MachinePort, request: InspectionRequest<'Find'>)
 }
 
 export function* keySizesOf(
-  port: MachinePort,
+  port: KvMachineAccess,
   request: InspectionRequest<'Sizes'>,
 ): WorkSteps<InspectionAnswer<'Sizes'>> {
   const { prefix, delimiter } = request;
@@ -102,7 +109,7 @@ export function* keySizesOf(
     const folder = at < 0 ? prefix : key.slice(0, at + delimiter.length);
     let row = rows.get(folder);
     if (row === undefined) {
-      answerBytes += ROW_OVERHEAD_BYTES + folder.length;
+      answerBytes += INSPECTION_ROW_OVERHEAD_BYTES + folder.length;
       if (rows.size > 0 && answerBytes > ANSWER_BYTES) return 'full';
       rows.set(folder, (row = { prefix: folder, keys: 0, bytes: 0 }));
     }
@@ -114,7 +121,7 @@ export function* keySizesOf(
 }
 
 export function keyVersionsOf(
-  port: MachinePort,
+  port: KvMachineAccess,
   { key, upTo, limit }: InspectionRequest<'Versions'>,
 ): InspectionAnswer<'Versions'> {
   const { keys } = port.machine;

@@ -9,22 +9,22 @@ import {
   type ListedLock,
   parseLeaseId,
   formatLeaseId,
-  MAX_SHOWN_BYTES,
+  MAX_LISTED_KEY_VALUE_BYTES,
 } from '../../../shared/contract/clients/inspection.ts';
 import { parseAuthor } from '../../../shared/contract/clients/stamp.ts';
-import type { HeldLease } from '../../../kv/leases.ts';
+import type { LeaseTableEntry } from '../../../kv/leases.ts';
 import { type KeyText, keyText } from '../../../kv/ordered-map.ts';
 import { type WorkSteps, sortedInSteps } from '../../../kv/steps.ts';
 import { NO_VERSION } from '../../../kv/versions.ts';
-import type { NodePort } from '../port.ts';
+import type { ClientApiBackend } from '../port.ts';
 import { substringMatcher } from './matcher.ts';
 
-type Port = Pick<NodePort, 'machine' | 'leaseSecondsLeft'>;
+type Port = Pick<ClientApiBackend, 'machine' | 'leaseSecondsLeft'>;
 type Contender = ListedLock['holder'];
 
 interface Waiter {
   readonly key: KeyText;
-  readonly lease: Readonly<HeldLease>;
+  readonly lease: Readonly<LeaseTableEntry>;
 }
 
 /** Leases and keys in one step: about a millisecond. */
@@ -33,7 +33,7 @@ const PER_STEP = 1000;
 const QUEUE_BYTES = 512 * 1024;
 
 export function* listLeases(
-  port: Port & Pick<NodePort, 'generation'>,
+  port: Port & Pick<ClientApiBackend, 'generation'>,
   request: InspectionRequest<'Leases'>,
 ): WorkSteps<InspectionAnswer<'Leases'>> {
   const { text, offset, limit } = request;
@@ -117,15 +117,15 @@ function contenderOf(port: Port, { key, lease }: Waiter): Contender[] {
   const { keys } = port.machine;
   const ref = keys.latest(Buffer.from(key, 'latin1'));
   if (ref === NO_VERSION) return [];
-  const value = keyText(keys.versions.value(ref).subarray(0, MAX_SHOWN_BYTES));
+  const value = keyText(keys.versions.value(ref).subarray(0, MAX_LISTED_KEY_VALUE_BYTES));
   return [{ ...timesOf(port, lease), key: shown(key), value, createRevision: keys.versions.createRevision(ref) }];
 }
 
-function timesOf(port: Port, { id, ttl }: Readonly<HeldLease>) {
+function timesOf(port: Port, { id, ttl }: Readonly<LeaseTableEntry>) {
   // A new lease reports its full TTL, because its countdown begins only when the node first checks it.
   return { lease: formatLeaseId(id), grantedSeconds: ttl, secondsLeft: port.leaseSecondsLeft(id) ?? ttl };
 }
 
 function shown(key: KeyText): KeyText {
-  return key.slice(0, MAX_SHOWN_BYTES);
+  return key.slice(0, MAX_LISTED_KEY_VALUE_BYTES);
 }

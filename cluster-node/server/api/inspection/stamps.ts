@@ -2,10 +2,13 @@
 import { formatLeaseId } from '../../../shared/contract/clients/inspection.ts';
 import { parseAuthor, type RevisionStamp } from '../../../shared/contract/clients/stamp.ts';
 import { NO_VERSION } from '../../../kv/versions.ts';
-import type { NodePort } from '../port.ts';
+import type { ClientApiBackend } from '../port.ts';
 
 /** null: not recorded. Ask only for revisions of the history, or of versions that exist. */
-export function revisionStampOf({ machine }: Pick<NodePort, 'machine'>, revision: number): RevisionStamp | null {
+export function revisionStampOf(
+  { machine }: Pick<ClientApiBackend, 'machine'>,
+  revision: number,
+): RevisionStamp | null {
   const stamp = machine.stamps.of(revision);
   const author = stamp && parseAuthor(stamp.author);
   if (stamp === null || author === null) return null;

@@ -5,22 +5,22 @@
 import {
   type InspectionAnswer,
   type InspectionRequest,
-  MAX_SHOWN_BYTES,
+  MAX_LISTED_KEY_VALUE_BYTES,
 } from '../../../shared/contract/clients/inspection.ts';
 import {
   commonPrefix,
   type UndoOutcome,
-  maxExamples,
+  maxUndoExampleKeys,
   emptyUndoCounts,
   UNDO_GROUP_SIZE,
 } from '../../../shared/contract/clients/key-changes.ts';
 import { keySelector } from '../../../shared/contract/clients/key-selection.ts';
-import { isInSpans } from '../../../shared/contract/clients/revision-spans.ts';
+import { isInRevisionSpans } from '../../../shared/contract/clients/revision-spans.ts';
 import { parseAuthor } from '../../../shared/contract/clients/stamp.ts';
 import type { KeyText } from '../../../kv/ordered-map.ts';
 import type { WorkSteps } from '../../../kv/steps.ts';
 import { NO_VERSION, type VersionRef, type VersionStore } from '../../../kv/versions.ts';
-import { storeAtRevision, versionLeaseOf, type MachinePort, scanKeys } from './keys.ts';
+import { storeAtRevision, versionLeaseOf, type KvMachineAccess, scanKeys } from './keys.ts';
 import { lockKeySuffixes } from './leases.ts';
 
 type Request = InspectionRequest<'Undo'>;
@@ -44,7 +44,7 @@ interface Chain {
   readonly wanted: VersionRef;
 }
 
-export function* planUndo(port: MachinePort, request: Request): WorkSteps<Answer> {
+export function* planUndo(port: KvMachineAccess, request: Request): WorkSteps<Answer> {
   const { prefix, from, spans, seen, writing } = request;
   const before = (spans[0]?.[0] ?? 1) - 1;
   const tallies = emptyUndoCounts();
@@ -66,9 +66,9 @@ export function* planUndo(port: MachinePort, request: Request): WorkSteps<Answer
       writes.push(writeOf(versions, key, { newest, to }));
     } else if (writes.length === 0) {
       const tally = tallies[writing === null && doneAt !== undefined ? 'same' : fate];
-      if (tally.count++ < maxExamples(fate)) tally.keys.push(key.slice(0, MAX_SHOWN_BYTES));
+      if (tally.count++ < maxUndoExampleKeys(fate)) tally.keys.push(key.slice(0, MAX_LISTED_KEY_VALUE_BYTES));
       if (writing !== null && doneAt !== undefined) undoneAt.set(doneAt, (undoneAt.get(doneAt) ?? 0) + 1);
-      sum.common = commonPrefix(sum.common, key.slice(0, MAX_SHOWN_BYTES));
+      sum.common = commonPrefix(sum.common, key.slice(0, MAX_LISTED_KEY_VALUE_BYTES));
     }
     sum.bytes += bytes;
     return steps * BYTES_AS_A_VERSION + (exists(versions, chain.wanted) ? versions.valueBytes(chain.wanted) : 0);
@@ -87,7 +87,7 @@ function chainOf(
   { spans }: Request,
 ): { chain: Chain | null; steps: number } {
   const first = spans[0]?.[0] ?? Infinity;
-  const isUndone = (ref: VersionRef) => ref !== NO_VERSION && isInSpans(spans, versions.revision(ref));
+  const isUndone = (ref: VersionRef) => ref !== NO_VERSION && isInRevisionSpans(spans, versions.revision(ref));
   let [following, undone, steps] = [NO_VERSION, newest, 0];
   for (; !isUndone(undone); steps++) {
     if (undone === NO_VERSION || versions.revision(undone) < first) return { chain: null, steps };
@@ -104,7 +104,7 @@ function chainOf(
  * preview.
  */
 function judge(
-  { machine: { keys, leases } }: MachinePort,
+  { machine: { keys, leases } }: KvMachineAccess,
   key: KeyText,
   { newest, following, undone, wanted }: Chain,
   { seen, requestBytes, writing, knowsLiveLease }: Request,
@@ -168,7 +168,7 @@ function writeOf(versions: VersionStore, key: KeyText, { newest, to }: Record<'n
  * Keeps only revisions written by a console, since a client may have made the same write. Revisions without an author
  * are kept too.
  */
-function byConsoles({ machine }: MachinePort, undoneAt: ReadonlyMap<number, number>): Answer['undoneAt'] {
+function byConsoles({ machine }: KvMachineAccess, undoneAt: ReadonlyMap<number, number>): Answer['undoneAt'] {
   return [...undoneAt].flatMap(([revision, keys]) => {
     const stamp = machine.stamps.of(revision);
     if (stamp !== null && parseAuthor(stamp.author)?.kind !== 'console') return [];

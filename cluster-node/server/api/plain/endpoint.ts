@@ -6,8 +6,8 @@ import { ByteAccount } from '../byte-budget.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
 import type { Http2Stream } from '../http2/stream.ts';
 import { answerHttp1, answerHttp2, headersOf, type OpenResponses, type HttpHandler, urlPathOf } from './exchange.ts';
-import { answerGateway, refuseBody, type GatewayParts } from './gateway.ts';
-import { type ObservedNode, STATUS_PATHS, StatusPages } from './status-pages.ts';
+import { answerGatewayRequest, refuseGatewayBody, type GatewayDeps } from './gateway.ts';
+import { type StatusPageSource, STATUS_PAGE_PATHS, StatusPages } from './status-pages.ts';
 
 /** Longer than the usual interval of scraping, so that a connection serves many scrapes. */
 const IDLE_MS = 90_000;
@@ -16,7 +16,7 @@ const MAX_HEADER_BYTES = 8192;
 const API_PATH = /^\/v\d(beta)?\//;
 
 export interface HttpEndpointOptions {
-  readonly node: ObservedNode;
+  readonly node: StatusPageSource;
   /** An HTTP/1.1 connection has delivered a complete request. */
   readonly onRequest: (socket: Socket) => void;
   /** An HTTP/1.1 request whose client neither sends nor reads anything is ended after 1 to 2 times this long. */
@@ -26,7 +26,7 @@ export interface HttpEndpointOptions {
 export class HttpEndpoint {
   readonly #options: HttpEndpointOptions;
   readonly #pages: StatusPages;
-  readonly #sockets = new Map<Socket, { readonly gateway: GatewayParts; readonly open: OpenResponses }>();
+  readonly #sockets = new Map<Socket, { readonly gateway: GatewayDeps; readonly open: OpenResponses }>();
   readonly #http1 = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request, response) => {
     const connection = this.#sockets.get(request.socket);
     if (connection === undefined) return void response.destroy();
@@ -40,7 +40,7 @@ export class HttpEndpoint {
         stalledMs: this.#options.stalledMs,
         open,
         onRefused: (status) =>
-          refuseBody(gateway, { path: urlPathOf(request.url), headers: headersOf(request) }, status),
+          refuseGatewayBody(gateway, { path: urlPathOf(request.url), headers: headersOf(request) }, status),
         handle: (asked, answer) => {
           this.#options.onRequest(request.socket);
           handle(asked, answer);
@@ -58,23 +58,23 @@ export class HttpEndpoint {
   /** Whether an HTTP/2 request belongs to this endpoint. */
   static wants(headers: RequestHeaders): boolean {
     const path = urlPathOf(headers.get(':path'));
-    return STATUS_PATHS.has(path) || API_PATH.test(path);
+    return STATUS_PAGE_PATHS.has(path) || API_PATH.test(path);
   }
 
-  serveStream(stream: Http2Stream, headers: RequestHeaders, gateway: GatewayParts): void {
+  serveStream(stream: Http2Stream, headers: RequestHeaders, gateway: GatewayDeps): void {
     answerHttp2(
       { stream, headers },
       {
         maxBytes: maxBodyBytes(gateway),
         room: new ByteAccount(gateway.connection.current.budget),
         handle: this.#handlerFor(gateway),
-        onRefused: (status) => refuseBody(gateway, { path: urlPathOf(headers.get(':path')), headers }, status),
+        onRefused: (status) => refuseGatewayBody(gateway, { path: urlPathOf(headers.get(':path')), headers }, status),
       },
     );
   }
 
   /** Takes over a connection that does not speak HTTP/2. Anything but HTTP/1.1 closes it. */
-  serveSocket(socket: Socket, gateway: GatewayParts): void {
+  serveSocket(socket: Socket, gateway: GatewayDeps): void {
     const open: OpenResponses = new Set();
     this.#sockets.set(socket, { gateway, open });
     onClientGone(socket, () => open.forEach((answer) => answer.close()));
@@ -87,15 +87,15 @@ export class HttpEndpoint {
     this.#http1.close();
   }
 
-  #handlerFor(gateway: GatewayParts): HttpHandler {
+  #handlerFor(gateway: GatewayDeps): HttpHandler {
     return (request, answer) => {
-      if (this.#pages.answer(request, answer) || answerGateway(gateway, request, answer)) return;
+      if (this.#pages.answer(request, answer) || answerGatewayRequest(gateway, request, answer)) return;
       answer.whole(404, 'text/plain; charset=utf-8', Buffer.from('404 page not found\n'));
     };
   }
 }
 
 /** Base64 makes bytes a third longer, and JSON adds field names. */
-function maxBodyBytes({ service }: GatewayParts): number {
+function maxBodyBytes({ service }: GatewayDeps): number {
   return 1.5 * service.limits.maxMessageBytes;
 }

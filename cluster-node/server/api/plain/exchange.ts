@@ -4,10 +4,10 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ByteAccount } from '../byte-budget.ts';
-import { headerBlock } from '../http2/header-block.ts';
+import { encodeHpackHeaders } from '../http2/header-block.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
 import type { Http2Stream } from '../http2/stream.ts';
-import { errorCode } from '../http2/wire.ts';
+import { http2ErrorCode } from '../http2/wire.ts';
 
 export interface HttpRequest {
   readonly method: string;
@@ -52,7 +52,7 @@ export interface HttpServeOptions {
 
 export const HTTP_TOO_LARGE = 413;
 const TOO_MANY = 429;
-export const JSON_TYPE = 'application/json';
+export const JSON_CONTENT_TYPE = 'application/json';
 
 interface Refusal {
   readonly status: number;
@@ -119,7 +119,11 @@ export function answerHttp1(
     const refusal = answer.isOpen ? body.add(chunk) : null;
     if (refusal === null) return;
     const { status, text } = refusal;
-    response.writeHead(status, { connection: 'close', 'content-type': JSON_TYPE, 'content-length': text.length });
+    response.writeHead(status, {
+      connection: 'close',
+      'content-type': JSON_CONTENT_TYPE,
+      'content-length': text.length,
+    });
     // Keep the connection open until the upload ends. Many clients read only after that, and would miss the error.
     if (status === HTTP_TOO_LARGE) response.write(text);
     else response.end(text);
@@ -198,7 +202,7 @@ export function answerHttp2(
 ): void {
   if (!serving.room.take(STREAM_BYTES)) {
     serving.onRefused(TOO_MANY);
-    return stream.end(headerBlock({ ':status': String(TOO_MANY) }));
+    return stream.end(encodeHpackHeaders({ ':status': String(TOO_MANY) }));
   }
   const answer = new Http2Answer(stream, serving.room);
   const body = new RequestBody(serving);
@@ -211,10 +215,10 @@ export function answerHttp2(
       const refusal = body.add(chunk);
       // Send "too large" only after the upload ends, because curl loses a response that interrupts its upload.
       if (refusal?.status === HTTP_TOO_LARGE) late = refusal;
-      else if (refusal !== null) answer.whole(refusal.status, JSON_TYPE, refusal.text);
+      else if (refusal !== null) answer.whole(refusal.status, JSON_CONTENT_TYPE, refusal.text);
     },
     onEnd: () => {
-      if (late !== null) answer.whole(late.status, JSON_TYPE, late.text);
+      if (late !== null) answer.whole(late.status, JSON_CONTENT_TYPE, late.text);
       if (body.isRefused) return;
       const method = headers.get(':method') ?? '';
       serving.handle({ headers, method, ...parseRequestTarget(headers.get(':path')), body: body.take() }, answer);
@@ -244,7 +248,7 @@ class Http2Answer implements HttpResponse {
   }
 
   begin(status: number, type: string): void {
-    this.#stream.respond(headerBlock({ ':status': String(status), 'content-type': type }));
+    this.#stream.respond(encodeHpackHeaders({ ':status': String(status), 'content-type': type }));
   }
 
   write(text: Buffer): void {
@@ -253,16 +257,16 @@ class Http2Answer implements HttpResponse {
 
   end(): void {
     // An empty block of trailers ends the answer.
-    this.#stream.end(headerBlock({}));
+    this.#stream.end(encodeHpackHeaders({}));
   }
 
   destroy(): void {
-    this.#stream.reset(errorCode.cancel);
+    this.#stream.reset(http2ErrorCode.cancel);
   }
 
   whole(status: number, type: string, text: Buffer): void {
     const length = String(text.length);
-    const block = headerBlock({ ':status': String(status), 'content-type': type, 'content-length': length });
+    const block = encodeHpackHeaders({ ':status': String(status), 'content-type': type, 'content-length': length });
     if (text.length === 0) return this.#stream.end(block);
     this.#stream.respond(block);
     this.write(text);

@@ -1,12 +1,12 @@
 /** Reads the JSON of the gateway's requests. */
 
 /** Maximum number of requests in one body. All of them are handled in a single iteration of the event loop. */
-export const MAX_JSON_OBJECTS = 1024;
+export const MAX_JSON_OBJECTS_PER_BODY = 1024;
 /** The maximum depth of arrays and objects. Each of etcd's 128 levels of transactions takes three. */
 const MAX_JSON_NESTING = 400;
 
 /** Keeps all digits of 64-bit numbers, such as a lease's id. Its error does not quote the text, which may hold a password. */
-export function parseJson(text: string): unknown {
+export function parseGatewayJson(text: string): unknown {
   try {
     // Use a reviver only if the text has a long number, because it makes parsing several times slower.
     if (!/:\s*-?\d{16}/.test(text)) return JSON.parse(text);
@@ -20,7 +20,7 @@ export function parseJson(text: string): unknown {
 }
 
 /** Cuts a text after each outermost object. Throws RangeError if there are too many. */
-export function splitObjects(text: string): string[] {
+export function splitJsonObjects(text: string): string[] {
   const objects: string[] = [];
   let start = 0;
   let depth = 0;
@@ -31,7 +31,8 @@ export function splitObjects(text: string): string[] {
       objects.push(text.slice(start, at + 1));
       start = at + 1;
     }
-    if (objects.length > MAX_JSON_OBJECTS) throw new RangeError(`a body holds at most ${MAX_JSON_OBJECTS} requests`);
+    if (objects.length > MAX_JSON_OBJECTS_PER_BODY)
+      throw new RangeError(`a body holds at most ${MAX_JSON_OBJECTS_PER_BODY} requests`);
   }
   return start < text.length ? [...objects, text.slice(start)] : objects;
 }
@@ -94,10 +95,10 @@ const fieldsOf: Readonly<Record<Kind, string>> = {
   'a list of objects': 'compare success failure',
 };
 
-export type FieldKinds = ReadonlyMap<string, Kind>;
+export type ProtoFieldKinds = ReadonlyMap<string, Kind>;
 
 /** What each field must be in the requests of a gRPC call. */
-export function requestFieldsOf(rpc: string): FieldKinds {
+export function requestFieldsOf(rpc: string): ProtoFieldKinds {
   const fields = new Map<string, Kind>();
   for (const kind of Object.keys(kinds) as Kind[])
     for (const name of fieldsOf[kind].split(/\s+/)) fields.set(name, kind);
@@ -107,7 +108,7 @@ export function requestFieldsOf(rpc: string): FieldKinds {
 }
 
 /** Clients may write "rangeEnd" for "range_end". Throws an error that names the field that cannot be read. */
-export function toProtoFieldNames(json: unknown, fields: FieldKinds, depth = 0): unknown {
+export function toProtoFieldNames(json: unknown, fields: ProtoFieldKinds, depth = 0): unknown {
   if (depth > MAX_JSON_NESTING)
     throw new RangeError(`lists and objects can be nested at most ${MAX_JSON_NESTING} levels deep`);
   if (Array.isArray(json)) return json.map((one) => toProtoFieldNames(one, fields, depth + 1));

@@ -3,19 +3,19 @@
  * protocol files, bytes in base64 and 64-bit numbers as strings. Each call is the gRPC call of the same name, with the same limits.
  */
 import { etcdErrors, grpcCode } from '../../../kv/errors.ts';
-import type { CountedCall } from '../../../monitoring/metrics/clients/counted-call.ts';
+import type { MeteredCall } from '../../../monitoring/metrics/clients/counted-call.ts';
 import { ByteAccount } from '../byte-budget.ts';
-import type { BeginCall } from '../call-counting.ts';
+import type { BeginMeteredCall } from '../call-counting.ts';
 import type { ApiCaller, CallerResolver } from '../caller.ts';
 import { type BidiMethod, budgetExhaustedError, type BidiStream } from '../grpc-bidi.ts';
-import { GrpcError, parseGrpcTimeout, grpcStatusOf, tooManyRequests } from '../grpc-frame.ts';
+import { GrpcError, parseGrpcTimeout, grpcStatusOf, tooManyRequestsError } from '../grpc-frame.ts';
 import { type GrpcResponse, type GrpcService, maxCallTimeoutMs, type UnaryMethod } from '../grpc-server.ts';
-import type { ResponseSource, StreamingMethod } from '../grpc-stream.ts';
+import type { StreamingResponseSource, StreamingMethod } from '../grpc-stream.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
 import { ChunkedResponse } from '../chunked-response.ts';
-import { JSON_TYPE, type HttpResponse, type HttpRequest, HTTP_TOO_LARGE } from './exchange.ts';
+import { JSON_CONTENT_TYPE, type HttpResponse, type HttpRequest, HTTP_TOO_LARGE } from './exchange.ts';
 import { type GatewayCall, gatewayCalls } from './gateway-calls.ts';
-import { parseJson, splitObjects } from './gateway-json.ts';
+import { parseGatewayJson, splitJsonObjects } from './gateway-json.ts';
 
 /** A response is charged this many times its size, because it is held as protobuf, as an object and as text. */
 const COPIES = 4;
@@ -23,18 +23,18 @@ const UNSENT_BYTES = 256;
 /** A header with this prefix is passed on as gRPC metadata, without the prefix. */
 const METADATA = /^grpc-metadata-/;
 
-export interface GatewayParts {
+export interface GatewayDeps {
   readonly service: Pick<
     GrpcService,
     'methods' | 'streams' | 'refuse' | 'conversations' | 'openConversations' | 'limits'
   >;
   readonly callerOf: CallerResolver;
-  readonly beginCall: BeginCall;
+  readonly beginCall: BeginMeteredCall;
   readonly connection: GrpcService['connection'];
 }
 
 /** False: there is no such call. */
-export function answerGateway(parts: GatewayParts, request: HttpRequest, answer: HttpResponse): boolean {
+export function answerGatewayRequest(deps: GatewayDeps, request: HttpRequest, answer: HttpResponse): boolean {
   const call = gatewayCalls.get(request.path);
   if (call === undefined) return false;
   if (request.method !== 'POST') {
@@ -42,16 +42,16 @@ export function answerGateway(parts: GatewayParts, request: HttpRequest, answer:
     return true;
   }
   const { room } = answer;
-  const { headers, caller, counted } = beginCall(parts, call, request.headers);
+  const { headers, caller, counted } = beginCall(deps, call, request.headers);
   answer.onClose = () => counted.closed();
   try {
-    if (!room.take(COPIES * request.body.length)) throw tooManyRequests();
-    const { service } = parts;
+    if (!room.take(COPIES * request.body.length)) throw tooManyRequestsError();
+    const { service } = deps;
     const refusal = service.refuse(headers);
     if (refusal) throw new GrpcError(refusal.code, refusal.message);
     const messages = messagesIn(call, request.body);
     for (const { length } of messages) counted.received(length);
-    const asked = { call, messages, headers, caller, counted, answer, room, parts };
+    const asked = { call, messages, headers, caller, counted, answer, room, deps };
     const method = service.methods.get(call.rpc);
     const streaming = service.streams.get(call.rpc);
     const conversing = streaming ? asBidiMethod(streaming) : service.conversations.get(call.rpc);
@@ -65,21 +65,21 @@ export function answerGateway(parts: GatewayParts, request: HttpRequest, answer:
 }
 
 /** Counts a request whose body was refused with this HTTP status before the gateway saw it. Returns its answer. */
-export function refuseBody(
-  parts: GatewayParts,
+export function refuseGatewayBody(
+  deps: GatewayDeps,
   request: Pick<HttpRequest, 'path' | 'headers'>,
   status: number,
 ): Buffer {
   const call = gatewayCalls.get(request.path);
   const error = status === HTTP_TOO_LARGE ? etcdErrors.requestTooLarge : etcdErrors.tooManyRequests;
-  if (call !== undefined) beginCall(parts, call, request.headers).counted.failed(error);
+  if (call !== undefined) beginCall(deps, call, request.headers).counted.failed(error);
   return Buffer.from(JSON.stringify(bodyOf(new GrpcError(error.code, error.message))));
 }
 
-function beginCall(parts: GatewayParts, call: GatewayCall, given: RequestHeaders) {
+function beginCall(deps: GatewayDeps, call: GatewayCall, given: RequestHeaders) {
   const headers = new Map([...given].map(([name, value]) => [name.replace(METADATA, ''), value]));
-  const caller = parts.callerOf(headers);
-  return { headers, caller, counted: parts.beginCall(call.rpc, headers, caller) };
+  const caller = deps.callerOf(headers);
+  return { headers, caller, counted: deps.beginCall(call.rpc, headers, caller) };
 }
 
 type Messages = readonly [Uint8Array, ...Uint8Array[]];
@@ -90,16 +90,16 @@ interface Answering<Method> {
   readonly messages: Messages;
   readonly headers: RequestHeaders;
   readonly caller: ApiCaller;
-  readonly counted: CountedCall;
+  readonly counted: MeteredCall;
   readonly answer: HttpResponse;
   readonly room: ByteAccount;
-  readonly parts: GatewayParts;
+  readonly deps: GatewayDeps;
 }
 
 function answerOnce(asked: Answering<UnaryMethod>): void {
-  const { call, method, messages, headers, caller, counted, answer, room, parts } = asked;
+  const { call, method, messages, headers, caller, counted, answer, room, deps } = asked;
   const askedMs = parseGrpcTimeout(headers.get('grpc-timeout')) ?? Infinity;
-  const timeoutMs = Math.min(askedMs, maxCallTimeoutMs(call.rpc, parts.service.limits));
+  const timeoutMs = Math.min(askedMs, maxCallTimeoutMs(call.rpc, deps.service.limits));
   counted.deadlineMs = counted.startedAtMs + timeoutMs;
   const keepAnswer = (bytes: number) => room.take(COPIES * bytes);
   const send = (response: GrpcResponse) => {
@@ -107,7 +107,7 @@ function answerOnce(asked: Answering<UnaryMethod>): void {
     else if (answer.isOpen) succeed({ call, answer, counted }, response);
   };
   // Over HTTP/1.1, each delayed request occupies a connection, so delays must not use up the node's connections.
-  const mayWait = !parts.connection.areConnectionsScarce;
+  const mayWait = !deps.connection.areConnectionsScarce;
   const response = method(messages[0], {
     caller,
     counted,
@@ -128,7 +128,7 @@ function sendInChunks({ answer, counted }: Answerable, long: ChunkedResponse): v
     counted.closed();
     long.close();
   };
-  answer.begin(200, JSON_TYPE);
+  answer.begin(200, JSON_CONTENT_TYPE);
   counted.sent(long.bytes);
   const end = (count: () => void) => {
     count();
@@ -147,13 +147,13 @@ function sendInChunks({ answer, counted }: Answerable, long: ChunkedResponse): v
  * call.
  */
 function converse(asked: Answering<BidiMethod>): void {
-  const { call, method, messages, headers, caller, counted, answer, room, parts } = asked;
-  const lastingRoom = new ByteAccount(parts.connection.current.lasting);
-  const { openConversations } = parts.service;
+  const { call, method, messages, headers, caller, counted, answer, room, deps } = asked;
+  const lastingRoom = new ByteAccount(deps.connection.current.lasting);
+  const { openConversations } = deps.service;
   let hasBegun = false;
   let isEnded = false;
   const begin = () => {
-    if (!hasBegun) answer.begin(200, JSON_TYPE);
+    if (!hasBegun) answer.begin(200, JSON_CONTENT_TYPE);
     hasBegun = true;
   };
   const speaker: BidiStream & { unsentBytes: number } = {
@@ -215,7 +215,7 @@ function converse(asked: Answering<BidiMethod>): void {
   };
   openConversations.add(speaker, headers);
   // An unread snapshot must time out: it keeps old versions in memory and blocks other backups.
-  answer.isLasting = !call.hasOneAnswer && !parts.service.streams.has(call.rpc);
+  answer.isLasting = !call.hasOneAnswer && !deps.service.streams.has(call.rpc);
   // A failed renewal needs an error status: clients take a response without a TTL to mean that the lease is lost.
   if (answer.isLasting && !counted.isLimited && !call.rpc.endsWith('/LeaseKeepAlive')) begin();
   try {
@@ -229,8 +229,8 @@ function converse(asked: Answering<BidiMethod>): void {
 function messagesIn(call: GatewayCall, body: Buffer): Messages {
   try {
     const text = body.toString().trim() || '{}';
-    const [first = text, ...more] = call.takesMany ? splitObjects(text) : [];
-    const write = (json: string) => call.write(parseJson(json));
+    const [first = text, ...more] = call.takesMany ? splitJsonObjects(text) : [];
+    const write = (json: string) => call.write(parseGatewayJson(json));
     return [write(first), ...more.map(write)];
   } catch (cause) {
     throw new GrpcError(grpcCode.invalidArgument, (cause as Error).message, { cause });
@@ -243,14 +243,14 @@ function succeed({ call, answer, counted }: Answerable & { readonly call: Gatewa
   const text = Buffer.from(JSON.stringify(call.read(response)));
   counted.sent(response.length);
   counted.succeeded();
-  answer.whole(200, JSON_TYPE, text);
+  answer.whole(200, JSON_CONTENT_TYPE, text);
 }
 
 function fail({ answer, counted }: Answerable, error: unknown): void {
   if (!answer.isOpen) return;
   counted.failed(grpcStatusOf(error));
   const body = bodyOf(error);
-  answer.whole(httpStatusOf(body.code), JSON_TYPE, Buffer.from(JSON.stringify(body)));
+  answer.whole(httpStatusOf(body.code), JSON_CONTENT_TYPE, Buffer.from(JSON.stringify(body)));
 }
 
 /** `error` and `message` are the same: old clients read `error`, and new clients read `message`. */
@@ -280,7 +280,7 @@ function httpStatusOf(code: number): number {
 /** Lets the gateway serve a call with a stream of answers, such as a snapshot, as fast as the client reads. */
 function asBidiMethod(method: StreamingMethod): BidiMethod {
   return (speaker) => {
-    let source: ResponseSource | null = null;
+    let source: StreamingResponseSource | null = null;
     const sendNext = (): void => {
       if (source === null || !speaker.isOpen || speaker.unsentBytes > 0) return;
       try {
@@ -292,7 +292,7 @@ function asBidiMethod(method: StreamingMethod): BidiMethod {
         speaker.fail(error);
       }
     };
-    const begin = (opened: ResponseSource): void => {
+    const begin = (opened: StreamingResponseSource): void => {
       if (!speaker.isOpen) return opened.close();
       source = opened;
       sendNext();

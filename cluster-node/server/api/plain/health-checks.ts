@@ -2,9 +2,12 @@
 import { isMajority } from '../../../shared/contract/cluster/configuration.ts';
 import { AlarmType } from '../../../shared/contract/etcd/rpc.ts';
 import { etcdErrors } from '../../../kv/errors.ts';
-import { type NodePort, NodeUnavailableError } from '../port.ts';
+import { type ClientApiBackend, NodeUnavailableError } from '../port.ts';
 
-export type CheckedNode = Pick<NodePort, 'status' | 'troubles' | 'machine' | 'members' | 'self' | 'readBarrier'>;
+export type HealthCheckSource = Pick<
+  ClientApiBackend,
+  'status' | 'troubles' | 'machine' | 'members' | 'self' | 'readBarrier'
+>;
 
 const READ_TIMEOUT_MS = 5000;
 
@@ -20,11 +23,11 @@ export const healthCheckPaths: ReadonlyMap<string, readonly Check[]> = new Map(
 );
 
 export class HealthChecks {
-  readonly #node: CheckedNode;
+  readonly #node: HealthCheckSource;
   /** Callers share the read that is under way, because anybody may call the metrics port. */
   #reading: Promise<string | null> | null = null;
 
-  constructor(node: CheckedNode) {
+  constructor(node: HealthCheckSource) {
     this.#node = node;
   }
 
@@ -83,7 +86,7 @@ function describeFailure(error: unknown): string {
 }
 
 /** The alarms that affect this node's clients. Other members' own alarms do not, as long as the rest form a quorum. */
-function alarmsThatHinder(node: CheckedNode): string[] {
+function alarmsThatHinder(node: HealthCheckSource): string[] {
   const troubles = new Map(node.troubles().map((trouble) => [trouble.nodeId, trouble]));
   const own = troubles.get(node.self.nodeId);
   const voters = node.members.filter(({ role }) => role === 'voter');

@@ -4,16 +4,16 @@
  */
 import { createServer } from 'node:http';
 import { explainListenError, listenOn } from '../../net/listen.ts';
-import { PendingConnections } from '../../net/pending-connections.ts';
+import { PendingConnectionLimiter } from '../../net/pending-connections.ts';
 import { parseRequestTarget } from './exchange.ts';
-import { type ObservedNode, StatusPages } from './status-pages.ts';
+import { type StatusPageSource, StatusPages } from './status-pages.ts';
 
 const CONNECTIONS = { atMost: 128, deadlineMs: 10_000 };
 const MAX_HEADER_BYTES = 8192;
 
 /** Resolves with the function that closes the listener. Rejects with ListenError. */
 export async function listenForMetrics(
-  node: ObservedNode,
+  node: StatusPageSource,
   { address: host, port }: { readonly address: string; readonly port: number },
 ): Promise<() => void> {
   const pages = new StatusPages(node);
@@ -26,7 +26,7 @@ export async function listenForMetrics(
       whole(404, 'text/plain; charset=utf-8', Buffer.from('404 page not found\n'));
   });
   server.maxRequestsPerSocket = 1;
-  const connections = new PendingConnections(server, CONNECTIONS);
+  const connections = new PendingConnectionLimiter(server, CONNECTIONS);
   await explainListenError({ purpose: 'metrics', host, port }, listenOn(server, { host, port }));
   return () => {
     server.close();

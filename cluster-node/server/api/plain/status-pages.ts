@@ -1,8 +1,8 @@
 /** What load balancers, Prometheus and etcd's clients read with a GET: /metrics, /version, /health, /livez and /readyz, as etcd answers them. */
 import { ETCD_VERSION } from '../etcd-version.ts';
-import type { NodePort } from '../port.ts';
+import type { ClientApiBackend } from '../port.ts';
 import type { HttpResponse, HttpRequest } from './exchange.ts';
-import { type CheckedNode, healthCheckPaths, HealthChecks } from './health-checks.ts';
+import { type HealthCheckSource, healthCheckPaths, HealthChecks } from './health-checks.ts';
 
 /**
  * Prometheus' text is rebuilt at most once in this interval, for all callers, so that scraping costs the node almost
@@ -19,9 +19,9 @@ interface Page {
   readonly text: Buffer;
 }
 
-export type ObservedNode = CheckedNode & Pick<NodePort, 'metrics'>;
+export type StatusPageSource = HealthCheckSource & Pick<ClientApiBackend, 'metrics'>;
 
-export const STATUS_PATHS: ReadonlySet<string> = new Set([
+export const STATUS_PAGE_PATHS: ReadonlySet<string> = new Set([
   '/metrics',
   '/version',
   '/health',
@@ -29,12 +29,12 @@ export const STATUS_PATHS: ReadonlySet<string> = new Set([
 ]);
 
 export class StatusPages {
-  readonly #node: ObservedNode;
+  readonly #node: StatusPageSource;
   readonly #checks: HealthChecks;
   #metrics = Buffer.alloc(0);
   #madeAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(node: ObservedNode) {
+  constructor(node: StatusPageSource) {
     this.#node = node;
     this.#checks = new HealthChecks(node);
   }
@@ -44,7 +44,7 @@ export class StatusPages {
     { method, path, query }: Pick<HttpRequest, 'method' | 'path' | 'query'>,
     answer: Pick<HttpResponse, 'whole' | 'isOpen'>,
   ): boolean {
-    if (!STATUS_PATHS.has(path)) return false;
+    if (!STATUS_PAGE_PATHS.has(path)) return false;
     const send = ({ status, type, text }: Page) => {
       if (answer.isOpen) answer.whole(status, type, method === 'HEAD' ? Buffer.alloc(0) : text);
     };

@@ -4,22 +4,26 @@
  */
 import * as z from 'zod';
 import { alarmKindSchema } from '../common/alarms.ts';
-import { alertTestSchema, SEND_TIMEOUT_MS } from '../services/alerts.ts';
-import { missingSettingSchema } from '../services/backup-jobs.ts';
+import { alertTestOutcomeSchema, ALERT_SEND_TIMEOUT_MS } from '../services/alerts.ts';
+import { missingBackupSettingSchema } from '../services/backup-jobs.ts';
 import { backupMetadataSchema } from '../services/backups.ts';
-import { changeRefusalSchema, configurationChangeSchema, configurationSchema } from '../cluster/configuration.ts';
-import { withEventFacts, withExitReason } from './earlier-releases.ts';
+import { memberChangeRefusalSchema, configurationChangeSchema, configurationSchema } from '../cluster/configuration.ts';
+import { withParsedEventFields, withParsedExitReason } from './earlier-releases.ts';
 import { exitReasonSchema } from '../common/exit-codes.ts';
 import { activeNodeFaultSchema, nodeFaultLeaseSchema } from '../faults/fault.ts';
 import { storedSlotsSchema, storedSlotValueSchema, slotWindowSchema } from '../cluster/stored-slots.ts';
-import { releaseLockSchema, acquireLockSchema, lockResultSchema } from '../services/maintenance.ts';
-import { reportedWorkSchema } from '../common/node-work.ts';
+import {
+  releaseMaintenanceLockSchema,
+  acquireMaintenanceLockSchema,
+  maintenanceLockResultSchema,
+} from '../services/maintenance.ts';
+import { reportedWorkProgressSchema } from '../common/node-work.ts';
 import { briefNodeSampleSchema, nodeSampleSchema } from './sample.ts';
 import { prefixSizesSchema, clientTrafficSchema } from '../clients/traffic.ts';
 import { driveBaselineSchema } from '../host/hardware.ts';
 import { hostReportSchema } from '../host/host-report.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
-import { activeLimitSchema, limitRequestSchema } from '../clients/client-limits.ts';
+import { activeClientLimitSchema, clientLimitRequestSchema } from '../clients/client-limits.ts';
 
 const nothing = z.object({});
 export const nodeEventFields = z.object({
@@ -55,7 +59,7 @@ export const nodeEventFields = z.object({
   /** Only for `steppedDown` after a stall of the process: how much earlier the node had stopped leading. */
   lateMs: z.number().optional(),
 });
-export const nodeEventSchema = nodeEventFields.overwrite(withEventFacts);
+export const nodeEventSchema = nodeEventFields.overwrite(withParsedEventFields);
 export type NodeEvent = z.infer<typeof nodeEventSchema>;
 
 /** Every admin call with the schema of its parameters and of its result. */
@@ -68,12 +72,12 @@ export const adminCalls = {
   traffic: { params: nothing, result: clientTrafficSchema },
   /** Sets or removes a limit, which the node passes on to its peers. Returns the limits that are in effect. */
   limitClient: {
-    params: limitRequestSchema,
+    params: clientLimitRequestSchema,
     result: z.object({
-      limits: z.array(activeLimitSchema),
+      limits: z.array(activeClientLimitSchema),
       isStored: z.boolean(),
       /** The limit that this node had on the client before. */
-      replaced: activeLimitSchema.optional(),
+      replaced: activeClientLimitSchema.optional(),
     }),
   },
   /** Scans all keys, about a million a second. */
@@ -114,7 +118,7 @@ export const adminCalls = {
     result: z.object({
       outcome: z.enum(['changed', 'refused', 'unknown']),
       believedLeader: z.number().int(),
-      refusal: changeRefusalSchema.optional(),
+      refusal: memberChangeRefusalSchema.optional(),
       reason: z.string(),
       configuration: configurationSchema,
     }),
@@ -125,10 +129,10 @@ export const adminCalls = {
   testAlerts: {
     params: z.object({
       receiver: z.string().nullable(),
-      timeoutMs: z.literal(SEND_TIMEOUT_MS),
+      timeoutMs: z.literal(ALERT_SEND_TIMEOUT_MS),
       testId: z.string().max(100).optional(),
     }),
-    result: z.object({ results: z.array(alertTestSchema) }),
+    result: z.object({ results: z.array(alertTestOutcomeSchema) }),
   },
   /** Makes the drives' current values their baselines. `seen`: the values that the console has read, by drive. */
   acceptDrives: { params: z.object({ seen: z.record(z.string(), driveBaselineSchema) }), result: hostReportSchema },
@@ -149,13 +153,13 @@ export const adminCalls = {
         state: z.literal('failed'),
         reason: z.string(),
         nextStep: z.string().optional(),
-        lack: missingSettingSchema.optional().catch(undefined),
+        lack: missingBackupSettingSchema.optional().catch(undefined),
       }),
     ]),
   },
   /** Acquires or releases the cluster's maintenance lock. Both calls can be repeated. */
-  takeTurn: { params: acquireLockSchema, result: lockResultSchema },
-  releaseTurn: { params: releaseLockSchema, result: lockResultSchema },
+  takeTurn: { params: acquireMaintenanceLockSchema, result: maintenanceLockResultSchema },
+  releaseTurn: { params: releaseMaintenanceLockSchema, result: maintenanceLockResultSchema },
   injectFault: { params: nodeFaultLeaseSchema, result: activeNodeFaultSchema },
   /** Heals one fault; healing an unknown fault is not an error. */
   healFault: { params: z.object({ faultId: z.string() }), result: z.object({ healed: z.boolean() }) },
@@ -183,9 +187,9 @@ export const callErrorSchema = z
     /** How the node ended, if it did not start. */
     exitReason: exitReasonSchema.optional(),
     /** The node's progress, if `kind` is `starting`. */
-    work: reportedWorkSchema,
+    work: reportedWorkProgressSchema,
   })
-  .overwrite((error) => withExitReason(error, error.message));
+  .overwrite((error) => withParsedExitReason(error, error.message));
 export type CallError = z.infer<typeof callErrorSchema>;
 
 export const adminReplySchema = z.union([

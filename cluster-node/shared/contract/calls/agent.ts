@@ -11,8 +11,8 @@ import { hostAddressSchema } from '../cluster/node-config.ts';
 import {
   neighbourProcessSchema,
   recordedPeriodSchema,
-  recordingPageSchema,
-  recordingRequestSchema,
+  flightRecordPageSchema,
+  flightRecordRequestSchema,
   flightRecordSummarySchema,
 } from './recording.ts';
 import { agentSampleSchema, serviceStateSchema } from './sample.ts';
@@ -46,7 +46,7 @@ function passedOnAs<Field extends string, Params extends z.ZodType, Result>(
 }
 
 /** The admin calls of a node (contract/calls/admin.ts) that the agent passes on. */
-export const nodeCalls = {
+export const forwardedAdminCalls = {
   glance: passedOn(adminCalls.glance),
   transferLeadership: passedOn(adminCalls.transferLeadership),
   holdLeader: passedOn(adminCalls.holdLeader),
@@ -64,7 +64,7 @@ export const nodeCalls = {
   limitClient: passedOn(adminCalls.limitClient),
   prefixSizes: passedOn(adminCalls.prefixSizes),
 } as const;
-export type NodeCall = keyof typeof nodeCalls;
+export type ForwardedAdminCall = keyof typeof forwardedAdminCalls;
 
 /** Every call to the agent with the schema of its parameters and of its result. `nodeId` must name a node on this host. */
 export const agentCalls = {
@@ -94,7 +94,7 @@ export const agentCalls = {
    * A page of the node's flight record. The last page also has the first sample and the first start after the requested
    * range.
    */
-  recording: { params: recordingRequestSchema.extend({ nodeId }), result: recordingPageSchema },
+  recording: { params: flightRecordRequestSchema.extend({ nodeId }), result: flightRecordPageSchema },
   /** Which parts of the node's flight record may hold an incident. */
   recordSurvey: { params: recordedPeriodSchema.extend({ nodeId }), result: flightRecordSummarySchema },
   /** Injects a fault into the node, or into its host if the node cannot apply it. Responds once it is in effect. */
@@ -114,7 +114,7 @@ export const agentCalls = {
     params: ofNode,
     result: z.object({ faults: z.array(activeFaultSchema), isComplete: z.boolean().default(true) }),
   },
-  ...nodeCalls,
+  ...forwardedAdminCalls,
 } as const;
 
 export type AgentCalls = typeof agentCalls;

@@ -1,7 +1,7 @@
 /** The sentences are those of the releases 72da461 and d98db04c, and go through the schemas as they would on arrival. */
 import { describe, expect, it } from 'vitest';
 import { callErrorSchema, nodeEventSchema } from './admin.ts';
-import { parseAddedAddress, parseStepVerb } from './earlier-releases.ts';
+import { parseAddedHostAddress, parseStepVerb } from './earlier-releases.ts';
 import { parseMemberCall } from './member-call.ts';
 import { recordedEventSchema } from './recording.ts';
 import { nodeSampleSchema, serviceStateSchema } from './sample.ts';
@@ -124,7 +124,7 @@ it('finds the verb of a stored step, and the address in the audit', () => {
     undefined,
   ]);
   expect(['Start', 'Restart node', 'Stop node'].map(parseStepVerb)).toEqual(['start', 'start', undefined]);
-  expect(parseAddedAddress('ops@db1.example.org, port 22')).toBe('db1.example.org');
+  expect(parseAddedHostAddress('ops@db1.example.org, port 22')).toBe('db1.example.org');
 });
 
 it('a running node is unsupervised if an earlier agent says so', () => {

@@ -6,7 +6,7 @@
  * with the same words, so a test keeps these words in them.
  */
 import type { AlarmKind } from '../common/alarms.ts';
-import type { ChangeRefusal } from '../cluster/configuration.ts';
+import type { MemberChangeRefusal } from '../cluster/configuration.ts';
 import { type ExitReason, exitReasonOf } from '../common/exit-codes.ts';
 
 export function parseAlarmKind(text: string): AlarmKind {
@@ -21,7 +21,7 @@ interface EventFacts {
 }
 
 /** Derives missing typed fields from the text of a node's event, live or recorded. */
-export function withEventFacts<Event extends EventFacts & { kind: string; text: string }>(event: Event): Event {
+export function withParsedEventFields<Event extends EventFacts & { kind: string; text: string }>(event: Event): Event {
   const { kind, text, alarm, faultId } = event;
   if (kind === 'alarm' && !alarm)
     return { ...event, alarm: { kind: parseAlarmKind(text), isOver: text.startsWith('over: ') } };
@@ -30,7 +30,7 @@ export function withEventFacts<Event extends EventFacts & { kind: string; text: 
 }
 
 /** `text` says why a node is down or did not start. Only its first line counts, since the others quote the log. */
-export function withExitReason<State extends { exitReason?: ExitReason | undefined }>(
+export function withParsedExitReason<State extends { exitReason?: ExitReason | undefined }>(
   state: State,
   text: string,
 ): State {
@@ -39,7 +39,7 @@ export function withExitReason<State extends { exitReason?: ExitReason | undefin
 }
 
 /** Derives the supervision status from the `reason` in a node's service state. */
-export function withSupervision<State extends { reason: string | null; isUnsupervised?: boolean | undefined }>(
+export function withParsedSupervision<State extends { reason: string | null; isUnsupervised?: boolean | undefined }>(
   state: State,
 ): State {
   const isSaid = state.isUnsupervised === undefined && state.reason?.startsWith('its supervisor is gone');
@@ -47,7 +47,7 @@ export function withSupervision<State extends { reason: string | null; isUnsuper
 }
 
 /** Parses the leader's reason for refusing a forwarded membership change. */
-export function parseChangeRefusal(reason: string): ChangeRefusal {
+export function parseMemberChangeRefusal(reason: string): MemberChangeRefusal {
   return /is not connected|has not caught up/.test(reason) ? 'learnerNotReady' : 'unknown';
 }
 
@@ -58,14 +58,14 @@ export function parseStepVerb(step: string): string | undefined {
 }
 
 /** Extracts the address from the outcome of an audit entry that added a host. */
-export function parseAddedAddress(outcome: string): string | undefined {
+export function parseAddedHostAddress(outcome: string): string | undefined {
   return /@([^@]+), port \d+$/.exec(outcome)?.[1];
 }
 
 const CERTIFICATE_REFUSED = 'its certificate is not of this cluster: ';
 
 /** The released `refused` frame has only a text field, so OpenSSL's code is embedded in it the same way in every release. */
-export const certificateRefusal = (code: string) => `${CERTIFICATE_REFUSED}${code}`;
+export const formatCertificateRefusal = (code: string) => `${CERTIFICATE_REFUSED}${code}`;
 
 /** null: the peer refused something other than the certificate. */
 export function parseCertificateError(reason: string): string | null {

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 
-export const MAX_PAGE_LINES = 2000;
+export const MAX_LOG_PAGE_LINES = 2000;
 
 /** An entry's position, as returned with the entry. It is opaque to the reader. */
 const positionSchema = z.string().min(1).max(400);
@@ -22,11 +22,11 @@ export const logPageRequestSchema = z.object({
   from: logCursorSchema,
   /** `before`: the last entries before the position. `after`: the first entries after it. `newest`: the last entries after it. */
   take: z.enum(['before', 'after', 'newest']),
-  lines: z.number().int().min(1).max(MAX_PAGE_LINES),
+  lines: z.number().int().min(1).max(MAX_LOG_PAGE_LINES),
 });
 export type LogPageRequest = z.infer<typeof logPageRequestSchema>;
 
-export const logEntrySchema = z.object({
+export const processLogEntrySchema = z.object({
   position: positionSchema,
   /** Time on the host's clock; null: the line has none. */
   atUnixMs: z.number().nullable(),
@@ -35,11 +35,11 @@ export const logEntrySchema = z.object({
   /** The original line. A very long line is truncated and marked as such. */
   line: z.string(),
 });
-export type LogEntry = z.infer<typeof logEntrySchema>;
+export type ProcessLogEntry = z.infer<typeof processLogEntrySchema>;
 
 export const logPageSchema = z.object({
   /** Oldest first. */
-  entries: z.array(logEntrySchema),
+  entries: z.array(processLogEntrySchema),
   /** With `newest`: the number of lines after the position that were omitted because there were too many. */
   skippedLines: z.number().int(),
 });

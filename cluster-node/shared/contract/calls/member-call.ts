@@ -1,20 +1,20 @@
 /** How a node asks the leader for a membership change, and the answer. These are not Paxos messages. */
 import * as z from 'zod';
-import { changeRefusalSchema, configurationChangeSchema, memberSchema } from '../cluster/configuration.ts';
-import { parseChangeRefusal } from './earlier-releases.ts';
+import { memberChangeRefusalSchema, configurationChangeSchema, memberSchema } from '../cluster/configuration.ts';
+import { parseMemberChangeRefusal } from './earlier-releases.ts';
 import { leaderSiteCallSchema } from '../cluster/leader-site.ts';
 import { leaseGrantorCallSchema } from '../cluster/lease-grantors.ts';
 import { logChecksumReportSchema } from '../cluster/log-report.ts';
 import { maintenanceLockMessageSchema } from '../services/maintenance.ts';
 import { archiverStateSchema } from '../services/archiving.ts';
-import { verifierStateSchema } from '../services/verification.ts';
+import { backupVerifierStateSchema } from '../services/verification.ts';
 import { fairSharingReportSchema } from '../clients/client-limits.ts';
 
 const memberChangeOutcomeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('changed'), members: z.array(memberSchema) }),
   z
-    .object({ kind: z.literal('refused'), refusal: changeRefusalSchema.optional(), reason: z.string() })
-    .overwrite((refused) => ({ refusal: parseChangeRefusal(refused.reason), ...refused })),
+    .object({ kind: z.literal('refused'), refusal: memberChangeRefusalSchema.optional(), reason: z.string() })
+    .overwrite((refused) => ({ refusal: parseMemberChangeRefusal(refused.reason), ...refused })),
   z.object({ kind: z.literal('notLeader') }),
   /** The change may still be decided. */
   z.object({ kind: z.literal('unknown') }),
@@ -29,14 +29,14 @@ export type MemberChangeCall = z.infer<typeof memberChangeCallSchema>;
 
 /** Pairs of a slot that renewed leases and the minimum time, in milliseconds, that has elapsed on those leases. */
 const slotAgesSchema = z.array(z.tuple([z.number(), z.number().min(0)]));
-export type SlotAges = z.infer<typeof slotAgesSchema>;
+export type LeaseRenewalAges = z.infer<typeof slotAgesSchema>;
 
 const leaseCallSchema = z.union([
   z.object({ leaseAges: slotAgesSchema }),
   /** Clients cannot get through to the sender, because it is overloaded. */
   z.object({ leaseGrace: z.literal(true) }),
 ]);
-export type LeaseCall = z.infer<typeof leaseCallSchema>;
+export type LeaseTimingCall = z.infer<typeof leaseCallSchema>;
 
 /** A node ignores calls that it does not know. */
 const memberCallSchema = z.union([
@@ -54,7 +54,7 @@ const memberCallSchema = z.union([
   ...memberChangeCallSchema.options,
   ...leaderSiteCallSchema.options,
   z.object({ shipping: archiverStateSchema }),
-  z.object({ verification: verifierStateSchema }),
+  z.object({ verification: backupVerifierStateSchema }),
   z.object({ maintenance: maintenanceLockMessageSchema }),
   z.object({ sharing: fairSharingReportSchema }),
   /** Tells the leader that the member `lagging` has asked the sender for all entries from `fromSlot` on. */

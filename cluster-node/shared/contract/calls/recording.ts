@@ -5,8 +5,13 @@
 import * as z from 'zod';
 import { linkProblemSchema } from '../cluster/link-problems.ts';
 import { nodeEventFields } from './admin.ts';
-import { type CallCounts, type HandshakeCounts, outcomeNames, refusalNames } from '../clients/client-calls.ts';
-import { withEventFacts } from './earlier-releases.ts';
+import {
+  type CallCounts,
+  type HandshakeCounts,
+  callOutcomeNames,
+  handshakeRefusalNames,
+} from '../clients/client-calls.ts';
+import { withParsedEventFields } from './earlier-releases.ts';
 import { clientTrafficSchema } from '../clients/traffic.ts';
 import { exitReasonSchema } from '../common/exit-codes.ts';
 import { formatBytes, formatPercent } from '../common/wording.ts';
@@ -15,7 +20,7 @@ import { revisionStampSchema } from '../clients/stamp.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
 
 /** How the values of several seconds are aggregated. */
-export type Aggregation = 'last' | 'max' | 'mean' | 'sum';
+export type MetricAggregation = 'last' | 'max' | 'mean' | 'sum';
 
 export const nodeMetricAggregations = {
   /** Member slot; 0: none. */
@@ -93,7 +98,7 @@ export const nodeMetricAggregations = {
   /** Clients that were served in a second, and those that only failed in it. Consoles are left out. */
   servedClients: 'max',
   failingClients: 'max',
-  // The node's `ServingReport` follows (serving.ts). Read it with `servingReportIn`.
+  // The node's `ClientServiceReport` follows (serving.ts). Read it with `clientServiceReportIn`.
   ownProbe: 'last',
   servedMsAgo: 'last',
   clientRefusal: 'last',
@@ -108,7 +113,7 @@ export const nodeMetricAggregations = {
   generation: 'last',
   /** Every write that was acknowledged before this time, by the host's clock, is in a slot up to `decidedUpTo`. */
   caughtUpAtUnixMs: 'last',
-  // More of the `ServingReport`.
+  // More of the `ClientServiceReport`.
   lockout: 'last',
   writesTimeOutForMs: 'last',
   wroteMsAgo: 'last',
@@ -143,7 +148,7 @@ export const nodeMetricAggregations = {
   delayedCalls: 'sum',
   /** TCP segments that reached the host out of order. They indicate incoming loss, as retransmissions indicate outgoing loss. */
   tcpOutOfOrder: 'sum',
-} as const satisfies Record<string, Aggregation>;
+} as const satisfies Record<string, MetricAggregation>;
 
 /** What a node measures of each other member. */
 export const peerMetricAggregations = {
@@ -156,16 +161,16 @@ export const peerMetricAggregations = {
   /** What the peer says of its own disk. A node with a bad disk may be unable to record that itself. */
   syncMs: 'max',
   isDiskFull: 'max',
-  /** The path to the peer's client port. Read it with `pathStateOf`. */
+  /** The path to the peer's client port. Read it with `probePathStateOf`. */
   probe: 'last',
-} as const satisfies Record<string, Aggregation>;
+} as const satisfies Record<string, MetricAggregation>;
 
 const figure = z.number().nullable().default(null);
-const namesOf = <Name extends string>(figures: Record<Name, Aggregation>) => Object.keys(figures) as Name[];
+const namesOf = <Name extends string>(figures: Record<Name, MetricAggregation>) => Object.keys(figures) as Name[];
 
 /** An object with one value for each figure. */
 export function mapMetrics<Name extends string, Value>(
-  figures: Record<Name, Aggregation>,
+  figures: Record<Name, MetricAggregation>,
   valueFor: (name: Name, position: number) => Value,
 ): Record<Name, Value> {
   return Object.fromEntries(namesOf(figures).map((name, at) => [name, valueFor(name, at)])) as Record<Name, Value>;
@@ -179,26 +184,26 @@ export const recordedSampleSchema = z.object({
   peers: z.array(z.object({ memberSlot: z.number(), ...mapMetrics(peerMetricAggregations, () => figure) })),
 });
 export type RecordedSample = z.infer<typeof recordedSampleSchema>;
-export type Measurement = Omit<RecordedSample, 'atUnixMs'>;
+export type UntimedSample = Omit<RecordedSample, 'atUnixMs'>;
 
 /** Whether the sample combines several seconds, so that times and counts derived from it are approximate. */
-export function isCoarseSample({ spanMs, longestPauseMs }: Pick<Measurement, 'spanMs' | 'longestPauseMs'>): boolean {
+export function isCoarseSample({ spanMs, longestPauseMs }: Pick<UntimedSample, 'spanMs' | 'longestPauseMs'>): boolean {
   return spanMs - (longestPauseMs ?? 0) > 5000;
 }
 
 /** A node keeps the one-second samples of commits that are slow by these thresholds. */
-export const RECORDED_SLOW_COMMITS = { slowFactor: 4, slowFloorMs: 25 } as const;
+export const SLOW_COMMIT_THRESHOLDS = { slowFactor: 4, slowFloorMs: 25 } as const;
 
 /** null: the node is of an earlier release. */
-export function callCountsIn(sample: Measurement): CallCounts | null {
+export function callCountsIn(sample: UntimedSample): CallCounts | null {
   if (sample.okCalls === null) return null;
-  return Object.fromEntries(outcomeNames.map((name) => [name, sample[`${name}Calls`] ?? 0]));
+  return Object.fromEntries(callOutcomeNames.map((name) => [name, sample[`${name}Calls`] ?? 0]));
 }
 
 /** Refused handshakes. null: the node is of an earlier release. */
-export function handshakeCountsIn(sample: Measurement): HandshakeCounts | null {
+export function handshakeCountsIn(sample: UntimedSample): HandshakeCounts | null {
   if (sample.okCalls === null) return null;
-  return Object.fromEntries(refusalNames.map((name) => [name, sample[`${name}Handshakes`] ?? 0]));
+  return Object.fromEntries(handshakeRefusalNames.map((name) => [name, sample[`${name}Handshakes`] ?? 0]));
 }
 
 /** Checked in one loop, because a page has tens of thousands of values. */
@@ -211,7 +216,7 @@ export type PackedSample = z.infer<typeof packedSampleSchema>;
 
 const [nodeNames, peerNames] = [namesOf(nodeMetricAggregations), namesOf(peerMetricAggregations)];
 
-export function packSample(measured: Measurement): PackedSample {
+export function packSample(measured: UntimedSample): PackedSample {
   const short = (value: number | null) =>
     value === null || Number.isInteger(value) ? value : Math.round(value * 1000) / 1000;
   return [
@@ -270,7 +275,7 @@ export const neighbourProcessSchema = z.object({
 });
 export type NeighbourProcess = z.infer<typeof neighbourProcessSchema>;
 
-export function describeNeighbour({ resource, kind, name, unit, amount }: NeighbourProcess): string {
+export function describeNeighbourProcess({ resource, kind, name, unit, amount }: NeighbourProcess): string {
   const did = {
     cpu: `used ${formatPercent(amount)} of a CPU`,
     disk: `wrote ${formatBytes(amount)} per second`,
@@ -336,13 +341,13 @@ export const recordedEventFields = z.object({
   boot: z.number().optional(),
   ...nodeEventFields.omit({ atUnixMs: true, kind: true, text: true }).partial().shape,
 });
-export const recordedEventSchema = recordedEventFields.overwrite(withEventFacts);
+export const recordedEventSchema = recordedEventFields.overwrite(withParsedEventFields);
 export type RecordedEvent = z.infer<typeof recordedEventSchema>;
 
 export const recordedPeriodSchema = z.object({ fromUnixMs: z.number(), toUnixMs: z.number() });
 export type RecordedPeriod = z.infer<typeof recordedPeriodSchema>;
 
-export const MAX_SURVEY_PERIODS = 4000;
+export const MAX_FLIGHT_SUMMARY_PERIODS = 4000;
 const periodsSchema = z.array(recordedPeriodSchema);
 
 /** An overview of a record. Each list is oldest first, on the host's present clock, and may exceed the requested period. */
@@ -359,7 +364,7 @@ export const flightRecordSummarySchema = z.object({
 export type FlightRecordSummary = z.infer<typeof flightRecordSummarySchema>;
 
 /** Agents of 0.4.0 and earlier know only `withTraffic`. */
-export const recordingRequestSchema = recordedPeriodSchema.extend({
+export const flightRecordRequestSchema = recordedPeriodSchema.extend({
   withTraffic: z.boolean().optional(),
   withoutSamples: z.boolean().optional(),
   /** Adds the findings on the host that were already present when the period began. */
@@ -369,10 +374,10 @@ export const recordingRequestSchema = recordedPeriodSchema.extend({
   /** With `stepMs`: does not combine the samples around transitions. */
   withDetail: z.boolean().optional(),
 });
-export type RecordingRequest = z.infer<typeof recordingRequestSchema>;
+export type FlightRecordRequest = z.infer<typeof flightRecordRequestSchema>;
 
 /** Oldest first, on the host's present clock. */
-export const recordingPageSchema = z.object({
+export const flightRecordPageSchema = z.object({
   samples: z.array(z.tuple([z.number(), packedSampleSchema])),
   events: z.array(recordedEventSchema),
   /** Only on request: one entry for each five-second interval in which clients called. */
@@ -382,4 +387,4 @@ export const recordingPageSchema = z.object({
   /** How the newest run ended; null: its process is still there, or the record does not say. */
   lastRun: nodeRunEndSchema.nullable(),
 });
-export type RecordingPage = z.infer<typeof recordingPageSchema>;
+export type FlightRecordPage = z.infer<typeof flightRecordPageSchema>;

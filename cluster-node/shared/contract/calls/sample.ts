@@ -2,20 +2,20 @@
  * What an agent reports once a second. A figure that could not be read is null (unknown), never zero.
  */
 import * as z from 'zod';
-import { pathProblemsSchema, peerRefusalSchema } from '../cluster/link-problems.ts';
+import { networkPathProblemsSchema, peerRefusalSchema } from '../cluster/link-problems.ts';
 import { alarmSchema, isStoppedByAlarm } from '../common/alarms.ts';
 import { alertStatusSchema } from '../services/alerts.ts';
 import { backupReportSchema } from '../services/backups.ts';
 import { clientsSampleSchema } from '../clients/client-calls.ts';
-import { devicesSchema } from '../host/devices.ts';
-import { parseAlarmKind, withExitReason, withSupervision } from './earlier-releases.ts';
+import { hostDevicesSchema } from '../host/devices.ts';
+import { parseAlarmKind, withParsedExitReason, withParsedSupervision } from './earlier-releases.ts';
 import { exitReasonSchema } from '../common/exit-codes.ts';
 import { storageGrowthSchema } from '../common/growth.ts';
-import { drivesSchema, hardwareSchema } from '../host/hardware.ts';
+import { drivesSchema, hardwareReadingsSchema } from '../host/hardware.ts';
 import { leaderSiteReportSchema } from '../cluster/leader-site.ts';
 import { maintenanceLockSchema } from '../services/maintenance.ts';
-import { reportedWorkSchema } from '../common/node-work.ts';
-import { servingReportSchema } from '../clients/serving.ts';
+import { reportedWorkProgressSchema } from '../common/node-work.ts';
+import { clientServiceReportSchema } from '../clients/serving.ts';
 import { hostReportSchema } from '../host/host-report.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
 
@@ -26,13 +26,13 @@ const ratio = z.number().min(0).max(1);
 const nullableCount = z.number().min(0).nullable();
 
 /** Percentiles over the last sampling interval; null when nothing happened in it. */
-export const latencySchema = z.object({
+export const latencyPercentilesSchema = z.object({
   p50Ms: z.number().min(0).nullable(),
   p99Ms: z.number().min(0).nullable(),
   /** The number of measurements in the interval. */
   count: z.number().int().min(0),
 });
-export type Latency = z.infer<typeof latencySchema>;
+export type LatencyPercentiles = z.infer<typeof latencyPercentilesSchema>;
 
 export const peerSampleSchema = z.object({
   memberSlot: z.number().int(),
@@ -48,13 +48,13 @@ export const peerSampleSchema = z.object({
 
 /** The certificates that a node uses, which it loads from its files while it runs. */
 const loadedCertificatesSchema = z.object({
-  /** SHA-256 (hex) of the concatenated CA certificates, peer certificate, client API certificate and `TRUST_FILE`. */
+  /** SHA-256 (hex) of the concatenated CA certificates, peer certificate, client API certificate and `TRUST_STORE_FILE`. */
   digest: z.string(),
   /** The earliest expiry among these certificates and the CAs that signed them. */
   expireAtUnixMs: z.number(),
   /** When the oldest CA that the node trusts became valid. Missing for earlier releases. */
   trustsSinceUnixMs: z.number().optional(),
-  /** How many revoked certificates the node knows. Missing for earlier releases, which do not read `TRUST_FILE`. */
+  /** How many revoked certificates the node knows. Missing for earlier releases, which do not read `TRUST_STORE_FILE`. */
   revoked: z.number().optional(),
 });
 export type LoadedCertificates = z.infer<typeof loadedCertificatesSchema>;
@@ -92,7 +92,7 @@ const nodeClaimsSchema = z.object({
   hasServed: z.boolean().optional(),
   /** Why this node does not keep up with what is decided, in words; null when it does. */
   behind: z.string().nullable(),
-  work: reportedWorkSchema,
+  work: reportedWorkProgressSchema,
   /** Slots whose value the disk lost and that must still be fetched from peers. */
   faultySlots: z.number().int().min(0),
   /** The newest snapshot on disk covers everything up to this slot; 0: there is none. */
@@ -107,9 +107,9 @@ const nodeClaimsSchema = z.object({
   /** Missing for nodes of earlier releases. */
   leases: z.number().int().min(0).optional(),
   /** Time from request to answer, for writes received by this node. */
-  commitLatency: latencySchema,
+  commitLatency: latencyPercentilesSchema,
   /** Duration of a group commit: one synchronous write. */
-  fsyncLatency: latencySchema,
+  fsyncLatency: latencyPercentilesSchema,
   /** How long the log's current write has taken so far; 0: there is none. Nodes of earlier releases do not report this. */
   writePendingMs: z.number().min(0).optional(),
   /** The duration of a sync. Present only while the node considers its disk slow. */
@@ -129,9 +129,9 @@ const nodeClaimsSchema = z.object({
   /** Calls at the client port. Nodes of earlier releases do not report this. */
   clients: clientsSampleSchema.optional(),
   /** Time from the headers of a unary call to its end. Missing for nodes of earlier releases. */
-  callLatency: latencySchema.optional(),
+  callLatency: latencyPercentilesSchema.optional(),
   /** Probes, and whether clients keep failing. Nodes of earlier releases do not report this. */
-  serving: servingReportSchema.optional(),
+  serving: clientServiceReportSchema.optional(),
   queues: z.object({
     undecidedSlots: z.number().int().min(0),
     pendingRequests: z.number().int().min(0),
@@ -167,7 +167,7 @@ const nodeClaimsSchema = z.object({
   peers: z.array(peerSampleSchema),
   /** Missing for nodes of earlier releases. */
   refusals: z.array(peerRefusalSchema).optional(),
-  pathFlaws: pathProblemsSchema,
+  pathFlaws: networkPathProblemsSchema,
   /** Only while the node keeps crashing. */
   crashes: repeatedCrashesSchema.optional(),
   faults: z.array(z.object({ faultId: z.string(), remainingMs: z.number().min(0) })),
@@ -183,7 +183,7 @@ export type NodeSample = z.infer<typeof nodeSampleSchema>;
 
 const percentiles = { commitLatency: true, fsyncLatency: true, callLatency: true, eventLoopLagMs: true } as const;
 /** The figures of a sample that cover the time since the previous one. */
-export type Percentiles = Pick<NodeSample, keyof typeof percentiles>;
+export type NodeSamplePercentiles = Pick<NodeSample, keyof typeof percentiles>;
 export const briefNodeSampleSchema = nodeClaimsSchema.omit(percentiles);
 export type BriefNodeSample = z.infer<typeof briefNodeSampleSchema>;
 
@@ -229,11 +229,11 @@ export const hostSampleSchema = z.object({
   networkSendBytesPerSecond: nullableCount,
   disks: z.array(diskSampleSchema),
   /** Read every ten seconds; null: no new reading since the last one was sent. */
-  hardware: hardwareSchema.nullable().default(null),
+  hardware: hardwareReadingsSchema.nullable().default(null),
   /** Read every ten minutes; null: no new reading since the last one was sent. */
   drives: drivesSchema.nullable().default(null),
   /** One for each node. Missing: no new reading, or an agent of an earlier release. */
-  devices: z.array(devicesSchema).optional(),
+  devices: z.array(hostDevicesSchema).optional(),
 });
 export type HostSample = z.infer<typeof hostSampleSchema>;
 
@@ -251,7 +251,7 @@ export const serviceStateSchema = z
     exitReason: exitReasonSchema.optional(),
     systemError: systemErrorSchema,
     /** Only in samples, while the process runs and gives no sample of its own. */
-    work: reportedWorkSchema,
+    work: reportedWorkProgressSchema,
     /** What the node's control group is waiting for. Only in samples, while the node stalls or does not answer. */
     shortage: resourceShortageSchema.optional().catch(undefined),
     /**
@@ -262,7 +262,7 @@ export const serviceStateSchema = z
     /** The node runs, but its supervisor has died, so nothing would start it after a crash. */
     isUnsupervised: z.boolean().optional(),
   })
-  .overwrite((service) => withSupervision(withExitReason(service, service.reason ?? '')));
+  .overwrite((service) => withParsedSupervision(withParsedExitReason(service, service.reason ?? '')));
 export type ServiceState = z.infer<typeof serviceStateSchema>;
 
 /** One second on one host. `capturedAtUnixMs` is the host's own clock. */

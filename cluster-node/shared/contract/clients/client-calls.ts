@@ -3,7 +3,7 @@
  * probes are not counted. Each new watcher and each renewal of a lease counts as a call.
  */
 import * as z from 'zod';
-import { typableSelector } from './client-limits.ts';
+import { typableClientSelector } from './client-limits.ts';
 import { CONSOLE_USER } from './console-user.ts';
 
 /** A call for the list of members with this header is a probe. */
@@ -58,13 +58,13 @@ export const handshakeRefusals = {
 } as const;
 export type HandshakeRefusal = keyof typeof handshakeRefusals;
 
-export const outcomeNames = Object.keys(callOutcomes) as CallOutcome[];
-export const refusalNames = Object.keys(handshakeRefusals) as HandshakeRefusal[];
+export const callOutcomeNames = Object.keys(callOutcomes) as CallOutcome[];
+export const handshakeRefusalNames = Object.keys(handshakeRefusals) as HandshakeRefusal[];
 
 /** A name that is missing has the count 0. */
-export type Counts<Name extends string> = { [name in Name]?: number | undefined };
-export type CallCounts = Counts<CallOutcome>;
-export type HandshakeCounts = Counts<HandshakeRefusal>;
+export type CountsByName<Name extends string> = { [name in Name]?: number | undefined };
+export type CallCounts = CountsByName<CallOutcome>;
+export type HandshakeCounts = CountsByName<HandshakeRefusal>;
 
 const count = z.number().min(0);
 /** Names of a later release are dropped. */
@@ -72,15 +72,15 @@ function countsSchema<Name extends string>(names: readonly Name[]) {
   const entries = names.map((name) => [name, count.optional()]);
   return z.object(Object.fromEntries(entries) as Record<Name, z.ZodOptional<z.ZodNumber>>);
 }
-export const callCountsSchema = countsSchema(outcomeNames);
-export const handshakeCountsSchema = countsSchema(refusalNames);
+export const callCountsSchema = countsSchema(callOutcomeNames);
+export const handshakeCountsSchema = countsSchema(handshakeRefusalNames);
 
-export function totalOf(counts: Counts<string>): number {
+export function sumCounts(counts: CountsByName<string>): number {
   return Object.values(counts).reduce((total: number, one) => total + (one ?? 0), 0);
 }
 
-export function countFailures(calls: CallCounts): number {
-  return outcomeNames.reduce((total, name) => total + (callOutcomes[name].isFailure ? (calls[name] ?? 0) : 0), 0);
+export function countFailedCalls(calls: CallCounts): number {
+  return callOutcomeNames.reduce((total, name) => total + (callOutcomes[name].isFailure ? (calls[name] ?? 0) : 0), 0);
 }
 
 /** Address, certificate and user together identify a client. The client controls these strings: print them as text. */
@@ -107,17 +107,17 @@ export const clientKey = ({ address, certificate, user }: Client) => JSON.string
  * Clients count as one application on a node if they have the same user or, without a user, the same certificate name.
  * Empty: the client has no name.
  */
-export const applicationOf = ({ certificate, user }: Client) => user ?? certificate ?? '';
+export const applicationNameOf = ({ certificate, user }: Client) => user ?? certificate ?? '';
 
 /** The application, or the address of a client that has no name. */
-export const clientIdentityOf = (client: Client) => applicationOf(client) || client.address;
+export const clientIdentityOf = (client: Client) => applicationNameOf(client) || client.address;
 
 /** The texts by which an operator can select this client: a name, its address, or a name at its address. */
 export function clientSelectorsOf(client: Client): string[] {
   const { address, certificate, user } = client;
   const names = [certificate ?? [], user ?? []].flat();
   const selectors = [...names, address, ...names.map((name) => `${name} at ${address}`), clientName(client)];
-  return [...new Set([...selectors, ...selectors.map(typableSelector)])];
+  return [...new Set([...selectors, ...selectors.map(typableClientSelector)])];
 }
 
 /** A console: its Data tab, a backup, or a drill's load. It needs no user. */
@@ -133,7 +133,7 @@ export const clientUsageSchema = apiUsageSchema.extend({
   ...clientSchema.shape,
   refusedHandshakes: handshakeCountsSchema,
   /** `method` is like "KV/Range". null: no call failed. */
-  lastFailure: z.object({ method: z.string(), outcome: z.enum(outcomeNames).catch('internal') }).nullable(),
+  lastFailure: z.object({ method: z.string(), outcome: z.enum(callOutcomeNames).catch('internal') }).nullable(),
 });
 export type ClientUsage = z.infer<typeof clientUsageSchema>;
 
@@ -150,13 +150,13 @@ const servedSchema = z.object({
   failingForMs: count.nullable(),
 });
 
-export const RECENT_CALLS_MS = 5000;
+export const RECENT_CALLS_WINDOW_MS = 5000;
 
 /** The client statistics in a node's sample. */
 export const clientsSampleSchema = z.object({
   /** Since the node's start. */
   total: apiUsageSchema.extend({ refusedHandshakes: handshakeCountsSchema }),
-  /** In the last `RECENT_CALLS_MS`, to within a second. */
+  /** In the last `RECENT_CALLS_WINDOW_MS`, to within a second. */
   recent: z.object({ calls: callCountsSchema, refusedHandshakes: handshakeCountsSchema }),
   /** For all clients together, without consoles. */
   ...servedSchema.shape,

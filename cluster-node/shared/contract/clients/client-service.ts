@@ -1,7 +1,7 @@
 /** Whether a cluster's clients are served, judged by the probes of its client ports and by the calls that nodes count. */
 import * as z from 'zod';
 import { type ProbedPath, probePathStates, probeFailures } from './probes.ts';
-import { lockoutFailures, clientRefusalReasons } from './serving.ts';
+import { clientLockoutFailures, clientRefusalReasons } from './serving.ts';
 
 /** The member slot that identifies the console as the source of a probe. */
 export const CONSOLE_MEMBER_SLOT = 0;
@@ -20,25 +20,25 @@ export const clientFindingSchema = z.object({
    * all clients.
    */
   client: z.string().optional(),
-  failure: z.enum(lockoutFailures).optional().catch(undefined),
+  failure: z.enum(clientLockoutFailures).optional().catch(undefined),
 });
 export type ClientFinding = z.infer<typeof clientFindingSchema>;
 
 /** The history stores a state as its index in this list. */
-export const clientStates = ['stopped', 'impaired', 'served'] as const;
+export const clientServiceStates = ['stopped', 'impaired', 'served'] as const;
 
 export const clientServiceStatusSchema = z.object({
   /**
    * Considers only the nodes that have a leader; the quorum is judged separately. `served`: there is no finding.
    * `impaired`: some clients, calls or paths fail. `stopped`: no client can write.
    */
-  state: z.enum(clientStates),
+  state: z.enum(clientServiceStates),
   /** The most serious first. */
   findings: z.array(clientFindingSchema),
 });
 export type ClientServiceStatus = z.infer<typeof clientServiceStatusSchema>;
 
-export const clientsViewSchema = clientServiceStatusSchema.extend({
+export const clientServiceViewSchema = clientServiceStatusSchema.extend({
   /** Such as "Clients cannot connect." null: there is no finding. */
   headline: z.string().nullable(),
   /** One sentence for each finding. */
@@ -54,4 +54,4 @@ export const clientsViewSchema = clientServiceStatusSchema.extend({
     }),
   ),
 });
-export type ClientsView = z.infer<typeof clientsViewSchema>;
+export type ClientServiceView = z.infer<typeof clientServiceViewSchema>;

@@ -1,6 +1,6 @@
 /** Changes that etcd's API cannot express. These methods need root, answer in JSON, and log only entries that 0.4.0 can execute. */
 import * as z from 'zod';
-import { grantorFilterSchema, leaseIdSchema } from './inspection.ts';
+import { leaseGrantorFilterSchema, leaseIdSchema } from './inspection.ts';
 
 const count = z.number().int().min(0);
 
@@ -13,7 +13,7 @@ export const writeIfUnchangedCall = {
   revisionBytes: 8,
   answer: z.object({ written: count, revision: count }),
 } as const;
-export type WrittenKeys = z.infer<typeof writeIfUnchangedCall.answer>;
+export type WriteIfUnchangedResult = z.infer<typeof writeIfUnchangedCall.answer>;
 
 /**
  * Revokes a bounded number of a client's leases, and only what a preview has covered. Only the leader accepts it.
@@ -21,7 +21,7 @@ export type WrittenKeys = z.infer<typeof writeIfUnchangedCall.answer>;
  */
 export const revokeClientLeasesCall = {
   path: '/synod.Console/RevokeGranted',
-  request: grantorFilterSchema.extend({
+  request: leaseGrantorFilterSchema.extend({
     generation: count.optional(),
     /** Leases that were granted after this slot stay. */
     grantedUpTo: count,
@@ -45,7 +45,7 @@ export const revokeClientLeasesCall = {
     unattributed: count,
   }),
 } as const;
-export type RevokeClientLeases = z.infer<typeof revokeClientLeasesCall.request>;
+export type RevokeClientLeasesRequest = z.infer<typeof revokeClientLeasesCall.request>;
 export type RevokedLeases = z.infer<typeof revokeClientLeasesCall.answer>;
 
 /** Revokes one lease, unless it has gained a key since a preview. Nodes before 0.6.0 lack this method. */
@@ -65,4 +65,4 @@ export const revokeIfUnchangedCall = {
   /** `revision` null: the lease stays, because it has gained a key or the generation differs. */
   answer: z.object({ revision: count.nullable() }),
 } as const;
-export type RevokeIfUnchanged = z.infer<typeof revokeIfUnchangedCall.request>;
+export type RevokeIfUnchangedRequest = z.infer<typeof revokeIfUnchangedCall.request>;

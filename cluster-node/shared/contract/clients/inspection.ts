@@ -5,7 +5,12 @@
  */
 import * as z from 'zod';
 import { clientSchema } from './client-calls.ts';
-import { activityBucketSchema, changeFilterSchema, listedChangeSchema, undoCountsSchema } from './key-changes.ts';
+import {
+  writeActivityBucketSchema,
+  keyChangeFilterSchema,
+  listedKeyChangeSchema,
+  undoCountsSchema,
+} from './key-changes.ts';
 import { keySelectionSchema } from './key-selection.ts';
 import { revisionSpansSchema } from './revision-spans.ts';
 import { revisionAuthorSchema, revisionStampSchema } from './stamp.ts';
@@ -15,11 +20,11 @@ export const formatLeaseId = (id: bigint): string => BigInt.asUintN(64, id).toSt
 export const parseLeaseId = (text: string): bigint => BigInt.asIntN(64, BigInt(`0x${text}`));
 
 /** Lists of leases and locks truncate keys and values to this many bytes. */
-export const MAX_SHOWN_BYTES = 2048;
+export const MAX_LISTED_KEY_VALUE_BYTES = 2048;
 /** The maximum number of waiters listed for a lock. */
-export const MAX_SHOWN_WAITERS = 50;
+export const MAX_LISTED_LOCK_WAITERS = 50;
 
-export const MAX_PAGE_BYTES = 1 << 20;
+export const MAX_INSPECTION_PAGE_BYTES = 1 << 20;
 
 const count = z.number().int().min(0);
 /** `serializable`: from what this node has applied, without asking a majority. */
@@ -29,10 +34,10 @@ const scanning = reading.extend({ prefix: z.string(), from: z.string().nullable(
 /** `next` null: the end of the prefix was reached. */
 const scanned = z.object({ revision: count, next: z.string().nullable(), looked: count });
 /** `upTo` null: the newest revision. Otherwise the previous response's `next`. */
-const walking = reading.extend({ ...changeFilterSchema.shape, upTo: count.nullable() });
+const walking = reading.extend({ ...keyChangeFilterSchema.shape, upTo: count.nullable() });
 /** `next` null: no older change matches. `hasUnrecorded`: revisions without a stamp were left out, and might match. */
 const walked = z.object({ revision: count, next: count.nullable(), hasUnrecorded: z.boolean() });
-const searchText = z.string().max(MAX_SHOWN_BYTES);
+const searchText = z.string().max(MAX_LISTED_KEY_VALUE_BYTES);
 const window = reading.extend({ text: searchText, offset: count, limit: count.max(200) });
 
 export const keyVersionSchema = z.object({
@@ -48,7 +53,7 @@ export const keyVersionSchema = z.object({
 });
 export type KeyVersion = z.infer<typeof keyVersionSchema>;
 
-export const leaseSchema = z.object({
+export const listedLeaseSchema = z.object({
   lease: leaseIdSchema,
   grantedSeconds: count,
   /** null: the node has not checked this lease yet. */
@@ -59,12 +64,12 @@ export const leaseSchema = z.object({
   /** null: the node does not know. */
   grantedBy: revisionAuthorSchema.nullable().default(null),
 });
-export type ListedLease = z.infer<typeof leaseSchema>;
+export type ListedLease = z.infer<typeof listedLeaseSchema>;
 
 /** `by`: exactly a client's user, certificate name or address, or its whole name as it is shown. */
-export const grantorFilterSchema = z.object({ by: z.string().min(1).max(500) });
+export const leaseGrantorFilterSchema = z.object({ by: z.string().min(1).max(500) });
 
-const placeSchema = leaseSchema.pick({ lease: true, grantedSeconds: true, secondsLeft: true }).extend({
+const placeSchema = listedLeaseSchema.pick({ lease: true, grantedSeconds: true, secondsLeft: true }).extend({
   key: z.string(),
   /** Encoded like a key, with one character per byte. */
   value: z.string(),
@@ -72,7 +77,7 @@ const placeSchema = leaseSchema.pick({ lease: true, grantedSeconds: true, second
   /** Who uses the lease, where a node knows it. The engine adds it from `LeaseClients`. */
   client: clientSchema.optional(),
 });
-export const lockSchema = z.object({
+export const listedLockSchema = z.object({
   name: z.string(),
   /** A candidate of an election has a value. The keys of a lock have none. */
   kind: z.enum(['lock', 'election']),
@@ -81,20 +86,20 @@ export const lockSchema = z.object({
   /** The first waiters, in queue order. */
   queue: z.array(placeSchema),
 });
-export type ListedLock = z.infer<typeof lockSchema>;
+export type ListedLock = z.infer<typeof listedLockSchema>;
 
 /** `type` and the range are etcd's. */
 const permissionSchema = z.object({ type: z.literal([0, 1, 2]), key: z.string(), rangeEnd: z.string() });
 
 /** One change of one key. `value` is in base64; null: a deletion. Only the first change of a revision has its stamp. */
-export const tailChangeSchema = z.object({
+export const tailedKeyChangeSchema = z.object({
   revision: count,
   key: z.string(),
   value: z.string().nullable(),
   lease: leaseIdSchema.nullable(),
   stamp: z.object({ atUnixMs: z.number(), author: z.string() }).nullable(),
 });
-export type TailChange = z.infer<typeof tailChangeSchema>;
+export type TailedKeyChange = z.infer<typeof tailedKeyChangeSchema>;
 
 export const inspectionCalls = {
   /** The keys and folders directly below a prefix. */
@@ -122,7 +127,7 @@ export const inspectionCalls = {
       withValues: z.boolean(),
       limit: count.min(1).max(10_000),
       /** The wanted size of the answer. Nodes before 0.4.0 ignore it. */
-      pageBytes: count.max(MAX_PAGE_BYTES).optional(),
+      pageBytes: count.max(MAX_INSPECTION_PAGE_BYTES).optional(),
     }),
     answer: scanned.extend({
       found: z.array(
@@ -165,7 +170,7 @@ export const inspectionCalls = {
   Changes: {
     request: walking.extend({ limit: count.min(1).max(1000) }),
     answer: walked.extend({
-      changes: z.array(listedChangeSchema),
+      changes: z.array(listedKeyChangeSchema),
       /** The first change that the history has, or will have. `atUnixMs` null: not recorded. */
       oldest: z.object({ revision: count, atUnixMs: z.number().nullable(), isCompacted: z.boolean() }),
       /** The earliest timestamp in the history. null: there is none. */
@@ -178,7 +183,7 @@ export const inspectionCalls = {
   Activity: {
     request: walking.extend({ bucketMs: count.min(1) }),
     answer: walked.extend({
-      buckets: z.array(activityBucketSchema),
+      buckets: z.array(writeActivityBucketSchema),
       largest: z.object({ revision: count, deletes: count }).nullable(),
     }),
   },
@@ -194,7 +199,7 @@ export const inspectionCalls = {
       /** Consoles of 0.4.0 reject the outcome `liveLease`, so they get those keys under `lock`. */
       knowsLiveLease: z.boolean().optional(),
       /** null: a preview. `wroteAt`: the revision that the undo has made last, if it was guarded only by compares. */
-      writing: z.object({ pageBytes: count.max(MAX_PAGE_BYTES), wroteAt: count.nullable() }).nullable(),
+      writing: z.object({ pageBytes: count.max(MAX_INSPECTION_PAGE_BYTES), wroteAt: count.nullable() }).nullable(),
     }),
     /** If there are `writes`, `next` is the key of the first write, so that the next page reads those keys back. */
     answer: scanned.pick({ next: true }).extend({
@@ -226,7 +231,7 @@ export const inspectionCalls = {
   OlderMembers: { request: reading, answer: z.object({ names: z.array(z.string()) }) },
   /** Adds up the leases that a client has granted up to the slot `grantedUpTo`. */
   GrantedLeases: {
-    request: reading.extend(grantorFilterSchema.shape),
+    request: reading.extend(leaseGrantorFilterSchema.shape),
     answer: z.object({
       grantedUpTo: count,
       /** The revision at `grantedUpTo`. Older nodes omit it and the generation. */
@@ -253,7 +258,7 @@ export const inspectionCalls = {
     request: reading.extend({ after: count, skip: count, upTo: count.nullable() }),
     answer: z.object({
       upTo: count,
-      changes: z.array(tailChangeSchema),
+      changes: z.array(tailedKeyChangeSchema),
       /** The revisions up to this one have no further changes. */
       completeUpTo: count,
       /** The changes within a revision keep their order as long as this stays the same. */
@@ -266,7 +271,12 @@ export const inspectionCalls = {
   Leases: {
     request: window.extend({ lease: leaseIdSchema.nullable(), keysUpTo: count.max(500) }),
     /** Nodes that lack the `RevokeUnchanged` call omit the generation. */
-    answer: z.object({ revision: count, generation: count.optional(), total: count, leases: z.array(leaseSchema) }),
+    answer: z.object({
+      revision: count,
+      generation: count.optional(),
+      total: count,
+      leases: z.array(listedLeaseSchema),
+    }),
   },
   /**
    * Lists locks by name. `text` must occur in the name, or equal it if `isWholeName`. `lease` selects the locks that
@@ -276,13 +286,13 @@ export const inspectionCalls = {
     request: window.extend({
       lease: leaseIdSchema.nullable(),
       isWholeName: z.boolean(),
-      placesUpTo: count.max(MAX_SHOWN_WAITERS),
+      placesUpTo: count.max(MAX_LISTED_LOCK_WAITERS),
     }),
-    answer: z.object({ revision: count, total: count, locks: z.array(lockSchema) }),
+    answer: z.object({ revision: count, total: count, locks: z.array(listedLockSchema) }),
   },
   /** A node knows a lease's client only if the lease was granted or renewed through it. */
   LeaseClients: {
-    request: reading.extend({ leases: z.array(leaseIdSchema).max(200 * (1 + MAX_SHOWN_WAITERS)) }),
+    request: reading.extend({ leases: z.array(leaseIdSchema).max(200 * (1 + MAX_LISTED_LOCK_WAITERS)) }),
     answer: z.object({ known: z.array(z.object({ lease: leaseIdSchema, client: clientSchema })) }),
   },
   /** Users and roles, without the hashes of passwords. */
@@ -296,8 +306,8 @@ export const inspectionCalls = {
   },
 } as const;
 
-export type InspectionName = keyof typeof inspectionCalls;
-export type InspectionRequest<Name extends InspectionName> = z.infer<(typeof inspectionCalls)[Name]['request']>;
-export type InspectionAnswer<Name extends InspectionName> = z.infer<(typeof inspectionCalls)[Name]['answer']>;
+export type InspectionCallName = keyof typeof inspectionCalls;
+export type InspectionRequest<Name extends InspectionCallName> = z.infer<(typeof inspectionCalls)[Name]['request']>;
+export type InspectionAnswer<Name extends InspectionCallName> = z.infer<(typeof inspectionCalls)[Name]['answer']>;
 
-export const inspectionPath = (name: InspectionName): string => `/synod.Inspection/${name}`;
+export const inspectionMethodPath = (name: InspectionCallName): string => `/synod.Inspection/${name}`;

@@ -6,7 +6,7 @@ import { revisionStampSchema } from './stamp.ts';
 const count = z.number().int().min(0);
 
 /** Selects changes. A change without a stamp matches no time and no author. */
-export const changeFilterSchema = keySelectionSchema.extend({
+export const keyChangeFilterSchema = keySelectionSchema.extend({
   /** Both ends are inclusive. null: open. */
   fromUnixMs: z.number().nullable(),
   toUnixMs: z.number().nullable(),
@@ -14,10 +14,10 @@ export const changeFilterSchema = keySelectionSchema.extend({
   by: z.string().max(500),
   onlyDeletions: z.boolean(),
 });
-export type ChangeFilter = z.infer<typeof changeFilterSchema>;
+export type KeyChangeFilter = z.infer<typeof keyChangeFilterSchema>;
 
 /** What one revision did to the keys below the filter's prefix. */
-export const listedChangeSchema = z.object({
+export const listedKeyChangeSchema = z.object({
   revision: count,
   /** null: not recorded. */
   stamp: revisionStampSchema.nullable(),
@@ -27,11 +27,11 @@ export const listedChangeSchema = z.object({
   prefix: z.string(),
   isOneKey: z.boolean(),
 });
-export type ListedChange = z.infer<typeof listedChangeSchema>;
+export type ListedKeyChange = z.infer<typeof listedKeyChangeSchema>;
 
 /** The keys that were put and deleted in the period that begins at `atUnixMs`. */
-export const activityBucketSchema = z.object({ atUnixMs: z.number(), puts: count, deletes: count });
-export type ActivityBucket = z.infer<typeof activityBucketSchema>;
+export const writeActivityBucketSchema = z.object({ atUnixMs: z.number(), puts: count, deletes: count });
+export type WriteActivityBucket = z.infer<typeof writeActivityBucketSchema>;
 
 /** What an undo does to a key. */
 export const writtenUndoOutcomes = ['returns', 'changes', 'goes'] as const;
@@ -41,7 +41,7 @@ export const undoOutcomes = [...writtenUndoOutcomes, 'same', ...skippedUndoOutco
 export type UndoOutcome = (typeof undoOutcomes)[number];
 
 /** How many example keys are listed for this outcome. */
-export const maxExamples = (fate: UndoOutcome): number => (fate === 'liveLease' ? 50 : 5);
+export const maxUndoExampleKeys = (fate: UndoOutcome): number => (fate === 'liveLease' ? 50 : 5);
 /** For each outcome, the number of keys and the first few keys. Release 0.4.0 has no `liveLease`. */
 export const undoCountsSchema = z.record(
   z.enum(undoOutcomes),
@@ -61,7 +61,7 @@ export const emptyUndoCounts = (): UndoCounts => buildUndoCounts(() => ({ count:
  */
 export const UNDO_GROUP_SIZE = 64;
 
-export function undoGroups<Write>(writes: readonly Write[]): Write[][] {
+export function groupUndoWrites<Write>(writes: readonly Write[]): Write[][] {
   const length = Math.ceil(writes.length / UNDO_GROUP_SIZE);
   return Array.from({ length }, (_, at) => writes.slice(at * UNDO_GROUP_SIZE, (at + 1) * UNDO_GROUP_SIZE));
 }

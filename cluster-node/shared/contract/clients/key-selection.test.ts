@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { keySelector, patternProblem } from './key-selection.ts';
+import { keySelector, keyPatternProblem } from './key-selection.ts';
 
 it.each([
   [
@@ -14,10 +14,10 @@ it.each([
   ['[[]x]', ['[x]'], ['x']],
   [`${'*a'.repeat(30)}b`, [`${'a'.repeat(30)}b`], ['a'.repeat(5000)]],
 ])('the pattern %s matches whole keys', (pattern, matching, others) => {
-  expect(patternProblem(pattern)).toBeNull();
+  expect(keyPatternProblem(pattern)).toBeNull();
   expect([...matching, ...others].filter(keySelector({ prefix: '', match: [pattern] }))).toEqual(matching);
 });
 
 it.each(['', 'a[', '[]', '[!]', '[z-a]', '[ä]', '[[:digit:]]'])('refuses the pattern "%s"', (pattern) => {
-  expect(patternProblem(pattern)).not.toBeNull();
+  expect(keyPatternProblem(pattern)).not.toBeNull();
 });

@@ -1,26 +1,26 @@
 /** Which keys a list of changes or an undo covers. Keys and patterns have one character per byte. */
 import * as z from 'zod';
 
-export const DRILL_PREFIX = 'synod-drill/';
-export const VERIFY_PREFIX = 'synod/verify/';
-export const TRIAL_PREFIX = 'synod-trial/';
+export const DRILL_KEY_PREFIX = 'synod-drill/';
+export const VERIFY_KEY_PREFIX = 'synod/verify/';
+export const TRIAL_KEY_PREFIX = 'synod-trial/';
 /** The common start of the prefixes of all test keys. */
-export const TEST_KEY_START = 'synod';
-export const MAX_PATTERNS = 100;
-export const TOO_MANY_PATTERNS = `use at most ${MAX_PATTERNS} patterns, and combine similar ones with *`;
+export const TEST_KEY_COMMON_PREFIX = 'synod';
+export const MAX_KEY_PATTERNS = 100;
+export const TOO_MANY_PATTERNS_MESSAGE = `use at most ${MAX_KEY_PATTERNS} patterns, and combine similar ones with *`;
 
 /** Nodes before 0.5.0 ignore everything but the prefix. */
 export const keySelectionSchema = z.object({
   prefix: z.string(),
   /** Globs. If there are any, a key must also match one of them. */
-  match: z.array(z.string()).max(MAX_PATTERNS).optional(),
+  match: z.array(z.string()).max(MAX_KEY_PATTERNS).optional(),
   hidesTestKeys: z.boolean().optional(),
 });
 export type KeySelection = z.infer<typeof keySelectionSchema>;
 
 /** Whether Synod writes this key to test a cluster. */
 export const isTestKey = (key: string): boolean =>
-  key.startsWith(DRILL_PREFIX) || key.startsWith(VERIFY_PREFIX) || key.startsWith(TRIAL_PREFIX);
+  key.startsWith(DRILL_KEY_PREFIX) || key.startsWith(VERIFY_KEY_PREFIX) || key.startsWith(TRIAL_KEY_PREFIX);
 
 export function keySelector({ prefix, match = [], hidesTestKeys = false }: KeySelection): (key: string) => boolean {
   const globs = match.map(globMatcher);
@@ -34,7 +34,7 @@ const TOKEN = /\[[!^]?[^\]]+\]|./gs;
 const UTF8_CHARACTER = String.raw`(?:[\xc2-\xf4][\x80-\xbf]{0,3}(?![\x80-\xbf])|[^\xc2-\xf4])`;
 
 /** null: the pattern is valid. */
-export function patternProblem(pattern: string): string | null {
+export function keyPatternProblem(pattern: string): string | null {
   if (pattern === '') return 'a pattern cannot be empty';
   for (const token of pattern.match(TOKEN) ?? []) {
     if (token === '[' || /^\[[!^]\]$/.test(token)) return 'close each set as in [a-z], and write a literal [ as [[]';

@@ -9,16 +9,16 @@ const TAIL_BYTES = 64;
 const NAME = 'kube-apiserver';
 
 /** Unlike a person who watches the same keys, an API server always asks for previous values. */
-export function isApiServerWatch({ key, prevKv }: { readonly key: Uint8Array; readonly prevKv: boolean }): boolean {
+export function isKubeApiServerWatch({ key, prevKv }: { readonly key: Uint8Array; readonly prevKv: boolean }): boolean {
   return prevKv && WATCHED.test(String.fromCodePoint(...key.subarray(-TAIL_BYTES)));
 }
 
-export const hasApiServerName = ({ certificate }: Client) => certificate?.startsWith(NAME) ?? false;
+export const hasKubeApiServerName = ({ certificate }: Client) => certificate?.startsWith(NAME) ?? false;
 
 /** Whether a limit under this name would apply to one of these API servers. */
-export function selectsApiServer(selector: string, apiServers: readonly Client[]): boolean {
+export function selectsKubeApiServer(selector: string, apiServers: readonly Client[]): boolean {
   return selector.startsWith(NAME) || apiServers.some((one) => clientSelectorsOf(one).includes(selector));
 }
 
-export const API_PRIORITY_ADVICE =
+export const KUBE_API_PRIORITY_ADVICE =
   "Slow down the responsible user or controller with Kubernetes' API Priority and Fairness instead: give it a FlowSchema with a low priority level.";

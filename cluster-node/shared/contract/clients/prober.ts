@@ -1,6 +1,6 @@
 /** Decides when each path is probed, and keeps the states of the paths. Nodes and consoles use the same rules. */
 import {
-  PATH_BROKEN_AFTER_MS,
+  PROBE_PATH_BROKEN_AFTER_MS,
   isProbeFailure,
   type ProbePathState,
   type ProbedPath,
@@ -20,7 +20,7 @@ export interface ProbeTarget {
   readonly counts: 'always' | 'ifOk' | 'skip';
 }
 
-export interface ProberParts {
+export interface ProberDeps {
   /** Never rejects. null: the probe could not be made. */
   readonly call: (target: ProbeTarget) => Promise<'ok' | ProbeFailure | null>;
   /** Monotonic. */
@@ -50,13 +50,13 @@ const untried = { state: 'untried', startedAtMs: -Infinity, failingSinceMs: null
 const nameOf = ({ nodeId, address, clientPort }: Omit<ProbeTarget, 'counts'>) => `${nodeId} ${address}:${clientPort}`;
 
 export class Prober {
-  readonly #parts: ProberParts;
+  readonly #deps: ProberDeps;
   #watched: ReadonlySet<string>;
   #paths = new Map<string, Path>();
 
-  constructor(parts: ProberParts) {
-    this.#parts = parts;
-    this.#watched = new Set(parts.watched);
+  constructor(deps: ProberDeps) {
+    this.#deps = deps;
+    this.#watched = new Set(deps.watched);
   }
 
   get paths(): ProbedPath[] {
@@ -101,19 +101,19 @@ export class Prober {
     if (state === 'ok' && failingSinceMs === null) return isDue;
     // Back off, so that a port that opens late is found soon, and a port that stays closed is rarely probed.
     const backOffMs = state === 'notWatched' ? startedAtMs - (failingSinceMs ?? startedAtMs) : 0;
-    const { nowMs, retryMs = RETRY_MS } = this.#parts;
+    const { nowMs, retryMs = RETRY_MS } = this.#deps;
     return nowMs() - startedAtMs >= Math.min(NOT_WATCHED_RETRY_MS, Math.max(retryMs, backOffMs));
   }
 
   async #probe(path: Path): Promise<void> {
     const running = {};
-    Object.assign(path, { running, startedAtMs: this.#parts.nowMs() });
-    const result = await this.#parts.call(path.target);
+    Object.assign(path, { running, startedAtMs: this.#deps.nowMs() });
+    const result = await this.#deps.call(path.target);
     if (path.running !== running) return;
     path.running = null;
     const before = path.state;
     this.#take(path, result);
-    if (path.state !== before) this.#parts.onChange?.(path.target, path.state, before);
+    if (path.state !== before) this.#deps.onChange?.(path.target, path.state, before);
   }
 
   #take(path: Path, result: 'ok' | ProbeFailure | null): void {
@@ -124,7 +124,8 @@ export class Prober {
         this.#watch([...this.#watched, name].filter((one) => this.#paths.has(one)));
       return;
     }
-    const isLasting = path.failingSinceMs !== null && this.#parts.nowMs() - path.failingSinceMs >= PATH_BROKEN_AFTER_MS;
+    const isLasting =
+      path.failingSinceMs !== null && this.#deps.nowMs() - path.failingSinceMs >= PROBE_PATH_BROKEN_AFTER_MS;
     path.failingSinceMs ??= path.startedAtMs;
     // A path that never worked may be closed on purpose, but an expired certificate is always reported.
     if (isLasting) path.state = this.#watched.has(name) || result === 'expired' ? result : 'notWatched';
@@ -132,6 +133,6 @@ export class Prober {
 
   #watch(names: readonly string[]): void {
     this.#watched = new Set(names);
-    this.#parts.onWatched(names);
+    this.#deps.onWatched(names);
   }
 }

@@ -46,13 +46,13 @@ export function isProbeFailure(state: ProbePathState): state is ProbeFailure {
 export const PROBE_INTERVAL_MS = 3000;
 
 /** A path is broken when at least two probes in a row have failed, over this long. */
-export const PATH_BROKEN_AFTER_MS = 3000;
+export const PROBE_PATH_BROKEN_AFTER_MS = 3000;
 
 /** Probes name this as the TLS server, so that a failed handshake is not taken for a client's. */
 export const PROBE_SERVER_NAME = 'probe.synod.invalid';
 
 /** A member that negotiates this protocol at a client port gets the node's last report for alerts. */
-export const REPORT_PROTOCOL = 'synod-report/1';
+export const VITALS_ALPN_PROTOCOL = 'synod-report/1';
 
 /** A probe takes about five round trips, and the election timeout is longer than one round trip. */
 export function probeTimeoutMs(electionTimeoutMs: number): number {

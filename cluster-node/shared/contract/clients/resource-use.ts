@@ -55,7 +55,7 @@ export function topResourceUsers(rows: readonly ClientResourceUse[], count: numb
 }
 
 /** An application that holds a large part of a resource. */
-export interface ExcessiveUse {
+export interface ExcessiveResourceUse {
   /** Includes the address, unless the application has several addresses. */
   readonly client: string;
   readonly resource: ClientResource;
@@ -68,7 +68,7 @@ const hasMostlyUnused = ({ connections, connectionsInUse = connections }: Client
   connectionsInUse < connections / 4;
 
 /** `rows` has one row for each client. */
-export function findExcessiveUse(rows: readonly ClientResourceUse[]): ExcessiveUse[] {
+export function findExcessiveResourceUse(rows: readonly ClientResourceUse[]): ExcessiveResourceUse[] {
   return clientResources.flatMap((resource) => {
     const holders = rows.filter(({ excessive }) => excessive?.includes(resource));
     return [...Map.groupBy(holders, clientIdentityOf)].map(([application, same]) => ({
@@ -81,7 +81,7 @@ export function findExcessiveUse(rows: readonly ClientResourceUse[]): ExcessiveU
 }
 
 /** "114,000 watches" */
-export function formatResourceUse({ resource, amount }: Omit<ExcessiveUse, 'client'>): string {
+export function formatResourceUse({ resource, amount }: Omit<ExcessiveResourceUse, 'client'>): string {
   return resource === 'bufferedBytes'
     ? `${formatBytes(amount)} of pending requests and unread responses`
     : `${amount.toLocaleString('en-US')} ${resource}`;

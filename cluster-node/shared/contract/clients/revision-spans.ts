@@ -13,7 +13,7 @@ export const revisionSpansSchema = z
 export type RevisionSpans = z.infer<typeof revisionSpansSchema>;
 
 /** Sorts the spans, and merges those that overlap or are adjacent. */
-export function mergeSpans(spans: Readonly<RevisionSpans>): RevisionSpans {
+export function mergeRevisionSpans(spans: Readonly<RevisionSpans>): RevisionSpans {
   const joined: RevisionSpans = [];
   for (const [first, last] of spans.toSorted((a, b) => a[0] - b[0])) {
     const before = joined.at(-1);
@@ -23,7 +23,7 @@ export function mergeSpans(spans: Readonly<RevisionSpans>): RevisionSpans {
   return joined;
 }
 
-export function isInSpans(spans: RevisionSpans, wanted: number): boolean {
+export function isInRevisionSpans(spans: RevisionSpans, wanted: number): boolean {
   for (let [low, high] = [0, spans.length]; low < high; ) {
     const middle = (low + high) >>> 1;
     const [first, last] = spans[middle] as RevisionSpans[number];
@@ -52,5 +52,5 @@ export function parseRevisionSpans(text: string): RevisionSpans | null {
     if (first === undefined || Number(first) > Number(last)) return null;
     spans.push([Number(first), Number(last)]);
   }
-  return mergeSpans(spans);
+  return mergeRevisionSpans(spans);
 }

@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { type ProbePathState, probePathStates, probedPathSchema } from './probes.ts';
 import { type Client, clientSchema } from './client-calls.ts';
-import { type ActiveLimit, activeLimitSchema } from './client-limits.ts';
+import { type ActiveClientLimit, activeClientLimitSchema } from './client-limits.ts';
 import { clientResourceUseSchema } from './resource-use.ts';
 
 /** Why a client keeps failing. Flight records store a reason as its index, so add new ones at the end. */
@@ -32,7 +32,7 @@ const clientRefusalSchema = z.object({
 export type ClientRefusal = z.infer<typeof clientRefusalSchema>;
 
 /** What can lock one client out while others are served. Flight records store the index in this list. */
-export const lockoutFailures = [
+export const clientLockoutFailures = [
   'untrusted',
   'expired',
   'noCertificate',
@@ -45,7 +45,7 @@ export const lockoutFailures = [
 ] as const;
 
 /** The client chooses the name in `client` itself: print it as text. */
-const clientLockoutSchema = z.object({ client: z.string(), failure: z.enum(lockoutFailures).catch('untrusted') });
+const clientLockoutSchema = z.object({ client: z.string(), failure: z.enum(clientLockoutFailures).catch('untrusted') });
 export type ClientLockout = z.infer<typeof clientLockoutSchema>;
 
 /** A node reports this many clients with expiring certificates, the most urgent first. */
@@ -78,7 +78,7 @@ export function mostUrgentCertificates(certificates: readonly ExpiringCertificat
     .flatMap(([first]) => first ?? []);
 }
 
-export const servingReportSchema = z.object({
+export const clientServiceReportSchema = z.object({
   /** The paths from this node to its peers. A node without peers calls its own port. */
   probes: z.array(probedPathSchema),
   /** Time since a client was last served. Probes and consoles do not count. null: never. */
@@ -100,16 +100,16 @@ export const servingReportSchema = z.object({
   /** Clients that hold a large part of a resource. Missing: none. */
   largeHolders: z.array(clientResourceUseSchema).optional(),
   /** The operator's limits on clients. Missing: the node is of an earlier release, and enforces none. */
-  limits: z.array(activeLimitSchema).optional(),
+  limits: z.array(activeClientLimitSchema).optional(),
   /** Connected Kubernetes API servers. Missing: the node's release neither recognises them nor delays limited requests. */
   apiServers: z.array(clientSchema).optional(),
 });
-export type ServingReport = z.infer<typeof servingReportSchema>;
+export type ClientServiceReport = z.infer<typeof clientServiceReportSchema>;
 
-type Reports = readonly (ServingReport | null | undefined)[];
+type Reports = readonly (ClientServiceReport | null | undefined)[];
 
 /** The limits that any of the nodes enforces, with their effects on all nodes. */
-export function activeLimitsIn(reports: Reports): ActiveLimit[] {
+export function activeClientLimitsIn(reports: Reports): ActiveClientLimit[] {
   const all = reports.flatMap((report) => report?.limits ?? []);
   // The newest limit on a client wins, as it does on the nodes.
   all.sort((a, b) => (a.version ?? 0) - (b.version ?? 0));
@@ -126,10 +126,10 @@ export function activeLimitsIn(reports: Reports): ActiveLimit[] {
   );
 }
 
-export const apiServersIn = (reports: Reports): Client[] => reports.flatMap((report) => report?.apiServers ?? []);
+export const kubeApiServersIn = (reports: Reports): Client[] => reports.flatMap((report) => report?.apiServers ?? []);
 
 /** The report as figures of the flight record, without the paths to peers. */
-export function servingMetrics(report: ServingReport, self: number) {
+export function clientServiceMetrics(report: ClientServiceReport, self: number) {
   const { probes, servedMsAgo, refusal, refusesPuts, stalledMs, lockedOut: [lockout] = [] } = report;
   return {
     ownProbe: probeMetricValue(probes, self),
@@ -139,34 +139,34 @@ export function servingMetrics(report: ServingReport, self: number) {
     wasRefusedClientServed: Number(refusal?.wasServed ?? false),
     refusesPuts: Number(refusesPuts),
     stalledMs: Math.round(stalledMs),
-    lockout: lockout === undefined ? 0 : lockoutFailures.indexOf(lockout.failure) + 1,
+    lockout: lockout === undefined ? 0 : clientLockoutFailures.indexOf(lockout.failure) + 1,
     writesTimeOutForMs: report.writesTimeOutForMs ?? null,
     wroteMsAgo: report.wroteMsAgo ?? null,
   };
 }
 
-export function probeMetricValue(probes: ServingReport['probes'], to: number): number {
+export function probeMetricValue(probes: ClientServiceReport['probes'], to: number): number {
   return probePathStates.indexOf(probes.find(({ memberSlot }) => memberSlot === to)?.state ?? 'untried');
 }
 
 /** The state that a figure `probe` or `ownProbe` stands for. */
-export function pathStateOf(figure: number | null): ProbePathState {
+export function probePathStateOf(figure: number | null): ProbePathState {
   return probePathStates[figure ?? 0] ?? 'untried';
 }
 
 /** The part of a recorded sample that holds the report. */
-type RecordedReport = Readonly<Record<keyof ReturnType<typeof servingMetrics>, number | null>> & {
+type RecordedReport = Readonly<Record<keyof ReturnType<typeof clientServiceMetrics>, number | null>> & {
   readonly peers: readonly { readonly memberSlot: number; readonly probe: number | null }[];
 };
 
 /** The report at the end of a recorded sample of the node `self`. null: the node is of an earlier release. */
-export function servingReportIn(sample: RecordedReport, self: number): ServingReport | null {
+export function clientServiceReportIn(sample: RecordedReport, self: number): ClientServiceReport | null {
   if (sample.stalledMs === null) return null;
   const reason = clientRefusalReasons[(sample.clientRefusal ?? 0) - 1];
-  const failure = lockoutFailures[(sample.lockout ?? 0) - 1];
+  const failure = clientLockoutFailures[(sample.lockout ?? 0) - 1];
   const paths = sample.ownProbe ? [{ memberSlot: self, probe: sample.ownProbe }] : sample.peers;
   return {
-    probes: paths.map(({ memberSlot, probe }) => ({ memberSlot, state: pathStateOf(probe) })),
+    probes: paths.map(({ memberSlot, probe }) => ({ memberSlot, state: probePathStateOf(probe) })),
     servedMsAgo: sample.servedMsAgo,
     refusal:
       reason === undefined

@@ -4,9 +4,9 @@ import { clientName, clientSchema, isConsoleClient } from './client-calls.ts';
 
 /** A console names its operator and the reason of a change in these headers, percent-encoded. Other clients cannot. */
 export const OPERATOR_HEADER = 'synod-operator';
-export const REASON_HEADER = 'synod-why';
-export const MAX_OPERATOR_LENGTH = 128;
-export const MAX_REASON_LENGTH = 500;
+export const CHANGE_REASON_HEADER = 'synod-why';
+export const MAX_OPERATOR_NAME_LENGTH = 128;
+export const MAX_CHANGE_REASON_LENGTH = 500;
 
 /** The texts are the client's: print them as text. */
 export const revisionAuthorSchema = z.discriminatedUnion('kind', [
@@ -30,22 +30,22 @@ export type RevisionStamp = z.infer<typeof revisionStampSchema>;
 type Sender = z.infer<typeof clientSchema> & { operator?: string | undefined; why?: string | undefined };
 
 /** An author as commands and snapshots hold it, in ASCII. The state machine does not read it. */
-export type AuthorText = string;
+export type EncodedAuthor = string;
 /** The node itself, which changes keys only when their lease expires. */
-export const NODE_AUTHOR: AuthorText = '[]';
+export const LEASE_EXPIRY_AUTHOR: EncodedAuthor = '[]';
 
 const name = z.string().nullable();
 const senderTextSchema = z.tuple([z.string(), name, name, name.optional(), name.optional()]);
 
-export function authorText({ address, certificate, user, operator, why }: Sender): AuthorText {
+export function encodeAuthor({ address, certificate, user, operator, why }: Sender): EncodedAuthor {
   const named = operator === undefined && why === undefined ? [] : [operator ?? null, why ?? null];
   const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
   return JSON.stringify([address, certificate, user, ...named]).replace(/[^ -~]/g, escaped);
 }
 
 /** null: the text names no author. The caller adds the lease of an expiry. */
-export function parseAuthor(text: AuthorText): RevisionAuthor | null {
-  if (text === NODE_AUTHOR) return { kind: 'expiry', lease: null };
+export function parseAuthor(text: EncodedAuthor): RevisionAuthor | null {
+  if (text === LEASE_EXPIRY_AUTHOR) return { kind: 'expiry', lease: null };
   try {
     const [address, certificate, user, operator = null, why = null] = senderTextSchema.parse(JSON.parse(text));
     const client = { address, certificate, user };

@@ -4,15 +4,15 @@
  */
 import * as z from 'zod';
 import {
-  applicationOf,
+  applicationNameOf,
   type ClientUsage,
-  type Counts,
+  type CountsByName,
   clientKey,
   clientSchema,
   clientUsageSchema,
-  countFailures,
-  outcomeNames,
-  totalOf,
+  countFailedCalls,
+  callOutcomeNames,
+  sumCounts,
   type ApiUsage,
   apiUsageSchema,
 } from './client-calls.ts';
@@ -26,10 +26,10 @@ import { clientResourceUseSchema, peakResourceUse, sumResourceUse, topResourceUs
 const prefixSchema = z.string().nullable();
 
 /** How many rows of each ranking a node lists, and how many it records. */
-export const LISTED_TRAFFIC_ROWS = 20;
-export const RECORDED_TRAFFIC_ROWS = 3;
+export const MAX_LISTED_TRAFFIC_ROWS = 20;
+export const MAX_RECORDED_TRAFFIC_ROWS = 3;
 /** The address of a row that sums the unlisted clients of an application. */
-export const OTHER_ADDRESSES = '*';
+export const OTHER_CLIENTS_ADDRESS = '*';
 
 const requestSchema = z.object({
   /** Time from the end of the request to the end of the period. */
@@ -37,7 +37,7 @@ const requestSchema = z.object({
   method: z.string(),
   prefix: prefixSchema,
   client: clientSchema,
-  outcome: z.enum(outcomeNames).catch('internal'),
+  outcome: z.enum(callOutcomeNames).catch('internal'),
   tookMs: z.number(),
   receivedBytes: z.number(),
   sentBytes: z.number(),
@@ -74,14 +74,14 @@ const clientConflictSchema = clientSchema.extend({
   prefix: prefixSchema.optional(),
 });
 export type ClientConflict = z.infer<typeof clientConflictSchema>;
-export const conflictKey = (row: ClientConflict) => `${row.kind} ${row.revision} ${clientKey(row)}`;
+export const clientConflictKey = (row: ClientConflict) => `${row.kind} ${row.revision} ${clientKey(row)}`;
 
 /** Covers the `spanMs` that end at `atUnixMs`. */
 export const clientTrafficSchema = trafficListsSchema.extend({
   atUnixMs: z.number(),
   spanMs: z.number(),
   /**
-   * For each application, the sum of its clients that did not fit into `clients`, under `OTHER_ADDRESSES`. Missing if all
+   * For each application, the sum of its clients that did not fit into `clients`, under `OTHER_CLIENTS_ADDRESS`. Missing if all
    * fit, and for nodes of earlier releases.
    */
   unlisted: z.array(clientUsageSchema).optional(),
@@ -101,20 +101,20 @@ export const prefixSizesSchema = z.array(z.object({ prefix: prefixSchema, keys: 
 export type PrefixSizes = z.infer<typeof prefixSizesSchema>;
 
 type Bytes = Pick<ApiUsage, 'receivedBytes' | 'sentBytes'>;
-export const totalBytes = ({ receivedBytes, sentBytes }: Bytes) => receivedBytes + sentBytes;
+export const totalTrafficBytes = ({ receivedBytes, sentBytes }: Bytes) => receivedBytes + sentBytes;
 
 /** Failed and rejected calls, and refused handshakes. */
-export function countErrors({
+export function countClientErrors({
   calls,
   refusedHandshakes,
 }: ApiUsage & Partial<Pick<ClientUsage, 'refusedHandshakes'>>): number {
-  return countFailures(calls) + (calls.rejected ?? 0) + (calls.limited ?? 0) + totalOf(refusedHandshakes ?? {});
+  return countFailedCalls(calls) + (calls.rejected ?? 0) + (calls.limited ?? 0) + sumCounts(refusedHandshakes ?? {});
 }
 
 export const trafficRankings = {
-  calls: ({ calls }: ApiUsage) => totalOf(calls),
-  bytes: totalBytes,
-  errors: countErrors,
+  calls: ({ calls }: ApiUsage) => sumCounts(calls),
+  bytes: totalTrafficBytes,
+  errors: countClientErrors,
 };
 
 export function rankRows<Row>(rows: readonly Row[], by: (row: Row) => number): Row[] {
@@ -122,18 +122,18 @@ export function rankRows<Row>(rows: readonly Row[], by: (row: Row) => number): R
 }
 
 /** The first `most` rows of each ranking. */
-export function topRows<Row extends ApiUsage>(rows: readonly Row[], most: number): Row[] {
+export function topRowsOfEachRanking<Row extends ApiUsage>(rows: readonly Row[], most: number): Row[] {
   const first = (by: (row: Row) => number) => rankRows(rows, by).slice(0, most).filter(by);
   return rankRows([...new Set(Object.values(trafficRankings).flatMap(first))], trafficRankings.calls);
 }
 
-export function addCounts<Name extends string>(a: Counts<Name>, b: Counts<Name>): Counts<Name> {
+export function addCounts<Name extends string>(a: CountsByName<Name>, b: CountsByName<Name>): CountsByName<Name> {
   const sum = { ...a };
   for (const name of Object.keys(b) as Name[]) sum[name] = (sum[name] ?? 0) + (b[name] ?? 0);
   return sum;
 }
 
-export function addUsage<Row extends ApiUsage>(a: Row, b: ApiUsage): Row {
+export function addApiUsage<Row extends ApiUsage>(a: Row, b: ApiUsage): Row {
   return {
     ...a,
     calls: addCounts(a.calls, b.calls),
@@ -144,7 +144,7 @@ export function addUsage<Row extends ApiUsage>(a: Row, b: ApiUsage): Row {
 
 function addClients(earlier: ClientUsage, later: ClientUsage): ClientUsage {
   return {
-    ...addUsage(earlier, later),
+    ...addApiUsage(earlier, later),
     refusedHandshakes: addCounts(earlier.refusedHandshakes, later.refusedHandshakes),
     lastFailure: later.lastFailure ?? earlier.lastFailure,
   };
@@ -155,12 +155,12 @@ function merged<Row>(rows: readonly Row[], keyOf: (row: Row) => string | null, a
 }
 
 /** Merges the rows of each client. `rows` must be oldest first. */
-export function mergeClients(rows: readonly ClientUsage[]): ClientUsage[] {
+export function mergeClientUsage(rows: readonly ClientUsage[]): ClientUsage[] {
   return merged(rows, clientKey, addClients);
 }
 
 /** One row for each client, the most frequent first. */
-export function mergeCompactions(rows: readonly ClientCompactions[]): ClientCompactions[] {
+export function mergeClientCompactions(rows: readonly ClientCompactions[]): ClientCompactions[] {
   const add = (a: ClientCompactions, b: ClientCompactions) => ({
     ...a,
     count: a.count + b.count,
@@ -169,7 +169,8 @@ export function mergeCompactions(rows: readonly ClientCompactions[]): ClientComp
   return rankRows(merged(rows, clientKey, add), ({ count }) => count);
 }
 
-export const mergeConflicts = (rows: readonly ClientConflict[], most = Infinity) => mergeKinds(rows, conflictKey, most);
+export const mergeClientConflicts = (rows: readonly ClientConflict[], most = Infinity) =>
+  mergeKinds(rows, clientConflictKey, most);
 
 /** Keeps the `most` most frequent rows of each kind. */
 function mergeKinds<Row extends ClientConflict | ClientEvent>(
@@ -192,17 +193,20 @@ function worstOf(requests: readonly NotableRequest[], by: (request: NotableReque
  * load although few of its clients are listed.
  */
 function topClients(parts: readonly ClientTraffic[], most: number): Pick<ClientTraffic, 'clients' | 'unlisted'> {
-  const all = mergeClients(parts.flatMap(({ clients }) => clients));
-  const listed = new Set(topRows(all, most));
+  const all = mergeClientUsage(parts.flatMap(({ clients }) => clients));
+  const listed = new Set(topRowsOfEachRanking(all, most));
   const rest = all.flatMap((row) =>
-    listed.has(row) || !applicationOf(row) ? [] : { ...row, address: OTHER_ADDRESSES },
+    listed.has(row) || !applicationNameOf(row) ? [] : { ...row, address: OTHER_CLIENTS_ADDRESS },
   );
-  const unlisted = topRows(mergeClients([...parts.flatMap((part) => part.unlisted ?? []), ...rest]), most);
+  const unlisted = topRowsOfEachRanking(
+    mergeClientUsage([...parts.flatMap((part) => part.unlisted ?? []), ...rest]),
+    most,
+  );
   return { clients: [...listed], ...(unlisted.length > 0 && { unlisted }) };
 }
 
 /** Adds up periods of one node. Each ranking keeps `most` rows. */
-export function mergeTraffic(parts: readonly ClientTraffic[], most: number): ClientTraffic {
+export function mergeTrafficPeriods(parts: readonly ClientTraffic[], most: number): ClientTraffic {
   const inOrder = parts.toSorted((a, b) => a.atUnixMs - b.atUnixMs);
   const atUnixMs = inOrder.at(-1)?.atUnixMs ?? 0;
   const fromUnixMs = parts.reduce((first, part) => Math.min(first, part.atUnixMs - part.spanMs), atUnixMs);
@@ -210,7 +214,7 @@ export function mergeTraffic(parts: readonly ClientTraffic[], most: number): Cli
     parts.flatMap((part) => part[list].map((one) => ({ ...one, agoMs: one.agoMs + atUnixMs - part.atUnixMs })));
   const methods = parts.flatMap((part) => part.methods);
   const prefixes = parts.flatMap((part) => part.prefixes);
-  const compactions = mergeCompactions(parts.flatMap((part) => part.compactions ?? [])).slice(0, most);
+  const compactions = mergeClientCompactions(parts.flatMap((part) => part.compactions ?? [])).slice(0, most);
   const conflicts = parts.flatMap((part) => part.conflicts ?? []);
   const events = parts.flatMap((part) => part.events ?? []);
   const compactedCalls = parts.reduce((sum, part) => sum + (part.compactedCalls ?? 0), 0);
@@ -218,18 +222,18 @@ export function mergeTraffic(parts: readonly ClientTraffic[], most: number): Cli
     atUnixMs,
     spanMs: atUnixMs - fromUnixMs,
     ...topClients(inOrder, most),
-    methods: topRows(
-      merged(methods, ({ method }) => method, addUsage),
+    methods: topRowsOfEachRanking(
+      merged(methods, ({ method }) => method, addApiUsage),
       most,
     ),
-    prefixes: topRows(
-      merged(prefixes, ({ prefix }) => prefix, addUsage),
+    prefixes: topRowsOfEachRanking(
+      merged(prefixes, ({ prefix }) => prefix, addApiUsage),
       most,
     ),
     slowest: worstOf(requests('slowest'), ({ tookMs }) => tookMs).slice(0, most),
-    largest: worstOf(requests('largest'), totalBytes).slice(0, most),
+    largest: worstOf(requests('largest'), totalTrafficBytes).slice(0, most),
     ...(compactions.length > 0 && { compactions }),
-    ...(conflicts.length > 0 && { conflicts: mergeConflicts(conflicts, most) }),
+    ...(conflicts.length > 0 && { conflicts: mergeClientConflicts(conflicts, most) }),
     ...(events.length > 0 && { events: mergeKinds(events, clientEventKey, most) }),
     ...(compactedCalls > 0 && { compactedCalls }),
     ...(parts.some(({ holdings }) => holdings) && {
@@ -242,7 +246,7 @@ const holdingsIn = (parts: readonly ClientTraffic[]) => parts.flatMap(({ holding
 
 /** Adds up several nodes, each with its periods. */
 export function mergeNodesTraffic(nodes: readonly (readonly ClientTraffic[])[], most: number): ClientTraffic {
-  const all = mergeTraffic(nodes.flat(), most);
+  const all = mergeTrafficPeriods(nodes.flat(), most);
   const peaks = nodes.flatMap((parts) => peakResourceUse(holdingsIn(parts)));
   return all.holdings ? { ...all, holdings: topResourceUsers(sumResourceUse(peaks), most) } : all;
 }

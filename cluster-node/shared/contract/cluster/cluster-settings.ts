@@ -7,8 +7,8 @@ import * as z from 'zod';
 const HOUR_MS = 3_600_000;
 
 /** etcd's defaults. Nodes of earlier releases execute no request that exceeds either of them. */
-export const DEFAULT_TXN_OPS = 128;
-export const DEFAULT_REQUEST_BYTES = 1.5 * 2 ** 20;
+export const DEFAULT_MAX_TXN_OPS = 128;
+export const DEFAULT_MAX_REQUEST_BYTES = 1.5 * 2 ** 20;
 /** An entry must fit into one frame between nodes and one segment of the log, which have 16 MiB. */
 export const MAX_REQUEST_BYTES = 10 * 2 ** 20;
 export const DEFAULT_MAX_CONNECTIONS = 2048;
@@ -17,7 +17,7 @@ export const DEFAULT_MAX_CONNECTIONS = 2048;
 const listenAddresses = ['127.0.0.1', '::1', '0.0.0.0', '::'] as const;
 
 /** The value of a host's label, such as the name of its site. */
-export const labelValueSchema = z
+export const hostLabelValueSchema = z
   .string()
   .regex(/^[a-z0-9][a-z0-9._-]{0,31}$/, 'a value must have 1 to 32 lower-case letters, digits, ".", "_" or "-"');
 
@@ -66,11 +66,11 @@ export const clusterSettingsSchema = z.object({
     })
     .optional(),
   /**
-   * The maximum number of comparisons or operations in each list of a transaction. Absent: `DEFAULT_TXN_OPS`, the least
+   * The maximum number of comparisons or operations in each list of a transaction. Absent: `DEFAULT_MAX_TXN_OPS`, the least
    * that the console needs.
    */
-  maxTxnOps: z.number().int().min(DEFAULT_TXN_OPS).max(65_536).optional(),
-  /** Size of a request that changes keys. Absent: `DEFAULT_REQUEST_BYTES`. */
+  maxTxnOps: z.number().int().min(DEFAULT_MAX_TXN_OPS).max(65_536).optional(),
+  /** Size of a request that changes keys. Absent: `DEFAULT_MAX_REQUEST_BYTES`. */
   maxRequestBytes: z.number().int().min(65_536).max(MAX_REQUEST_BYTES).optional(),
   /** Connections of clients to one node. Absent: `DEFAULT_MAX_CONNECTIONS`. A node's unit allows 65,536 open files. */
   maxConnections: z.number().int().min(64).max(60_000).optional(),
@@ -84,7 +84,7 @@ export const clusterSettingsSchema = z.object({
   /** Commands get a time and an author, and the log is archived to the backup destination. Absent: off. */
   recordChanges: z.literal(true).optional(),
   /** The leader should be on a host whose label `site` has this value. Absent: anywhere. */
-  leaderSite: labelValueSchema.optional(),
+  leaderSite: hostLabelValueSchema.optional(),
   /** Further names and IP addresses in the certificates that nodes show to clients, such as a load balancer's. */
   tlsSans: z
     .array(z.union([z.ipv4(), z.ipv6(), z.string().max(253).regex(DNS_NAME)]))
@@ -127,7 +127,7 @@ export type CapacitySettings = z.infer<typeof capacitySettingsSchema>;
  * refused request is unknown. null: the setting is at its maximum.
  */
 export function suggestedCapacity(setting: keyof CapacitySettings, settings: CapacitySettings): number | null {
-  const { quotaBytes = Infinity, maxConnections = DEFAULT_MAX_CONNECTIONS, maxTxnOps = DEFAULT_TXN_OPS } = settings;
+  const { quotaBytes = Infinity, maxConnections = DEFAULT_MAX_CONNECTIONS, maxTxnOps = DEFAULT_MAX_TXN_OPS } = settings;
   const wanted = {
     quotaBytes: 2 * quotaBytes,
     maxConnections: Math.max(DEFAULT_MAX_CONNECTIONS, 2 * maxConnections),

@@ -115,7 +115,7 @@ export function quorumSizesOf(configuration: Configuration): NonNullable<QuorumS
  * Why a change was not made. `busy` and `learnerNotReady` are temporary; `invalid`: it does not fit the members;
  * `unsafe`: the quorums would not intersect or not be reached; `unknown`: a refusal of another release.
  */
-export const changeRefusalSchema = z
+export const memberChangeRefusalSchema = z
   .enum(['notLeader', 'busy', 'learnerNotReady', 'invalid', 'unsafe', 'olderRelease', 'unknown'])
   .catch('unknown');
-export type ChangeRefusal = z.infer<typeof changeRefusalSchema>;
+export type MemberChangeRefusal = z.infer<typeof memberChangeRefusalSchema>;

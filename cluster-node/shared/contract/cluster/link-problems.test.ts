@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { RecentPathProblems } from './link-problems.ts';
+import { RecentNetworkPathProblems } from './link-problems.ts';
 
 test('a link that recovers from a stalled handshake does not lose large packets', () => {
-  const flaws = new RecentPathProblems();
+  const flaws = new RecentNetworkPathProblems();
   flaws.record(2, 'largePackets', 0);
   flaws.record(2, 'corrupted', 0);
   flaws.record(3, 'largePackets', 9000);

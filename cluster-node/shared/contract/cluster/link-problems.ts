@@ -22,8 +22,8 @@ export type LinkProblem = z.infer<typeof linkProblemSchema>;
 /** A persistent link problem is recorded at this interval. */
 export const LINK_PROBLEM_REPEAT_MS = 10_000;
 
-export const isRefusal = (flaw: LinkProblem) => flaw !== 'largePackets' && flaw !== 'corrupted';
-export const isRefusalByPeer = (flaw: LinkProblem) =>
+export const isLinkRefusal = (flaw: LinkProblem) => flaw !== 'largePackets' && flaw !== 'corrupted';
+export const isLinkRefusalByPeer = (flaw: LinkProblem) =>
   flaw === 'refusedByPeer' || flaw === 'ownCertificate' || flaw === 'peerClockBehind';
 
 /** The node's last attempt to connect to this member was refused, by either end. */
@@ -42,20 +42,24 @@ export const peerRefusalReasons = ['clock', 'data', 'identity', 'expired', 'cert
 export type PeerRefusalReason = (typeof peerRefusalReasons)[number];
 
 /** A connection to this member recently failed because of the network path, and not because of a refusal. */
-export const pathProblemSchema = z.object({ memberSlot: z.number().int(), flaw: linkProblemSchema, agoMs: z.number() });
-export type PathProblem = z.infer<typeof pathProblemSchema>;
+export const networkPathProblemSchema = z.object({
+  memberSlot: z.number().int(),
+  flaw: linkProblemSchema,
+  agoMs: z.number(),
+});
+export type NetworkPathProblem = z.infer<typeof networkPathProblemSchema>;
 /** Missing: the node's release does not report them. */
-export const pathProblemsSchema = z.array(pathProblemSchema).optional().catch(undefined);
+export const networkPathProblemsSchema = z.array(networkPathProblemSchema).optional().catch(undefined);
 
 const MAX_PATH_FLAWS = 16;
 const MAX_PATH_FLAW_AGE_MS = 60_000;
 
 /** A node's most recent path problems. */
-export class RecentPathProblems {
-  #flaws: readonly (Omit<PathProblem, 'agoMs'> & { readonly atMs: number })[] = [];
+export class RecentNetworkPathProblems {
+  #flaws: readonly (Omit<NetworkPathProblem, 'agoMs'> & { readonly atMs: number })[] = [];
 
   record(memberSlot: number, flaw: LinkProblem, atMs: number): void {
-    if (!isRefusal(flaw)) this.#flaws = [...this.#flaws, { memberSlot, flaw, atMs }].slice(-MAX_PATH_FLAWS);
+    if (!isLinkRefusal(flaw)) this.#flaws = [...this.#flaws, { memberSlot, flaw, atMs }].slice(-MAX_PATH_FLAWS);
   }
 
   /**
@@ -66,7 +70,7 @@ export class RecentPathProblems {
     this.#flaws = this.#flaws.filter((one) => one.memberSlot !== memberSlot || one.flaw !== 'largePackets');
   }
 
-  at(nowMs: number): PathProblem[] {
+  at(nowMs: number): NetworkPathProblem[] {
     return this.#flaws
       .map(({ atMs, ...flaw }) => ({ ...flaw, agoMs: Math.round(nowMs - atMs) }))
       .filter(({ agoMs }) => agoMs <= MAX_PATH_FLAW_AGE_MS);

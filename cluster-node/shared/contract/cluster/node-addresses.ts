@@ -22,22 +22,22 @@ export function listenAddressesOf(node: NodeAddresses): { readonly peer: string;
 }
 
 /** True for the addresses that mean all interfaces. `::` includes those of IPv4. */
-export function isWildcard(address: string): boolean {
+export function isWildcardAddress(address: string): boolean {
   return address === '0.0.0.0' || /^[0:]*:[0:]*$/.test(address);
 }
 
 /** Where a program on the node's own host reaches the client port. The host may not reach a translated address. */
 export function localClientAddressOf(node: NodeAddresses): string {
   const { client } = listenAddressesOf(node);
-  return isWildcard(client) ? '127.0.0.1' : client;
+  return isWildcardAddress(client) ? '127.0.0.1' : client;
 }
 
 /** As in a URL: an IPv6 address is in brackets. */
-export function withPort(address: string, port: number): string {
+export function joinHostPort(address: string, port: number): string {
   return `${address.includes(':') ? `[${address}]` : address}:${port}`;
 }
 
 /** Such as "10.0.0.11:2379". */
 export function clientEndpointOf(node: NodeAddresses & { readonly clientPort: number }): string {
-  return withPort(clientAddressOf(node), node.clientPort);
+  return joinHostPort(clientAddressOf(node), node.clientPort);
 }

@@ -6,7 +6,7 @@ import { clusterSettingsSchema } from './cluster-settings.ts';
 import { generationSchema } from './generation.ts';
 import { nodeLayout } from '../host/host-layout.ts';
 
-export const timeoutBounds = { heartbeatMs: { min: 5, max: 10_000 }, electionTimeoutMs: { min: 20, max: 60_000 } };
+export const paxosTimingBounds = { heartbeatMs: { min: 5, max: 10_000 }, electionTimeoutMs: { min: 20, max: 60_000 } };
 export const boundedIntSchema = ({ min, max }: { min: number; max: number }) => z.number().int().min(min).max(max);
 
 const port = z.number().int().min(1).max(65535);
@@ -84,8 +84,8 @@ export const nodeConfigSchema = z
       /** null: clients speak plain HTTP/2. Otherwise clients must show a certificate of `ca`. */
       client: z.object({ ca: filePath, cert: filePath, key: filePath }).nullable(),
     }),
-    heartbeatMs: boundedIntSchema(timeoutBounds.heartbeatMs),
-    electionTimeoutMs: boundedIntSchema(timeoutBounds.electionTimeoutMs),
+    heartbeatMs: boundedIntSchema(paxosTimingBounds.heartbeatMs),
+    electionTimeoutMs: boundedIntSchema(paxosTimingBounds.electionTimeoutMs),
     /** When a snapshot is due, as kv/snapshot-schedule.ts counts it; null: by its defaults. The same on all members. */
     snapshotRule: z
       .object({

@@ -17,7 +17,7 @@ const peerReleases = [
  */
 export type PeerRelease = (typeof peerReleases)[number];
 
-export const OWN_RELEASE: PeerRelease = 'requestedSnapshots';
+export const OWN_PEER_RELEASE: PeerRelease = 'requestedSnapshots';
 
 /** A member whose release is not known yet (null) supports nothing. */
 export function supportsFeature(release: PeerRelease | null, feature: PeerRelease): boolean {

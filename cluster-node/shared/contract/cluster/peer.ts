@@ -60,7 +60,7 @@ export interface FaultySlot {
 }
 
 /** Value of `page` in a promise with more to follow: the candidate must request the next page. */
-export const MORE_PAGES_MARKER = 2 ** 32 - 1;
+export const MORE_PROMISE_PAGES_MARKER = 2 ** 32 - 1;
 
 /**
  * Phase 1b, durable before it is sent. Reports everything this acceptor has accepted from the prepare's `fromSlot` on,
@@ -73,7 +73,7 @@ export interface PromiseMessage {
   /** The first slot that this page covers. A page ends at its last entry, except that the last page covers all later slots. */
   readonly fromSlot: Slot;
   /**
-   * The page's index, from 0, among the pages that are sent together, or MORE_PAGES_MARKER if the next page must be
+   * The page's index, from 0, among the pages that are sent together, or MORE_PROMISE_PAGES_MARKER if the next page must be
    * requested. `fromSlot` shows whether a page is missing.
    */
   readonly page: number;

@@ -4,11 +4,11 @@
  */
 import * as z from 'zod';
 import { configurationSchema } from './configuration.ts';
-import { displayValueSchema } from './stored-slots.ts';
+import { displaySlotValueSchema } from './stored-slots.ts';
 
 /** Replaces the superblock in a former member's data folder, so that no release can start a node from that folder. */
-export const FORMER_SUPERBLOCK = 'superblock.former';
-export const SUPERSEDED_FILE = 'superseded';
+export const FORMER_SUPERBLOCK_FILE = 'superblock.former';
+export const SUPERSEDED_MARKER_FILE = 'superseded';
 
 const slot = z.number().int().min(0);
 const range = { from: slot, upTo: slot };
@@ -18,7 +18,7 @@ export type SlotRange = z.infer<typeof slotRangeSchema>;
 /** Distinguishes a node's disks, and a disk from its older copies. `syncedUpTo`: the number of the last log record. */
 const diskMarkSchema = z.object({ incarnation: z.string(), syncedUpTo: z.number().int() });
 
-export const diskSurveySchema = z.object({
+export const salvageSurveySchema = z.object({
   /** As `generationIdOf` writes it. null: neither superblock nor snapshot says. */
   generationId: z.string().nullable(),
   /** null: the superblock is lost. */
@@ -48,7 +48,7 @@ export const diskSurveySchema = z.object({
   /** The barriers in the log, and the snapshot's latest barrier at the snapshot's slot. */
   barriers: z.array(z.object({ slot, ballot: z.number().int() })).optional(),
   /** The first few entries of `accepted`, decoded. */
-  shown: z.array(z.object({ slot, ballot: z.number().int(), value: displayValueSchema })),
+  shown: z.array(z.object({ slot, ballot: z.number().int(), value: displaySlotValueSchema })),
   /** Newest first. Every write that was acknowledged before such a time is in a slot up to its `decidedUpTo`. */
   caughtUp: z.array(z.object({ atUnixMs: z.number(), decidedUpTo: slot })),
   /** The time at which the survey ended, on the same clock as `caughtUp`. */
@@ -56,7 +56,7 @@ export const diskSurveySchema = z.object({
   /** What is wrong with the folder, in words. */
   troubles: z.array(z.string()),
 });
-export type DiskSurvey = z.infer<typeof diskSurveySchema>;
+export type SalvageSurvey = z.infer<typeof salvageSurveySchema>;
 
 /** The snapshot file that `salvage build` wrote. */
 export const salvagedSnapshotSchema = z.object({
@@ -94,7 +94,7 @@ export const salvageArguments = {
     'salvage',
     'entries',
     ...sourceArguments(source),
-    `--slots=${formatRanges(slots)}`,
+    `--slots=${formatSlotRanges(slots)}`,
   ],
   build: ({ snapshot, revisionBump, entries, empty, upTo, to }: SalvageBuildRequest) => [
     'salvage',
@@ -102,7 +102,7 @@ export const salvageArguments = {
     ...(snapshot === null ? [] : [`--snapshot=${snapshot}`]),
     ...(revisionBump === undefined ? [] : [`--revision-bump=${revisionBump}`]),
     ...entries.map((path) => `--entries=${path}`),
-    `--empty=${formatRanges(empty)}`,
+    `--empty=${formatSlotRanges(empty)}`,
     `--up-to=${upTo}`,
     `--to=${to}`,
   ],
@@ -113,12 +113,12 @@ function sourceArguments({ dataDir, stateDir }: SalvageSource): string[] {
 }
 
 /** "5..9,12..12", as `salvage entries` and `salvage build` take slots. */
-export function formatRanges(ranges: readonly SlotRange[]): string {
+export function formatSlotRanges(ranges: readonly SlotRange[]): string {
   return ranges.map(({ from, upTo }) => `${from}..${upTo}`).join(',');
 }
 
 /** Throws RangeError. */
-export function parseRanges(text: string): SlotRange[] {
+export function parseSlotRanges(text: string): SlotRange[] {
   return (text === '' ? [] : text.split(',')).map((part) => {
     const match = /^(\d+)\.\.(\d+)$/.exec(part);
     if (match === null) throw new RangeError(`${part} is not a range of slots, FROM..TO`);
@@ -127,7 +127,7 @@ export function parseRanges(text: string): SlotRange[] {
 }
 
 /** Adds a slot to ascending ranges. Extends the last range if the slot directly follows it and has the same `facts`. */
-export function addSlot<Facts extends object>(
+export function addSlotToRanges<Facts extends object>(
   ranges: (Facts & { from: number; upTo: number })[],
   next: number,
   facts: Facts,

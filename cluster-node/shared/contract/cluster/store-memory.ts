@@ -1,11 +1,11 @@
 /** Memory that a node under load needs besides its store. */
 const OWN_BYTES = 256 * 2 ** 20;
 /** Share of the remaining heap or memory that the store may fill. */
-export const STORE_MEMORY_RATIO = 0.7;
+export const MAX_DATABASE_MEMORY_RATIO = 0.7;
 /** The database may always use this share of memory: refusing puts below that size would not help the host. */
-const LEAST_RATIO = 1 / 16;
+const MIN_RATIO = 1 / 16;
 
 /** The largest store for which a host has memory. `takenBytes`: what other processes use. */
-export function maxStoreBytes(machineBytes: number, takenBytes = 0): number {
-  return Math.max(STORE_MEMORY_RATIO * (machineBytes - takenBytes - OWN_BYTES), LEAST_RATIO * machineBytes);
+export function maxDatabaseBytes(machineBytes: number, takenBytes = 0): number {
+  return Math.max(MAX_DATABASE_MEMORY_RATIO * (machineBytes - takenBytes - OWN_BYTES), MIN_RATIO * machineBytes);
 }

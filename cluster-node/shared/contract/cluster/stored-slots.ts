@@ -14,10 +14,10 @@ const slotOrNone = z.number().int().min(0);
 const ballot = z.number().int().min(0);
 
 const valueKindSchema = z.enum(['command', 'noOp', 'stopEntry']);
-export type ValueKind = z.infer<typeof valueKindSchema>;
+export type SlotValueKind = z.infer<typeof valueKindSchema>;
 
 /** What a value is for, by its first bytes. A barrier changes no data, so it counts as a no-op. */
-export function kindOfValue(value: Uint8Array): ValueKind {
+export function slotValueKindOf(value: Uint8Array): SlotValueKind {
   if (value.length === 0 || isBarrier(value)) return 'noOp';
   return isConfigurationValue(value) ? 'stopEntry' : 'command';
 }
@@ -42,7 +42,7 @@ export const storedSlotSchema = z.discriminatedUnion('state', [
 export type StoredSlot = z.infer<typeof storedSlotSchema>;
 
 /** An acceptor's progress at one point in time. A slot of 0 is "none yet". */
-export const acceptorFrontiersSchema = z.object({
+export const acceptorProgressSchema = z.object({
   promised: ballot,
   acceptedUpTo: slotOrNone,
   decidedUpTo: slotOrNone,
@@ -59,7 +59,7 @@ export const acceptorFrontiersSchema = z.object({
     quorumSizes: quorumSizesSchema,
   }),
 });
-export type AcceptorFrontiers = z.infer<typeof acceptorFrontiersSchema>;
+export type AcceptorProgress = z.infer<typeof acceptorProgressSchema>;
 
 /**
  * `count` slots from `fromSlot` on; if that is null, the window ends at the newest slot in which this acceptor holds
@@ -72,7 +72,7 @@ export const slotWindowSchema = z.object({
 export type SlotWindow = z.infer<typeof slotWindowSchema>;
 
 export const storedSlotsSchema = z.object({
-  frontiers: acceptorFrontiersSchema,
+  frontiers: acceptorProgressSchema,
   /** Ascending. A slot of the window that is not among them holds nothing on this disk, or has left the log. */
   slots: z.array(storedSlotSchema),
 });
@@ -87,7 +87,7 @@ export const displayBytesSchema = z.object({
 });
 export type DisplayBytes = z.infer<typeof displayBytesSchema>;
 
-export const displayOperationSchema = z.discriminatedUnion('kind', [
+export const displayKvOperationSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('put'),
     key: displayBytesSchema,
@@ -101,9 +101,9 @@ export const displayOperationSchema = z.discriminatedUnion('kind', [
   /** Anything else, named as the protocol does. */
   z.object({ kind: z.literal('other'), name: z.string() }),
 ]);
-export type DisplayOperation = z.infer<typeof displayOperationSchema>;
+export type DisplayKvOperation = z.infer<typeof displayKvOperationSchema>;
 
-export const displayValueSchema = z.discriminatedUnion('kind', [
+export const displaySlotValueSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('noOp') }),
   z.object({
     kind: z.literal('stopEntry'),
@@ -116,17 +116,17 @@ export const displayValueSchema = z.discriminatedUnion('kind', [
     request: z.object({ origin: z.number().int(), boot: z.number().int(), sequence: z.number().int() }),
     /** A transaction's condition in words; null when it has none. */
     condition: z.string().nullable(),
-    operations: z.array(z.object({ branch: z.enum(['always', 'then', 'else']), operation: displayOperationSchema })),
+    operations: z.array(z.object({ branch: z.enum(['always', 'then', 'else']), operation: displayKvOperationSchema })),
     /** The total number of operations; only the first few are listed. */
     operationCount: z.number().int(),
   }),
   z.object({ kind: z.literal('unreadable'), reason: z.string(), bytes: displayBytesSchema }),
 ]);
-export type DisplayValue = z.infer<typeof displayValueSchema>;
+export type DisplaySlotValue = z.infer<typeof displaySlotValueSchema>;
 
 /** One slot, its value read whole and checked. null: nothing is held there, or it has left the log. */
 export const storedSlotValueSchema = z.object({
   held: storedSlotSchema.nullable(),
-  value: displayValueSchema.nullable(),
+  value: displaySlotValueSchema.nullable(),
 });
 export type StoredSlotValue = z.infer<typeof storedSlotValueSchema>;

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 
-export const TRUST_FILE = 'trust.json';
+export const TRUST_STORE_FILE = 'trust.json';
 /** The whole list travels in one frame, and is part of the cluster's record. */
 export const MAX_REVOKED_CERTIFICATES = 1000;
 
@@ -13,26 +13,26 @@ export const MAX_REVOKED_CERTIFICATES = 1000;
  * ECDSA signature.
  */
 export const revokedCertificateSchema = z.object({
-  /** As `normalizeSerial` writes it. */
+  /** As `normalizeCertificateSerial` writes it. */
   serial: z.string().regex(/^[0-9A-F]{1,64}$/),
   /** Distinguishes the serial numbers of CAs that count from 1. null: matches any CA. */
   issuer: z.string().max(2000).nullable(),
 });
 export type RevokedCertificate = z.infer<typeof revokedCertificateSchema>;
 
-export const nodeTrustSchema = z.object({
+export const nodeTrustStoreSchema = z.object({
   /** Certificates as PEM, with which clients verify the nodes. The node's probes of its peers use them. */
   roots: z.array(z.string()),
   /** Further authorities as PEM, whose clients are admitted. They need not be roots. */
   clientCas: z.array(z.string()),
   revoked: z.array(revokedCertificateSchema),
 });
-export type NodeTrust = z.infer<typeof nodeTrustSchema>;
+export type NodeTrustStore = z.infer<typeof nodeTrustStoreSchema>;
 
-export const NO_TRUST: NodeTrust = { roots: [], clientCas: [], revoked: [] };
+export const EMPTY_TRUST_STORE: NodeTrustStore = { roots: [], clientCas: [], revoked: [] };
 
 /** Upper-case hex digits, without separators and leading zeros. */
-export function normalizeSerial(serial: string): string {
+export function normalizeCertificateSerial(serial: string): string {
   return serial
     .replace(/[\s:-]/g, '')
     .toUpperCase()
@@ -53,10 +53,10 @@ export function lastCommonName(subject = ''): string | undefined {
     );
 }
 
-export function isRevoked(
+export function isCertificateRevoked(
   revoked: readonly RevokedCertificate[],
   shown: { serialNumber: string; issuer: string | null },
 ): boolean {
-  const serial = normalizeSerial(shown.serialNumber);
+  const serial = normalizeCertificateSerial(shown.serialNumber);
   return revoked.some((one) => one.serial === serial && (one.issuer === null || one.issuer === shown.issuer));
 }

@@ -51,11 +51,11 @@ export const SLOW_SYNC_MS = 50;
 /** A single sync of this length shows that a disk is slow. */
 export const STALLED_SYNC_MS = 500;
 /** In a starved process, a sync waits for a CPU at most this many times. */
-export const PAUSES_PER_SYNC = 4;
+export const MAX_CPU_WAITS_PER_SYNC = 4;
 
 /** A node logs a warning for a single sync, or a pause of its event loop, of this length. */
 export const LONG_SYNC_MS = 250;
-export const LONG_PAUSE_MS = 250;
+export const LONG_EVENT_LOOP_PAUSE_MS = 250;
 
 /** Clients hardly notice a commit that takes less than this, however unusual its duration is. */
 export const NOTICEABLE_COMMIT_MS = 500;

@@ -3,13 +3,13 @@ import type { ExitReason } from './exit-codes.ts';
 import { isPermissionDenied, isDnsFailure, type SystemError } from './system-error.ts';
 
 /** A service's state, the end of a run, or an alarm. */
-export interface ErrorDetails {
+export interface NodeErrorDetails {
   readonly exitReason?: ExitReason | undefined;
   readonly systemError?: SystemError | undefined;
 }
 
 /** null: it is none of these errors. */
-export function errorKindOf({ exitReason, systemError }: ErrorDetails) {
+export function nodeErrorKindOf({ exitReason, systemError }: NodeErrorDetails) {
   // Unreadable keys and configuration files do not count here, because applying the plan repairs them.
   if (exitReason === 'accessDenied' || (exitReason === undefined && isPermissionDenied(systemError)))
     return 'accessDenied';

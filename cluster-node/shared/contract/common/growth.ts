@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { formatBytes, formatDuration, roundDuration } from './wording.ts';
 
 /** Steady growth gets a warning if it reaches its limit within this time. */
-export const GROWTH_HORIZON_MS = 14 * 86_400_000;
+export const STORAGE_GROWTH_HORIZON_MS = 14 * 86_400_000;
 
 const growthForecastSchema = z.object({
   bytesPerDay: z.number().min(0),
@@ -22,17 +22,17 @@ export const storageGrowthSchema = z.object({
 export type StorageGrowth = z.infer<typeof storageGrowthSchema>;
 
 /** "40 MiB per day for at least 3 d". */
-export function describeRate({ bytesPerDay, observedMs }: GrowthForecast): string {
+export function describeGrowthRate({ bytesPerDay, observedMs }: GrowthForecast): string {
   return `${formatBytes(bytesPerDay)} per day for at least ${formatDuration(observedMs)}`;
 }
 
 /** "full in about 9 d". */
-export function describeTimeLeft({ fullInMs }: GrowthForecast): string {
+export function describeTimeUntilFull({ fullInMs }: GrowthForecast): string {
   return `full in about ${formatDuration(roundDuration(Math.max(3_600_000, fullInMs)))}`;
 }
 
 export function describeGrowthForecast(what: keyof StorageGrowth, filling: GrowthForecast): string {
   const subject = what === 'quota' ? 'The database' : 'The used space';
   const limit = `the ${what} of ${formatBytes(filling.limitBytes)}`;
-  return `${subject} has grown by ${describeRate(filling)}. At this rate, ${limit} will be ${describeTimeLeft(filling)}.`;
+  return `${subject} has grown by ${describeGrowthRate(filling)}. At this rate, ${limit} will be ${describeTimeUntilFull(filling)}.`;
 }

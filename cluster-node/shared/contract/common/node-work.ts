@@ -16,4 +16,4 @@ const nodeWorkProgressSchema = z.object({
 export type NodeWorkProgress = z.infer<typeof nodeWorkProgressSchema>;
 
 /** null: there is none. Missing: the node or its agent is of a release that does not report it. */
-export const reportedWorkSchema = nodeWorkProgressSchema.nullable().optional().catch(undefined);
+export const reportedWorkProgressSchema = nodeWorkProgressSchema.nullable().optional().catch(undefined);

@@ -33,10 +33,10 @@ export const isPermissionDenied = (error: SystemError | undefined) =>
   (error?.code === 'EACCES' || error?.code === 'EPERM') && error.address === undefined;
 
 /** The resolver's error code for a query that timed out. */
-export const LOOKUP_TIMEOUT = 'ETIMEOUT';
+export const DNS_TIMEOUT_CODE = 'ETIMEOUT';
 
 export const isDnsFailure = (error: SystemError | undefined) =>
-  ['ENOTFOUND', 'EAI_AGAIN', 'EAI_FAIL', LOOKUP_TIMEOUT].includes(error?.code ?? '');
+  ['ENOTFOUND', 'EAI_AGAIN', 'EAI_FAIL', DNS_TIMEOUT_CODE].includes(error?.code ?? '');
 
 /** "EACCES: /srv/data" */
 export function describeSystemError({ code, path, address }: SystemError): string {

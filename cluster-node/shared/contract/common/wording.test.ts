@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { formatBytes, formatDuration, formatList, roundDuration, formatBytesApart } from './wording.ts';
+import { formatBytes, formatDuration, formatList, roundDuration, formatDistinctByteSizes } from './wording.ts';
 
 it('lists items', () => {
   expect([[], ['a'], ['a', 'b'], ['a', 'b', 3]].map((items) => formatList(items))).toEqual([
@@ -45,6 +45,6 @@ it('rounds to the largest unit', () => {
 
 it('shows the difference between a size and its limit', () => {
   const limit = 256 * 1024 ** 2;
-  expect(formatBytesApart(limit + 1, limit)).toEqual(['268,435,457 bytes', '268,435,456 bytes']);
-  expect(formatBytesApart(2 * limit, limit)).toEqual(['512 MiB', '256 MiB']);
+  expect(formatDistinctByteSizes(limit + 1, limit)).toEqual(['268,435,457 bytes', '268,435,456 bytes']);
+  expect(formatDistinctByteSizes(2 * limit, limit)).toEqual(['512 MiB', '256 MiB']);
 });

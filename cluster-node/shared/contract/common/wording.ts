@@ -14,7 +14,7 @@ export function formatBytes(bytes: number): string {
 }
 
 /** Formats two sizes that a message compares. If rounding would hide their difference, both are exact. */
-export function formatBytesApart(first: number, second: number): [string, string] {
+export function formatDistinctByteSizes(first: number, second: number): [string, string] {
   const exactly = (bytes: number) => `${Math.ceil(bytes).toLocaleString('en-US')} bytes`;
   const format = first !== second && formatBytes(first) === formatBytes(second) ? exactly : formatBytes;
   return [format(first), format(second)];
@@ -51,7 +51,7 @@ export function pluralize(count: number, noun: string): string {
 }
 
 /** Like `pluralize`, with thousands separators: "1 key", "5,000 keys". */
-export function plural(count: number, noun: string): string {
+export function pluralizeWithCommas(count: number, noun: string): string {
   return `${count.toLocaleString('en-US', { maximumFractionDigits: 0 })} ${noun}${count === 1 ? '' : 's'}`;
 }
 
@@ -65,6 +65,6 @@ export function asSentence(text: string): string {
 }
 
 /** "2026-01-31T12:00:00Z". */
-export function utcTime(unixMs: number): string {
+export function formatUtcTime(unixMs: number): string {
   return `${new Date(unixMs).toISOString().slice(0, 19)}Z`;
 }

@@ -1,6 +1,6 @@
 /** The limits of faults as nodes enforce them. Each is tried from both sides. */
 import { expect, it } from 'vitest';
-import { endsProcess, faultLeaseSchema, faultSchema, MAX_PAUSE_MS, nodeFaultSchema } from './fault.ts';
+import { faultEndsProcess, faultLeaseSchema, faultSchema, MAX_NODE_PAUSE_MS, nodeFaultSchema } from './fault.ts';
 
 const links = [{ from: 1, to: 2 }];
 const isTaken = (fault: object) => nodeFaultSchema.safeParse({ links, delayMs: 5, jitterMs: 5, ...fault }).success;
@@ -32,7 +32,7 @@ it('takes a lease from 100 ms to an hour, and a shorter pause under systemd', ()
   const leases = (ttlMs: number) =>
     faultLeaseSchema.safeParse({ faultId: 'f-00000001', fault: { kind: 'kill' }, ttlMs });
   expect(around(100, 3_600_000).map((ttlMs) => leases(ttlMs).success)).toEqual([false, true, true, false]);
-  expect(MAX_PAUSE_MS).toEqual({ home: 3_600_000, system: 15_000 });
+  expect(MAX_NODE_PAUSE_MS).toEqual({ home: 3_600_000, system: 15_000 });
 });
 
 it('refuses a missing setting and a fraction of a millisecond', () => {
@@ -46,5 +46,5 @@ it('gives a pause to the host, never to the node', () => {
 it('knows which faults end the process', () => {
   const ending = ['stop', 'kill', 'crashLoop', 'powerCut', 'failingDisk'] as const;
   const others = ['partition', 'pause', 'slowDisk', 'stalledDisk', 'fullDisk', 'starvedCpu'] as const;
-  expect([...ending, ...others].filter(endsProcess)).toEqual(ending);
+  expect([...ending, ...others].filter(faultEndsProcess)).toEqual(ending);
 });

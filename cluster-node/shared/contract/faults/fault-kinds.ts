@@ -34,7 +34,7 @@ export type FaultSettingName = keyof typeof faultSettings;
 export type FaultSettingField<S extends FaultSettingName> = (typeof faultSettings)[S]['field'];
 
 /** How long a fault of any kind lasts. */
-export const faultTtl: FaultSetting = {
+export const faultTtlSetting: FaultSetting = {
   field: 'ttlMs',
   label: 'Heals automatically after',
   unit: 'ms',
@@ -217,14 +217,14 @@ export type FaultKindName = keyof typeof faultDescriptions;
 export const faultKinds = Object.keys(faultDescriptions) as FaultKindName[];
 
 /** Returns the part of a fault's description that all kinds have in common. */
-export function describeFault(
+export function faultDescriptionOf(
   kind: FaultKindName,
 ): FaultDescription & { readonly settings: readonly FaultSettingName[] } {
   return faultDescriptions[kind];
 }
 
 export function faultLayersOf(kind: FaultKindName): readonly FaultLayer[] {
-  return describeFault(kind).layers ?? ['node'];
+  return faultDescriptionOf(kind).layers ?? ['node'];
 }
 
 /** The kinds that can act in this layer. */
@@ -239,7 +239,7 @@ export function canActInLayer<L extends FaultLayer>(layer: L, kind: FaultKindNam
 
 /** For the help and the forms. */
 export function faultHelpText(kind: FaultKindName): string {
-  return `${describeFault(kind).about}${faultLayersOf(kind).includes('node') ? '' : '; needs root'}`;
+  return `${faultDescriptionOf(kind).about}${faultLayersOf(kind).includes('node') ? '' : '; needs root'}`;
 }
 
 type Numbers<S extends FaultSettingName> = Record<FaultSettingField<S>, number>;

@@ -4,22 +4,24 @@ import { faultLayers } from './fault-description.ts';
 import { hostAddressSchema } from '../cluster/node-config.ts';
 
 /** An IP address, or a network such as 10.0.0.0/24. */
-export const networkSchema = z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()]);
+export const ipOrCidrSchema = z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()]);
 
-export function isNetwork(text: string): boolean {
-  return networkSchema.safeParse(text).success;
+export function isIpOrCidr(text: string): boolean {
+  return ipOrCidrSchema.safeParse(text).success;
 }
 
 /** Networks and names of hosts, as a person wrote them. Empty: all clients. */
-export const clientsSchema = z.array(z.union([networkSchema, z.string().regex(/^[A-Za-z0-9][\w.-]{0,62}$/)])).max(64);
+export const faultClientsSchema = z
+  .array(z.union([ipOrCidrSchema, z.string().regex(/^[A-Za-z0-9][\w.-]{0,62}$/)]))
+  .max(64);
 export const faultLayerSchema = z.enum(faultLayers);
 
 /** The fields of a fault of clients. */
 export const clientFaultFields = {
-  clients: clientsSchema,
+  clients: faultClientsSchema,
   /** Where those clients connect from. The agent resolves the names among these. */
   networks: z
-    .array(z.union([networkSchema, hostAddressSchema]))
+    .array(z.union([ipOrCidrSchema, hostAddressSchema]))
     .min(1)
     .max(1000),
   actsIn: faultLayerSchema,

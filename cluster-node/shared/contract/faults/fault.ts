@@ -7,13 +7,13 @@ import * as z from 'zod';
 import type { FaultDescription, FaultSetting } from './fault-description.ts';
 import {
   canActInLayer,
-  describeFault,
+  faultDescriptionOf,
   type faultDescriptions,
   type FaultKindName,
   type FaultSettingField,
   faultKinds,
   faultSettings,
-  faultTtl,
+  faultTtlSetting,
   type FaultKindInLayer,
 } from './fault-kinds.ts';
 import { clientFaultFields } from './fault-traffic.ts';
@@ -30,17 +30,17 @@ export type Link = z.infer<typeof linkSchema>;
  * In `system`, systemd's watchdog restarts a node that is stopped for too long. The last keep-alive may be a third of
  * the watchdog interval old when the pause begins, so half the interval is safe.
  */
-export const MAX_PAUSE_MS: Readonly<Record<InstallMode, number>> = {
-  home: faultTtl.max,
+export const MAX_NODE_PAUSE_MS: Readonly<Record<InstallMode, number>> = {
+  home: faultTtlSetting.max,
   system: (WATCHDOG_SECONDS * 1000) / 2,
 };
 
 /** The default, which is short enough wherever a node is installed. */
-export const DEFAULT_PAUSE_MS = 10_000;
+export const DEFAULT_NODE_PAUSE_MS = 10_000;
 
 export const linksSchema = z.array(linkSchema).min(1).max(1000);
 
-export function settingSchema({ unit, min, max }: FaultSetting): z.ZodNumber {
+export function faultSettingSchema({ unit, min, max }: FaultSetting): z.ZodNumber {
   return (unit === 'ratio' ? z.number() : z.number().int()).min(min).max(max);
 }
 
@@ -57,8 +57,10 @@ type SchemaOf<K, More extends MoreFields> = K extends FaultKindName
 /** One schema for each of the kinds. */
 export function faultSchemas<K extends FaultKindName, More extends MoreFields>(kinds: readonly K[], more: More) {
   const schemas: z.ZodObject[] = kinds.map((kind) => {
-    const { on, settings } = describeFault(kind);
-    const numbers = settings.map((name) => [faultSettings[name].field, settingSchema(faultSettings[name])] as const);
+    const { on, settings } = faultDescriptionOf(kind);
+    const numbers = settings.map(
+      (name) => [faultSettings[name].field, faultSettingSchema(faultSettings[name])] as const,
+    );
     return z.object({ kind: z.literal(kind), ...more[on], ...Object.fromEntries(numbers) });
   });
   return schemas as [SchemaOf<K, More>, ...SchemaOf<K, More>[]];
@@ -96,8 +98,8 @@ export function faultTitle(kind: FaultKindName | 'command'): string {
 }
 
 /** Whether the fault ends the node's process, so that a supervisor or systemd must start another. */
-export function endsProcess(kind: FaultKindName): boolean {
-  return describeFault(kind).disables === 'process';
+export function faultEndsProcess(kind: FaultKindName): boolean {
+  return faultDescriptionOf(kind).disables === 'process';
 }
 
 function leaseOf<F extends z.ZodType>(fault: F) {
@@ -108,7 +110,7 @@ function leaseOf<F extends z.ZodType>(fault: F) {
      */
     faultId: z.string().regex(/^f-[a-z0-9]{8}$/),
     fault,
-    ttlMs: z.number().int().min(100).max(faultTtl.max),
+    ttlMs: z.number().int().min(100).max(faultTtlSetting.max),
   });
 }
 

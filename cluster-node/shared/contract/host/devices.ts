@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { formatPercent } from '../common/wording.ts';
 
-export const DEVICES_INTERVAL_MS = 15_000;
+export const DEVICE_POLL_INTERVAL_MS = 15_000;
 
 export const storageLayerKinds = {
   fileSystem: 'file system',
@@ -68,34 +68,34 @@ const networkCardSchema = z.object({
 });
 export type NetworkCard = z.infer<typeof networkCardSchema>;
 
-export const devicesSchema = z.object({
+export const hostDevicesSchema = z.object({
   dataDir: z.string(),
   layers: z.array(storageLayerSchema),
   cards: z.array(networkCardSchema),
   /** When an agent began to read the devices, on the host's clock. */
   readAtUnixMs: z.number().optional(),
 });
-export type Devices = z.infer<typeof devicesSchema>;
+export type HostDevices = z.infer<typeof hostDevicesSchema>;
 
 /** All the layers that underlie `layer`. */
-export function layersBelow(layers: readonly StorageLayer[], layer: StorageLayer): StorageLayer[] {
+export function storageLayersBelow(layers: readonly StorageLayer[], layer: StorageLayer): StorageLayer[] {
   const after = layers.slice(layers.indexOf(layer) + 1);
   const end = after.findIndex(({ depth }) => depth <= layer.depth);
   return end < 0 ? after : after.slice(0, end);
 }
 
-export function layerName({ kind, name }: StorageLayer): string {
+export function storageLayerName({ kind, name }: StorageLayer): string {
   return `${storageLayerKinds[kind]} ${name}`;
 }
 
-export function layerDetails({ detail, serial }: StorageLayer): string {
+export function storageLayerDetails({ detail, serial }: StorageLayer): string {
   return [detail, serial && `serial number ${serial}`].filter(Boolean).join(', ');
 }
 
-export function describeLayerState({ state, progressRatio }: StorageLayer): string {
+export function describeStorageLayerState({ state, progressRatio }: StorageLayer): string {
   return `${storageLayerStates[state].text}${progressRatio === undefined ? '' : `, ${formatPercent(progressRatio)} done`}`;
 }
 
-export function formatSpeed(mbitPerSecond: number): string {
+export function formatLinkSpeed(mbitPerSecond: number): string {
   return mbitPerSecond < 1000 ? `${mbitPerSecond} Mbit/s` : `${mbitPerSecond / 1000} Gbit/s`;
 }

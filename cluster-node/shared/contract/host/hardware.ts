@@ -50,12 +50,12 @@ export function raidSeverity({ isActive, disks, working, action }: Raid): 'ok' |
   return action === 'recovery' ? 'warn' : 'bad';
 }
 
-export const hardwareSchema = z.object({
+export const hardwareReadingsSchema = z.object({
   temperatures: section(temperatureSchema),
   memory: section(memoryControllerSchema),
   raids: section(raidSchema),
 });
-export type Hardware = z.infer<typeof hardwareSchema>;
+export type HardwareReadings = z.infer<typeof hardwareReadingsSchema>;
 
 export const driveAttributeSchema = z.object({
   /** "ata-5", "nvme-media-errors", "scsi-grown-defects": the same on every drive of its kind. */

@@ -25,18 +25,18 @@
  *   /run/synod_storage-<nodeId>.sock                   where the node asks for the state of mirrors and pools
  *   /run/synod_packets-<nodeId>/<faultId>.json         only during a fault in the kernel
  */
-export const HOST_ROOT = '.synod';
+export const HOME_INSTALL_FOLDER = '.synod';
 
 /** Paths relative to the home folder, with `/` as separator; `version` names a folder and is [A-Za-z0-9._-]+. */
 export const hostLayout = {
-  runtime: (version: string) => `${HOST_ROOT}/runtime/${version}/node`,
-  release: (version: string) => `${HOST_ROOT}/releases/${version}/synod-node.cjs`,
-  nodes: `${HOST_ROOT}/nodes`,
-  nodeDir: (nodeId: string) => `${HOST_ROOT}/nodes/${nodeId}`,
+  runtime: (version: string) => `${HOME_INSTALL_FOLDER}/runtime/${version}/node`,
+  release: (version: string) => `${HOME_INSTALL_FOLDER}/releases/${version}/synod-node.cjs`,
+  nodes: `${HOME_INSTALL_FOLDER}/nodes`,
+  nodeDir: (nodeId: string) => `${HOME_INSTALL_FOLDER}/nodes/${nodeId}`,
 } as const;
 
 /** The client API for consoles that come through SSH. It is beside the admin socket. */
-export const API_SOCKET = 'api.sock';
+export const CLIENT_API_SOCKET_FILE = 'api.sock';
 
 /** Paths relative to a node's folder in `home`. */
 export const nodeLayout = {
@@ -110,7 +110,7 @@ export interface NodePaths {
    */
   readonly versionLinks: { readonly dir: string; readonly runtime: string; readonly release: string };
   /** In `home` the file exists only if systemd starts the node; otherwise the supervisor runs alone. */
-  readonly unit: NodeUnit;
+  readonly unit: NodeSystemdUnit;
 }
 
 /**
@@ -118,7 +118,7 @@ export interface NodePaths {
  */
 export const WATCHDOG_SECONDS = 30;
 
-export interface NodeUnit {
+export interface NodeSystemdUnit {
   readonly scope: 'system' | 'user';
   /** With ".service". */
   readonly name: string;
@@ -147,12 +147,12 @@ export function hostPaths(name: InstallMode, home = '/'): HostPaths {
 }
 
 /** The node's data folder when the operator chose `folder`, on another disk, for it. */
-export function dataDirOn(folder: string, nodeId: string): string {
+export function dataDirUnder(folder: string, nodeId: string): string {
   return `${folder === '/' ? '' : folder}/synod/${nodeId}/data`;
 }
 
 /** In the data folder: the disks of the members that the node has met. */
-export const KNOWN_DISKS_FILE = 'peers.json';
+export const PEER_DISKS_FILE = 'peers.json';
 
 /** The path of the node's first-start file for a generation of its cluster. */
 export function firstStartPathOf(
@@ -168,7 +168,7 @@ export function auditLogPathOf({ configDir }: Pick<NodePaths, 'configDir'>): str
 }
 
 /** Path of the link that `systemctl enable` creates. */
-export function unitWantsLinkOf({ scope, path, name }: NodeUnit): string {
+export function unitWantsLinkOf({ scope, path, name }: NodeSystemdUnit): string {
   return `${path.slice(0, path.lastIndexOf('/'))}/${scope === 'system' ? 'multi-user' : 'default'}.target.wants/${name}`;
 }
 
@@ -176,7 +176,7 @@ export function unitWantsLinkOf({ scope, path, name }: NodeUnit): string {
  * Root's timer that reads SMART for a node in `system`. `synod-*` does not match it, because scripts find nodes by that.
  * The reading is in memory, so it needs no working disk, and in a folder that the node cannot write to.
  */
-export function drivesTimerOf(nodeId: string) {
+export function smartTimerUnitsOf(nodeId: string) {
   const name = `synod_drives-${nodeId}`;
   const folder = `/run/${name}`;
   const reading = `${folder}/reading.json`;
@@ -184,8 +184,8 @@ export function drivesTimerOf(nodeId: string) {
 }
 
 export interface SocketUnits {
-  readonly socket: NodeUnit;
-  readonly service: NodeUnit;
+  readonly socket: NodeSystemdUnit;
+  readonly service: NodeSystemdUnit;
   readonly address: string;
 }
 
@@ -203,7 +203,7 @@ function socketUnits(name: string): SocketUnits {
   };
 }
 
-function systemUnit(name: string): NodeUnit {
+function systemUnit(name: string): NodeSystemdUnit {
   return { scope: 'system', name, path: `/etc/systemd/system/${name}` };
 }
 
@@ -211,7 +211,7 @@ function systemUnit(name: string): NodeUnit {
  * A node's faults in the kernel: each has a file in `folder`, which only root can write, and a table of nftables whose
  * name ends with the fault's id.
  */
-export function packetFaultsOf(nodeId: string) {
+export function kernelFaultLocationsOf(nodeId: string) {
   return { folder: `/run/synod_packets-${nodeId}`, tablePrefix: `synod_${nodeId}_` };
 }
 
@@ -230,15 +230,15 @@ export function lingerMarkerPath(place: HostPaths): string {
   return `${place.nodesDir}/lingering`;
 }
 
-export const SET_ASIDE_PREFIX = 'generation-';
+export const OLD_GENERATION_PREFIX = 'generation-';
 
 /** The data of an earlier generation, laid out like a data folder. It is inside the data folder, so it moves with it. */
-export function setAsideFolder(dataDir: string, generation: number): string {
-  return `${dataDir}/${SET_ASIDE_PREFIX}${generation}`;
+export function oldGenerationFolder(dataDir: string, generation: number): string {
+  return `${dataDir}/${OLD_GENERATION_PREFIX}${generation}`;
 }
 
 function homePlace(home: string): HostPaths {
-  const root = `${home}/${HOST_ROOT}`;
+  const root = `${home}/${HOME_INSTALL_FOLDER}`;
   return {
     name: 'home',
     roots: [root],
@@ -256,7 +256,7 @@ function homePlace(home: string): HostPaths {
         dataDir: `${dir}/${nodeLayout.dataDir}`,
         runDir: `${dir}/${nodeLayout.runDir}`,
         adminSocket: `${dir}/${nodeLayout.adminSocket}`,
-        apiSocket: `${dir}/${nodeLayout.runDir}/${API_SOCKET}`,
+        apiSocket: `${dir}/${nodeLayout.runDir}/${CLIENT_API_SOCKET_FILE}`,
         logFile: `${dir}/${nodeLayout.logFile}`,
         versionLinks: versionLinks(dir),
         unit: { scope: 'user', ...unitIn(`${home}/.config/systemd/user`, nodeId) },
@@ -286,7 +286,7 @@ const systemPlace: HostPaths = {
       dataDir: `${stateDir}/data`,
       runDir,
       adminSocket: `${runDir}/admin.sock`,
-      apiSocket: `${runDir}/${API_SOCKET}`,
+      apiSocket: `${runDir}/${CLIENT_API_SOCKET_FILE}`,
       logFile: null,
       versionLinks: versionLinks(`/opt/synod/nodes/${nodeId}`),
       unit: { scope: 'system', ...unitIn('/etc/systemd/system', nodeId) },

@@ -2,11 +2,11 @@
 import * as z from 'zod';
 import { drivesSchema } from './hardware.ts';
 
-export const DRIVES_INTERVAL_MS = 600_000;
+export const DRIVE_POLL_INTERVAL_MS = 600_000;
 /** Allows for three missed readings. */
-export const DRIVES_FRESH_MS = 35 * 60_000;
+export const MAX_DRIVE_READING_AGE_MS = 35 * 60_000;
 /** A finding that lasts is recorded this often. A warning may last for years. */
-export const FINDING_REPEAT_MS = { bad: 60_000, warn: 3_600_000 } as const;
+export const HOST_FINDING_REPEAT_MS = { bad: 60_000, warn: 3_600_000 } as const;
 
 /** In a node's environment: the file in which root's timer leaves a `DriveReading`. */
 export const DRIVES_FILE_VARIABLE = 'SYNOD_DRIVES_FILE';

@@ -13,7 +13,7 @@ const WORKING_DIRECTORY = '"$(env pwd -P)"';
  * Defines `as_node COMMAND…`. Unlike runuser, setpriv does not depend on the host's PAM rules. A host that was
  * reinstalled may have the data but not the user, who then controls nothing.
  */
-export const AS_NODE_SHELL_FUNCTION = `as_node() {
+export const AS_NODE_USER_SHELL_FUNCTION = `as_node() {
   if id -u ${SYSTEM_USER} >/dev/null 2>&1; then
     set -- setpriv --reuid ${SYSTEM_USER} --regid ${SYSTEM_USER} --init-groups --no-new-privs -- "$@"
   fi
@@ -78,8 +78,8 @@ const REMOVE_NODE_FOLDER = `remove_node_folder() (
   hand_over "$1" && (enter "$1" && as_node find . -mindepth 1 -maxdepth 1 -exec rm -rf -- {} + </dev/null) && rmdir -- "$name"
 )`;
 
-export const NODE_USER_FUNCTIONS = [
-  AS_NODE_SHELL_FUNCTION,
+export const NODE_USER_SHELL_FUNCTIONS = [
+  AS_NODE_USER_SHELL_FUNCTION,
   ENTER,
   HAND_OVER,
   HAND_OVER_FILES,

@@ -2,7 +2,7 @@
 
 /** In a node's environment: the socket at which root's systemd runs `STORAGE_TOOLS_SCRIPT`. */
 export const STORAGE_SOCKET_VARIABLE = 'SYNOD_STORAGE';
-export const END_OF_ANSWER = 'synod-end';
+export const STORAGE_TOOL_END_MARKER = 'synod-end';
 
 const commands = {
   dmsetup: 'timeout -s KILL 60 dmsetup status --noflush',
@@ -20,5 +20,5 @@ const cases = Object.entries(commands).map(([tool, command]) => `${tool}) ${comm
  */
 export const STORAGE_TOOLS_SCRIPT = [
   'export LC_ALL=C PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"',
-  `while read -r tool; do case $tool in ${cases.join(' ')} esac </dev/null 2>/dev/null | cat; echo ${END_OF_ANSWER}; done`,
+  `while read -r tool; do case $tool in ${cases.join(' ')} esac </dev/null 2>/dev/null | cat; echo ${STORAGE_TOOL_END_MARKER}; done`,
 ].join('; ');

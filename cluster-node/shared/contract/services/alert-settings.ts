@@ -1,10 +1,10 @@
 /** Where a cluster's nodes send alerts, and when they keep quiet. */
 import * as z from 'zod';
 import { alertDelayBounds } from './alerts.ts';
-import { authoritiesSchema } from '../cluster/authorities.ts';
+import { caBundleSchema } from '../cluster/authorities.ts';
 import { hostAddressSchema, boundedIntSchema } from '../cluster/node-config.ts';
 
-export const MAX_RECEIVERS = 16;
+export const MAX_ALERT_RECEIVERS = 16;
 
 export const receiverNameSchema = z
   .string()
@@ -29,7 +29,7 @@ export function detectWebhookFormat({ hostname, pathname }: { hostname: string; 
 const common = {
   name: receiverNameSchema,
   /** Authorities as PEM, trusted instead of the public ones. */
-  ca: authoritiesSchema.optional(),
+  ca: caBundleSchema.optional(),
 };
 
 /** The receiver's URL is a secret, because chat tools and heartbeat services put their token into it. */
@@ -60,8 +60,8 @@ export const mailReceiverSchema = z.object({
 });
 export type MailReceiver = z.infer<typeof mailReceiverSchema>;
 
-export const receiverSchema = z.discriminatedUnion('kind', [httpReceiverSchema, mailReceiverSchema]);
-export type Receiver = z.infer<typeof receiverSchema>;
+export const alertReceiverSchema = z.discriminatedUnion('kind', [httpReceiverSchema, mailReceiverSchema]);
+export type AlertReceiver = z.infer<typeof alertReceiverSchema>;
 
 export const alertSilenceSchema = z.object({
   untilUnixMs: z.number(),
@@ -71,7 +71,7 @@ export const alertSilenceSchema = z.object({
 export type AlertSilence = z.infer<typeof alertSilenceSchema>;
 
 export const alertSettingsSchema = z.object({
-  receivers: z.array(receiverSchema).max(MAX_RECEIVERS),
+  receivers: z.array(alertReceiverSchema).max(MAX_ALERT_RECEIVERS),
   silences: z.array(alertSilenceSchema),
   /** How long a problem lasts before it is reported. Absent: `DEFAULT_ALERT_AFTER_MS`. */
   afterMs: boundedIntSchema(alertDelayBounds).optional(),
@@ -80,10 +80,10 @@ export const alertSettingsSchema = z.object({
 });
 export type AlertSettings = z.infer<typeof alertSettingsSchema>;
 
-export function secretNameOf({ name }: Pick<Receiver, 'name'>): string {
+export function receiverSecretNameOf({ name }: Pick<AlertReceiver, 'name'>): string {
   return `alerts/${name}`;
 }
 
-export function tokenNameOf({ name }: Pick<Receiver, 'name'>): string {
+export function receiverTokenNameOf({ name }: Pick<AlertReceiver, 'name'>): string {
   return `alerts/${name}/token`;
 }

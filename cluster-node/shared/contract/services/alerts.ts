@@ -6,7 +6,7 @@ import { outboundFailureCauses } from './outbound.ts';
 export const DEFAULT_ALERT_AFTER_MS = 10_000;
 export const alertDelayBounds = { min: 1000, max: 600_000 };
 /** Time to connect to a receiver, and for one call that waits for a test. */
-export const SEND_TIMEOUT_MS = 8000;
+export const ALERT_SEND_TIMEOUT_MS = 8000;
 
 /** `waiting`: the attempt is still running. `token`: the receiver requires a token, or a different token. */
 export const deliveryFailureCauseSchema = z
@@ -39,9 +39,9 @@ export const alertStatusSchema = z.object({
 export type AlertStatus = z.infer<typeof alertStatusSchema>;
 
 /** `failure` null: the receiver took the message. */
-export const alertTestSchema = z.object({
+export const alertTestOutcomeSchema = z.object({
   receiver: z.string(),
   failure: z.string().nullable(),
   cause: deliveryFailureCauseSchema.optional(),
 });
-export type AlertTest = z.infer<typeof alertTestSchema>;
+export type AlertTestOutcome = z.infer<typeof alertTestOutcomeSchema>;

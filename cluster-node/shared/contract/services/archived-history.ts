@@ -3,30 +3,30 @@
  * reads one line of JSON with the job, then one for each request, and answers them in order until its input ends.
  */
 import * as z from 'zod';
-import { leaseIdSchema, tailChangeSchema } from '../clients/inspection.ts';
+import { leaseIdSchema, tailedKeyChangeSchema } from '../clients/inspection.ts';
 import { keySelectionSchema } from '../clients/key-selection.ts';
-import { replayJobSchema, unusableFileSchema } from './replay.ts';
+import { replayJobSchema, unusableReplayFileSchema } from './replay.ts';
 
-export const historyJobSchema = replayJobSchema.pick({ snapshot: true, files: true, identity: true }).extend({
+export const archivedHistoryJobSchema = replayJobSchema.pick({ snapshot: true, files: true, identity: true }).extend({
   /** The history of these keys is needed from this revision on. More is kept while there is room for it. */
   keys: keySelectionSchema,
   from: z.number(),
   /** Above `narrowAtBytes`, the compacted history of other keys is dropped. */
   memory: z.object({ narrowAtBytes: z.number(), maxBytes: z.number() }),
 });
-export type HistoryJob = z.infer<typeof historyJobSchema>;
+export type ArchivedHistoryJob = z.infer<typeof archivedHistoryJobSchema>;
 
-export const historyRequestSchema = z.discriminatedUnion('kind', [
+export const archivedHistoryRequestSchema = z.discriminatedUnion('kind', [
   /** A read of the client API. `message` is in base64. */
   z.object({ kind: z.literal('call'), path: z.string(), message: z.string() }),
   /** Whole revisions of the running cluster, and its leases unless they are null. */
   z.object({
     kind: z.literal('append'),
-    changes: z.array(tailChangeSchema),
+    changes: z.array(tailedKeyChangeSchema),
     leases: z.array(leaseIdSchema).nullable(),
   }),
 ]);
-export type HistoryRequest = z.infer<typeof historyRequestSchema>;
+export type ArchivedHistoryRequest = z.infer<typeof archivedHistoryRequestSchema>;
 
 const loadedSchema = z.object({
   kind: z.literal('loaded'),
@@ -39,15 +39,15 @@ const loadedSchema = z.object({
   /** Only the job's keys have their history. */
   isNarrowed: z.boolean(),
 });
-export type LoadedHistory = z.infer<typeof loadedSchema>;
+export type LoadedArchivedHistory = z.infer<typeof loadedSchema>;
 
-export const historyOutcomeSchema = z.discriminatedUnion('kind', [
+export const archivedHistoryOutcomeSchema = z.discriminatedUnion('kind', [
   loadedSchema,
   z.object({ kind: z.literal('tooLarge') }),
-  ...unusableFileSchema.options,
+  ...unusableReplayFileSchema.options,
 ]);
-export type HistoryOutcome = z.infer<typeof historyOutcomeSchema>;
+export type ArchivedHistoryOutcome = z.infer<typeof archivedHistoryOutcomeSchema>;
 
 /** `code` is gRPC's. With 0, `message` is the response in base64. `upTo`: the last revision that can be read. */
-export const historyAnswerSchema = z.object({ code: z.number(), message: z.string(), upTo: z.number() });
-export type HistoryAnswer = z.infer<typeof historyAnswerSchema>;
+export const archivedHistoryAnswerSchema = z.object({ code: z.number(), message: z.string(), upTo: z.number() });
+export type ArchivedHistoryAnswer = z.infer<typeof archivedHistoryAnswerSchema>;

@@ -16,10 +16,10 @@ export type LogPoint = z.infer<typeof logPointSchema>;
 /**
  * One history at a destination: its newest backup, and the end of the segments that lead to or continue that backup.
  */
-export const archiveEndsSchema = z.object({ backup: logPointSchema.nullable(), log: logPointSchema.nullable() });
-export type ArchiveEnds = z.infer<typeof archiveEndsSchema>;
+export const archiveHeadsSchema = z.object({ backup: logPointSchema.nullable(), log: logPointSchema.nullable() });
+export type ArchiveHeads = z.infer<typeof archiveHeadsSchema>;
 
-const archivingProgressSchema = archiveEndsSchema.extend({
+const archivingProgressSchema = archiveHeadsSchema.extend({
   location: z.string(),
   /** A higher version is newer. The ends cannot show which is newer, because a destination may lose files. */
   version: z.number(),

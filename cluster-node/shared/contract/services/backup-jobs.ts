@@ -7,21 +7,21 @@ import { generationIdSchema } from '../cluster/generation.ts';
 import {
   type BackupDestination,
   backupMetadataSchema,
-  retentionSchema,
-  S3_SECRET,
-  S3_TOKEN_SECRET,
-  s3StoreSchema,
+  backupRetentionSchema,
+  S3_KEY_SECRET_NAME,
+  S3_TOKEN_SECRET_NAME,
+  s3DestinationSchema,
 } from './backups.ts';
 import type { DutiesFile } from './duties.ts';
 import { historyForkSchema } from './histories.ts';
-import { proxyOf, proxyWithLoginSchema } from './outbound.ts';
-import { segmentChecksumsSchema, segmentNameSchema, archivedSegmentSchema } from './segments.ts';
-import { logPointSchema, archiveEndsSchema } from './archiving.ts';
-import { backupChainSchema, keyIdSchema } from './verification.ts';
+import { proxyWithLoginOf, proxyWithLoginSchema } from './outbound.ts';
+import { segmentChecksumsSchema, archivedSegmentNameSchema, archivedSegmentSchema } from './segments.ts';
+import { logPointSchema, archiveHeadsSchema } from './archiving.ts';
+import { backupChainSchema, encryptionKeyIdSchema } from './verification.ts';
 
 const destinationWithLoginSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('folder'), path: z.string() }),
-  s3StoreSchema.extend({
+  s3DestinationSchema.extend({
     secretKey: z.string().min(1),
     sessionToken: z.string().optional(),
     proxy: proxyWithLoginSchema.optional(),
@@ -33,39 +33,39 @@ export type DestinationWithLogin = z.infer<typeof destinationWithLoginSchema>;
 /** A missing secret key is empty. */
 export function destinationWithLogin(store: BackupDestination, file: DutiesFile | null): DestinationWithLogin {
   if (store.kind !== 's3') return store;
-  const { [S3_SECRET]: secretKey = '', [S3_TOKEN_SECRET]: sessionToken } = file?.secrets ?? {};
-  return { ...store, secretKey, sessionToken, proxy: proxyOf(file) };
+  const { [S3_KEY_SECRET_NAME]: secretKey = '', [S3_TOKEN_SECRET_NAME]: sessionToken } = file?.secrets ?? {};
+  return { ...store, secretKey, sessionToken, proxy: proxyWithLoginOf(file) };
 }
 
 /** The setting that would fix a failure of the destination. A job reports it through its exit code. */
-export const missingSettingSchema = z.enum(['ca', 'login', 'route', 'proxy']);
-export type MissingSetting = z.infer<typeof missingSettingSchema>;
-const LACK_EXIT_CODES: Readonly<Record<MissingSetting, number>> = { ca: 80, login: 81, route: 82, proxy: 83 };
+export const missingBackupSettingSchema = z.enum(['ca', 'login', 'route', 'proxy']);
+export type MissingBackupSetting = z.infer<typeof missingBackupSettingSchema>;
+const LACK_EXIT_CODES: Readonly<Record<MissingBackupSetting, number>> = { ca: 80, login: 81, route: 82, proxy: 83 };
 
 export class StoreError extends Error {
-  readonly lack: MissingSetting | undefined;
+  readonly lack: MissingBackupSetting | undefined;
 
-  constructor(message: string, lack: MissingSetting | undefined) {
+  constructor(message: string, lack: MissingBackupSetting | undefined) {
     super(message);
     this.lack = lack;
   }
 }
 
 /** Also checks the error's causes. */
-export function missingSettingOf(error: unknown): MissingSetting | undefined {
+export function missingBackupSettingOf(error: unknown): MissingBackupSetting | undefined {
   if (error instanceof StoreError) return error.lack;
-  return error instanceof Error ? missingSettingOf(error.cause) : undefined;
+  return error instanceof Error ? missingBackupSettingOf(error.cause) : undefined;
 }
 
-export function jobExitCodeOf(error: unknown): number {
-  const lack = missingSettingOf(error);
+export function backupJobExitCodeOf(error: unknown): number {
+  const lack = missingBackupSettingOf(error);
   return lack === undefined ? 1 : LACK_EXIT_CODES[lack];
 }
 
-export function jobErrorOf(said: string, exitCode: number | null): StoreError {
+export function backupJobErrorOf(said: string, exitCode: number | null): StoreError {
   return new StoreError(
     said,
-    missingSettingSchema.options.find((lack) => LACK_EXIT_CODES[lack] === exitCode),
+    missingBackupSettingSchema.options.find((lack) => LACK_EXIT_CODES[lack] === exitCode),
   );
 }
 
@@ -84,7 +84,7 @@ export function parseUnreadableBackups(printed: string): UnreadableBackup[] {
 }
 
 /** The ends of a generation's current history at the destination. */
-export const archiveExtentSchema = archiveEndsSchema.extend({
+export const archiveExtentSchema = archiveHeadsSchema.extend({
   fork: historyForkSchema.optional(),
   /** The ends of the history's last files, in the order of their slots. */
   points: z.array(logPointSchema).default([]),
@@ -127,7 +127,7 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     clusterId: z.string(),
     notes: z.array(backupMetadataSchema),
     store: destinationWithLoginSchema,
-    keep: retentionSchema,
+    keep: backupRetentionSchema,
   }),
   /** The segment's bytes follow the job, as one file of formats/file-stream.ts. */
   z.object({
@@ -159,7 +159,7 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     folder: own.folder,
     store: destinationWithLoginSchema,
     generationId: generationIdSchema,
-    keyId: keyIdSchema,
+    keyId: encryptionKeyIdSchema,
     known: backupChainSchema.nullable(),
     /** Also finds out what is mounted at the destination. */
     checksMount: z.boolean(),
@@ -176,14 +176,18 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     withSizes: z.boolean().optional(),
   }),
   /** Prints the segments in order (formats/file-stream.ts), and fails when it reaches an unreadable segment. */
-  z.object({ kind: z.literal('readPieces'), store: destinationWithLoginSchema, names: z.array(segmentNameSchema) }),
+  z.object({
+    kind: z.literal('readPieces'),
+    store: destinationWithLoginSchema,
+    names: z.array(archivedSegmentNameSchema),
+  }),
 ]);
 export type BackupJob = z.infer<typeof backupJobSchema>;
 export type BackupJobOf<Kind extends BackupJob['kind']> = Extract<BackupJob, { kind: Kind }>;
 
-export function encodeJob(job: BackupJob): string {
+export function encodeBackupJob(job: BackupJob): string {
   return `${JSON.stringify(job)}\n`;
 }
 
 /** Names the socket through which a node sends to a folder. Unset: the node starts that job itself. */
-export const SENDER_SOCKET_VARIABLE = 'SYNOD_SENDER';
+export const BACKUP_SENDER_SOCKET_VARIABLE = 'SYNOD_SENDER';

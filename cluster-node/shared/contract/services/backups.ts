@@ -4,27 +4,27 @@
  */
 import * as z from 'zod';
 import { tryParseJson } from '../common/parse-json.ts';
-import { authoritiesSchema } from '../cluster/authorities.ts';
+import { caBundleSchema } from '../cluster/authorities.ts';
 import { generationIdSchema } from '../cluster/generation.ts';
 import { historyForkSchema } from './histories.ts';
 import { logPointSchema } from './archiving.ts';
-import { keyIdSchema, verificationReportSchema } from './verification.ts';
+import { encryptionKeyIdSchema, backupVerificationReportSchema } from './verification.ts';
 
 /** In a node's data folder. */
 export const BACKUP_FOLDER = 'backups';
 /** Name of the duties' secret that holds the secret key for S3. */
-export const S3_SECRET = 'backups/s3';
+export const S3_KEY_SECRET_NAME = 'backups/s3';
 /** Name of the secret that holds the session token of a temporary login. */
-export const S3_TOKEN_SECRET = 'backups/s3-token';
-export const DEFAULT_REGION = 'us-east-1';
+export const S3_TOKEN_SECRET_NAME = 'backups/s3-token';
+export const DEFAULT_S3_REGION = 'us-east-1';
 
 const kept = z.number().int().min(0).max(1000);
 /** For how many hours, days and weeks one backup each is kept. */
-export const retentionSchema = z.object({ hours: kept, days: kept, weeks: kept });
-export type Retention = z.infer<typeof retentionSchema>;
-export const DEFAULT_RETENTION: Retention = { hours: 24, days: 7, weeks: 4 };
+export const backupRetentionSchema = z.object({ hours: kept, days: kept, weeks: kept });
+export type BackupRetention = z.infer<typeof backupRetentionSchema>;
+export const DEFAULT_BACKUP_RETENTION: BackupRetention = { hours: 24, days: 7, weeks: 4 };
 
-export const recipientsSchema = z
+export const ageRecipientsSchema = z
   .array(z.string().regex(/^age1[a-z0-9]{58,2000}$/, 'specify an age public key, which starts with "age1"'))
   .max(16);
 
@@ -33,7 +33,7 @@ const ANY_HOST = '([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:]+\\])';
 const BUCKET_HOST = '[A-Za-z0-9-]{3,}(\\.[A-Za-z0-9-]+)*\\.[A-Za-z][A-Za-z0-9-]*';
 const PORT = '(:\\d{1,5})?';
 
-export const folderStoreSchema = z.object({
+export const folderDestinationSchema = z.object({
   kind: z.literal('folder'),
   path: z
     .string()
@@ -42,9 +42,9 @@ export const folderStoreSchema = z.object({
 });
 
 /** The values of the header `x-amz-server-side-encryption`. */
-export const SSE_ALGORITHMS = ['AES256', 'aws:kms', 'aws:kms:dsse'] as const;
+export const S3_ENCRYPTION_ALGORITHMS = ['AES256', 'aws:kms', 'aws:kms:dsse'] as const;
 
-export const s3StoreSchema = z.object({
+export const s3DestinationSchema = z.object({
   kind: z.literal('s3'),
   /** Endpoint, bucket and prefix. Without a path, the host's name must begin with the bucket. */
   url: z
@@ -57,12 +57,12 @@ export const s3StoreSchema = z.object({
   region: z
     .string()
     .regex(/^[A-Za-z0-9_-]{1,64}$/, 'specify a region such as eu-central-1')
-    .default(DEFAULT_REGION),
+    .default(DEFAULT_S3_REGION),
   accessKey: z.string().regex(/^[!-~]{1,256}$/, 'specify an access key ID'),
   /** PEM. Missing: the public authorities. */
-  ca: authoritiesSchema.trim().includes('-----BEGIN', 'specify certificates in PEM format').optional(),
+  ca: caBundleSchema.trim().includes('-----BEGIN', 'specify certificates in PEM format').optional(),
   /** The server-side encryption that uploads request. Missing: the bucket's default. */
-  sse: z.enum(SSE_ALGORITHMS).optional(),
+  sse: z.enum(S3_ENCRYPTION_ALGORITHMS).optional(),
   sseKmsKeyId: z
     .string()
     .regex(/^[!-~]{1,2048}$/, 'specify the ID, alias or ARN of a KMS key')
@@ -70,32 +70,36 @@ export const s3StoreSchema = z.object({
 });
 
 /** Where backups are stored outside the cluster's hosts. */
-export const backupDestinationSchema = z.discriminatedUnion('kind', [folderStoreSchema, s3StoreSchema]);
+export const backupDestinationSchema = z.discriminatedUnion('kind', [folderDestinationSchema, s3DestinationSchema]);
 export type BackupDestination = z.infer<typeof backupDestinationSchema>;
 
 export const backupSettingsSchema = z.object({
-  /** Missing: `DEFAULT_RETENTION`. */
-  keep: retentionSchema.optional(),
+  /** Missing: `DEFAULT_BACKUP_RETENTION`. */
+  keep: backupRetentionSchema.optional(),
   /** Public keys of age. Missing: backups are not encrypted. */
-  recipients: recipientsSchema.min(1).optional(),
+  recipients: ageRecipientsSchema.min(1).optional(),
   store: backupDestinationSchema.optional(),
 });
 export type BackupSettings = z.infer<typeof backupSettingsSchema>;
 
-export function locationOf(store: BackupDestination): string {
+export function formatBackupDestination(store: BackupDestination): string {
   return store.kind === 'folder' ? store.path : store.url;
 }
 
 /** The settings without keys and certificates, small enough for each sample. */
-export const backupHandlingSchema = z.object({
-  keep: retentionSchema,
+export const backupSettingsSummarySchema = z.object({
+  keep: backupRetentionSchema,
   isEncrypted: z.boolean(),
   location: z.string().nullable(),
 });
-export type BackupHandling = z.infer<typeof backupHandlingSchema>;
+export type BackupSettingsSummary = z.infer<typeof backupSettingsSummarySchema>;
 
-export function backupHandlingOf({ keep = DEFAULT_RETENTION, recipients, store }: BackupSettings = {}): BackupHandling {
-  return { keep, isEncrypted: recipients !== undefined, location: store ? locationOf(store) : null };
+export function summarizeBackupSettings({
+  keep = DEFAULT_BACKUP_RETENTION,
+  recipients,
+  store,
+}: BackupSettings = {}): BackupSettingsSummary {
+  return { keep, isEncrypted: recipients !== undefined, location: store ? formatBackupDestination(store) : null };
 }
 
 const NAME = /^([a-z0-9-]{1,32})\.(c-[a-z0-9]{8})\.(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(\.\d{3})Z\.backup(\.age)?$/;
@@ -120,7 +124,7 @@ export function backupName({
 }
 
 /** null: this is not the name of a scheduled backup. */
-export function readBackupName(name: string): ParsedBackupName | null {
+export function parseBackupName(name: string): ParsedBackupName | null {
   const [, clusterName = '', clusterId = '', year, month, day, hour, minute, second, ms, age] = NAME.exec(name) ?? [];
   const createdAtUnixMs = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}${ms}Z`);
   if (Number.isNaN(createdAtUnixMs)) return null;
@@ -128,7 +132,7 @@ export function readBackupName(name: string): ParsedBackupName | null {
 }
 
 /** Appended to a backup's name to form the name of its metadata file. */
-export const METADATA_SUFFIX = '.json';
+export const BACKUP_METADATA_SUFFIX = '.json';
 
 /** Describes a backup, also an encrypted one. It is written after the backup was read back, so it marks a good one. */
 export const backupMetadataSchema = z.object({
@@ -147,7 +151,7 @@ export const backupMetadataSchema = z.object({
   /** Only at the destination, in a history that began with a fork. `generationId` is then the ID of that history. */
   fork: historyForkSchema.optional(),
   /** The keys that the backup is encrypted to. Missing before 0.5.0. */
-  keyId: keyIdSchema.optional(),
+  keyId: encryptionKeyIdSchema.optional(),
   /** Only at the destination: the member slot of the node that has sent it there. Missing before 0.5.0. */
   sentBy: z.number().int().optional(),
   snapshotBytes: z.number().int().min(1),
@@ -196,7 +200,7 @@ export const backupReportSchema = z.object({
   isSettled: z.boolean(),
   /** The schedule that this node follows. Nodes of earlier releases do not report it. */
   everyMs: z.number().optional(),
-  handling: backupHandlingSchema.optional(),
+  handling: backupSettingsSummarySchema.optional(),
   /** The member that last wrote to the destination folder, if that folder was on its host's local disk. */
   ownDiskOf: z.number().int().optional(),
   /** When the node last pruned the destination, and why expired backups are still there. */
@@ -206,7 +210,7 @@ export const backupReportSchema = z.object({
   /** Present only while log archiving is on. */
   log: archivingReportSchema.optional(),
   /** Only with a destination. Missing before 0.5.0. */
-  verification: verificationReportSchema.optional(),
+  verification: backupVerificationReportSchema.optional(),
 });
 export type BackupReport = z.infer<typeof backupReportSchema>;
 

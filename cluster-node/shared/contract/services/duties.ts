@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { alertSettingsSchema } from './alert-settings.ts';
-import { joinAuthorities, splitAuthorities } from '../cluster/authorities.ts';
+import { caBundleJsonReviver, caBundleJsonReplacer } from '../cluster/authorities.ts';
 import { backupSettingsSchema } from './backups.ts';
 import { proxySchema } from './outbound.ts';
 
@@ -19,20 +19,24 @@ export const nodeDutiesSchema = z.object({
 export type NodeDuties = z.infer<typeof nodeDutiesSchema>;
 
 /** Passwords and tokens, by a name that begins with their duty, such as `alerts/ops`. */
-export const secretsSchema = z.record(z.string(), z.string());
-export type Secrets = z.infer<typeof secretsSchema>;
+export const dutySecretsSchema = z.record(z.string(), z.string());
+export type DutySecrets = z.infer<typeof dutySecretsSchema>;
 
-const dutiesFileSchema = z.object({ formatVersion: z.literal(1), duties: nodeDutiesSchema, secrets: secretsSchema });
+const dutiesFileSchema = z.object({
+  formatVersion: z.literal(1),
+  duties: nodeDutiesSchema,
+  secrets: dutySecretsSchema,
+});
 export type DutiesFile = Omit<z.infer<typeof dutiesFileSchema>, 'formatVersion'>;
 
 export function serializeDuties({ duties, secrets }: DutiesFile): string {
-  return `${JSON.stringify(dutiesFileSchema.parse({ formatVersion: 1, duties, secrets }), splitAuthorities, 2)}\n`;
+  return `${JSON.stringify(dutiesFileSchema.parse({ formatVersion: 1, duties, secrets }), caBundleJsonReplacer, 2)}\n`;
 }
 
 /** null: this release cannot use the text. No reason is given, because a parser's message may quote a secret. */
 export function parseDuties(text: string): DutiesFile | null {
   try {
-    const { duties, secrets } = dutiesFileSchema.parse(JSON.parse(text, joinAuthorities));
+    const { duties, secrets } = dutiesFileSchema.parse(JSON.parse(text, caBundleJsonReviver));
     return { duties, secrets };
   } catch {
     return null;

@@ -6,7 +6,7 @@
  */
 import * as z from 'zod';
 import { generationIdSchema, parseGenerationId } from '../cluster/generation.ts';
-import type { LinkedSegment, ArchivedSegment } from './segments.ts';
+import type { ChecksummedSegment, ArchivedSegment } from './segments.ts';
 import { type LogPoint, logPointSchema } from './archiving.ts';
 
 /** Every backup of a later history has this in its metadata at the destination. */
@@ -19,7 +19,7 @@ export const historyForkSchema = z.object({
 });
 export type HistoryFork = z.infer<typeof historyForkSchema>;
 
-export interface HistoryBackup {
+export interface BackupLineage {
   readonly createdAtUnixMs: number;
   readonly slot?: number | undefined;
   readonly generationId?: string | undefined;
@@ -33,16 +33,16 @@ export function historyIdOf(generationId: string, firstBackupUnixMs: number): st
 }
 
 /** The time of the first backup of a later history. */
-export const historyStartOf = (historyId: string): number => parseGenerationId(historyId).startedAtUnixMs;
+export const historyStartUnixMs = (historyId: string): number => parseGenerationId(historyId).startedAtUnixMs;
 
-export function beginsHistory({ fork, generationId = '', createdAtUnixMs }: HistoryBackup): boolean {
-  return fork !== undefined && historyStartOf(generationId) === createdAtUnixMs;
+export function beginsHistory({ fork, generationId = '', createdAtUnixMs }: BackupLineage): boolean {
+  return fork !== undefined && historyStartUnixMs(generationId) === createdAtUnixMs;
 }
 
-export const generationOfBackup = ({ generationId, fork }: HistoryBackup) => fork?.generationId ?? generationId;
+export const generationOfBackup = ({ generationId, fork }: BackupLineage) => fork?.generationId ?? generationId;
 
-export function generationOfHistory(historyId: string, backups: readonly HistoryBackup[]): string {
-  return forksIn(backups).get(historyId)?.generationId ?? historyId;
+export function generationOfHistory(historyId: string, backups: readonly BackupLineage[]): string {
+  return historyForksIn(backups).get(historyId)?.generationId ?? historyId;
 }
 
 export interface LocalLogChecksums {
@@ -57,7 +57,7 @@ export type ChecksumComparison = 'same' | 'differs' | 'unknown';
  * Whether archived points lie on a node's log. The checksum covers all earlier slots, so the furthest point proves the others.
  * A node that is merely behind also gets `differs`.
  */
-export function compareWithLog(points: readonly LogPoint[], log: LocalLogChecksums): ChecksumComparison {
+export function comparePointsWithLog(points: readonly LogPoint[], log: LocalLogChecksums): ChecksumComparison {
   const compare = ({ slot, checksum }: LogPoint): ChecksumComparison => {
     if (slot > log.appliedUpTo) return 'differs';
     const own = log.checksumAt(slot);
@@ -65,27 +65,27 @@ export function compareWithLog(points: readonly LogPoint[], log: LocalLogChecksu
     return own === checksum ? 'same' : 'differs';
   };
   if (points.some((point) => compare(point) === 'differs')) return 'differs';
-  const furthest = points.toSorted(comparePoints).at(-1);
+  const furthest = points.toSorted(compareLogPoints).at(-1);
   return furthest === undefined ? 'same' : compare(furthest);
 }
 
 /** Slots of different histories say nothing about their order. */
-export function comparePoints(a: LogPoint, b: LogPoint): number {
+export function compareLogPoints(a: LogPoint, b: LogPoint): number {
   const isSameHistory = a.historyId === undefined || b.historyId === undefined || a.historyId === b.historyId;
   return (isSameHistory ? a.slot - b.slot : 0) || a.untilUnixMs - b.untilUnixMs;
 }
 
 /** The keys are history IDs, oldest first. */
-export function forksIn(backups: readonly HistoryBackup[]): Map<string, HistoryFork> {
+export function historyForksIn(backups: readonly BackupLineage[]): Map<string, HistoryFork> {
   const forks = backups.flatMap(({ generationId, fork }) =>
     generationId && fork ? [[generationId, fork] as const] : [],
   );
-  return new Map(forks.sort(([a], [b]) => historyStartOf(a) - historyStartOf(b)));
+  return new Map(forks.sort(([a], [b]) => historyStartUnixMs(a) - historyStartUnixMs(b)));
 }
 
 /** A cluster never returns to a history that it has left, so the current one is the one that began last. */
-export function currentHistoryOf(generationId: string, backups: readonly HistoryBackup[]): string {
-  return [...forksIn(backups)].findLast(([, fork]) => fork.generationId === generationId)?.[0] ?? generationId;
+export function currentHistoryIdOf(generationId: string, backups: readonly BackupLineage[]): string {
+  return [...historyForksIn(backups)].findLast(([, fork]) => fork.generationId === generationId)?.[0] ?? generationId;
 }
 
 interface Files<B, P> {
@@ -94,12 +94,12 @@ interface Files<B, P> {
 }
 
 /** After a downgrade, nodes write the generation's ID again. Their files belong to the history that was current at the time. */
-export function withHistoryIds<B extends HistoryBackup, P extends ArchivedSegment>(files: Files<B, P>): Files<B, P> {
-  const forks = [...forksIn(files.backups)];
+export function withHistoryIds<B extends BackupLineage, P extends ArchivedSegment>(files: Files<B, P>): Files<B, P> {
+  const forks = [...historyForksIn(files.backups)];
   const forkBefore = (writtenId: string | undefined, unixMs: number) =>
     forks.findLast(
       ([historyId, { generationId, discarded }]) =>
-        generationId === writtenId && unixMs > Math.max(historyStartOf(historyId), discarded.untilUnixMs),
+        generationId === writtenId && unixMs > Math.max(historyStartUnixMs(historyId), discarded.untilUnixMs),
     );
   return {
     backups: files.backups.map((one) => {
@@ -114,8 +114,8 @@ export function withHistoryIds<B extends HistoryBackup, P extends ArchivedSegmen
 }
 
 /** Whether the segment has another checksum at that point's slot. The two are then not of one history. */
-export function segmentContradicts(
-  { firstSlot, lastSlot, link }: LinkedSegment,
+export function segmentContradictsPoint(
+  { firstSlot, lastSlot, link }: ChecksummedSegment,
   { slot, checksum }: { readonly slot?: number | undefined; readonly checksum?: number | undefined },
 ): boolean {
   const own = slot === firstSlot - 1 ? link?.before : slot === lastSlot ? link?.after : undefined;
@@ -123,24 +123,24 @@ export function segmentContradicts(
 }
 
 /** Finds the pairs of segments in which one contradicts the final checksum of the other. */
-export function conflictingSegments<P extends LinkedSegment>(segments: readonly P[]): { ended: P; next: P }[] {
+export function conflictingSegments<P extends ChecksummedSegment>(segments: readonly P[]): { ended: P; next: P }[] {
   const linked = segments.filter(({ link }) => link !== undefined);
   const byEnd = Map.groupBy(linked, ({ generationId, lastSlot }) => `${generationId} ${lastSlot}`);
   return linked.flatMap((next) => {
     const ended = byEnd
       .get(`${next.generationId} ${next.firstSlot - 1}`)
-      ?.find(({ lastSlot, link }) => segmentContradicts(next, { slot: lastSlot, checksum: link?.after }));
+      ?.find(({ lastSlot, link }) => segmentContradictsPoint(next, { slot: lastSlot, checksum: link?.after }));
     return ended ? { ended, next } : [];
   });
 }
 
 /** The IDs of the discarded histories, each with the last point that the current history is known to share with it. */
-export function discardedHistories(backups: readonly HistoryBackup[]): Map<string, LogPoint | null> {
-  const forks = forksIn(backups);
+export function discardedHistories(backups: readonly BackupLineage[]): Map<string, LogPoint | null> {
+  const forks = historyForksIn(backups);
   const discarded = new Map<string, LogPoint | null>();
   for (const [historyId, { generationId }] of forks) discarded.set(generationId, null).set(historyId, null);
   for (const generationId of new Set([...forks.values()].map((fork) => fork.generationId))) {
-    const current = currentHistoryOf(generationId, backups);
+    const current = currentHistoryIdOf(generationId, backups);
     discarded.delete(current);
     let [shared, earliest] = [forks.get(current)?.shared, null as LogPoint | null];
     while (shared?.historyId !== undefined && discarded.get(shared.historyId) === null) {
@@ -153,17 +153,17 @@ export function discardedHistories(backups: readonly HistoryBackup[]): Map<strin
 }
 
 /** Whether the cluster has discarded this slot of a history. `discarded` is the result of `discardedHistories`. */
-export function isDiscardedAt(
-  { generationId = '', slot = 0 }: Pick<HistoryBackup, 'generationId' | 'slot'>,
+export function isSlotDiscarded(
+  { generationId = '', slot = 0 }: Pick<BackupLineage, 'generationId' | 'slot'>,
   discarded: ReadonlyMap<string, LogPoint | null>,
 ): boolean {
   return discarded.has(generationId) && slot > (discarded.get(generationId)?.slot ?? -1);
 }
 
 /** Lists the files from before a fork once more, as files of the later history. Each history is then complete by itself. */
-export function withSharedFiles<B extends HistoryBackup, P extends ArchivedSegment>(files: Files<B, P>): Files<B, P> {
+export function withPreForkFiles<B extends BackupLineage, P extends ArchivedSegment>(files: Files<B, P>): Files<B, P> {
   let { backups, pieces } = withHistoryIds(files);
-  for (const [generationId, fork] of forksIn(backups)) {
+  for (const [generationId, fork] of historyForksIn(backups)) {
     const { shared } = fork;
     if (shared === null) continue;
     const isShared = (historyId: string | undefined, slot = Infinity) =>

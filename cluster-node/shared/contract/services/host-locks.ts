@@ -1,17 +1,17 @@
 /** A host needs the maintenance lock of every cluster with a node on it. Used by the console and the host's command. */
-import type { LockRefusal, LockResult, LockRequest } from './maintenance.ts';
+import type { MaintenanceLockRefusal, MaintenanceLockResult, MaintenanceLockRequest } from './maintenance.ts';
 
 /** The maintenance lock of one node's cluster. */
 export interface NodeMaintenanceLock {
-  take(request: LockRequest): Promise<LockResult>;
-  release(isForced: boolean, lockId?: string): Promise<LockResult>;
+  take(request: MaintenanceLockRequest): Promise<MaintenanceLockResult>;
+  release(isForced: boolean, lockId?: string): Promise<MaintenanceLockResult>;
 }
 
-export interface RetryOptions {
+export interface LockRetryOptions {
   readonly waitMs: number;
   readonly nowMs: () => number;
   /** Should take a random time, so that hosts which have collided do not collide again. */
-  readonly pause: (refusal: LockRefusal) => Promise<void>;
+  readonly pause: (refusal: MaintenanceLockRefusal) => Promise<void>;
 }
 
 /**
@@ -20,8 +20,8 @@ export interface RetryOptions {
  */
 export async function acquireMaintenanceLocks(
   locks: readonly NodeMaintenanceLock[],
-  request: LockRequest,
-): Promise<LockResult> {
+  request: MaintenanceLockRequest,
+): Promise<MaintenanceLockResult> {
   const taken: { turn: NodeMaintenanceLock; turnId: string | undefined }[] = [];
   for (const turn of locks) {
     const result = await turn.take(request);
@@ -37,14 +37,17 @@ export async function acquireMaintenanceLocks(
 export async function releaseMaintenanceLocks(
   locks: readonly NodeMaintenanceLock[],
   isForced: boolean,
-): Promise<LockResult> {
+): Promise<MaintenanceLockResult> {
   const results = await Promise.all(locks.map((lock) => lock.release(isForced)));
   const isChanged = results.some((result) => result.kind === 'done' && result.isChanged);
   return results.find(({ kind }) => kind !== 'done') ?? { kind: 'done', isChanged };
 }
 
 /** Retries until the call succeeds, the timeout expires, or waiting cannot help. */
-export async function retryLockCall(attempt: () => Promise<LockResult>, patience: RetryOptions): Promise<LockResult> {
+export async function retryLockCall(
+  attempt: () => Promise<MaintenanceLockResult>,
+  patience: LockRetryOptions,
+): Promise<MaintenanceLockResult> {
   const untilMs = patience.nowMs() + patience.waitMs;
   for (;;) {
     const result = await attempt();

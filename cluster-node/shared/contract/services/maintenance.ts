@@ -1,19 +1,19 @@
 /** A cluster has one maintenance lock. The host that holds it may go down: docs/operating/members.md. */
 import * as z from 'zod';
 
-export const DEFAULT_MAINTENANCE_MS = 3_600_000;
-export const maintenanceBounds = { min: 10_000, max: 7 * 86_400_000 };
+export const DEFAULT_MAINTENANCE_TTL_MS = 3_600_000;
+export const maintenanceTtlBounds = { min: 10_000, max: 7 * 86_400_000 };
 export const lockWaitBounds = { min: 0, max: 86_400_000 };
 /** The lock for a stop only has to last until the node is down: from then on the others see that it is missing. */
-export const STOP_LOCK_TTL_MS = 15_000;
+export const NODE_STOP_LOCK_TTL_MS = 15_000;
 /** A node answers a call about the maintenance lock within this time. */
-export const LOCK_CALL_TIMEOUT_MS = 20_000;
+export const MAINTENANCE_CALL_TIMEOUT_MS = 20_000;
 
 /** The time is relative, because the clocks of hosts differ. */
 export const maintenanceLockSchema = z.object({
   turnId: z.string(),
   nodeId: z.string(),
-  remainingMs: z.number().min(0).max(maintenanceBounds.max),
+  remainingMs: z.number().min(0).max(maintenanceTtlBounds.max),
   /** The lock covers one planned stop of the node, not maintenance: it silences no alerts and moves no leader. */
   isStop: z.boolean().optional(),
 });
@@ -28,28 +28,31 @@ const lockRefusalSchema = z.object({
   /** For a stop: the node does not serve. */
   isIdle: z.boolean().optional(),
 });
-export type LockRefusal = z.infer<typeof lockRefusalSchema>;
+export type MaintenanceLockRefusal = z.infer<typeof lockRefusalSchema>;
 
 /** `isChanged` false: the lock was already held, or already free. `turnId` identifies the lock that was acquired. */
-export const lockResultSchema = z.union([
+export const maintenanceLockResultSchema = z.union([
   z.object({ kind: z.literal('done'), isChanged: z.boolean(), turnId: z.string().optional() }),
   lockRefusalSchema,
 ]);
-export type LockResult = z.infer<typeof lockResultSchema>;
+export type MaintenanceLockResult = z.infer<typeof maintenanceLockResultSchema>;
 
 /** Any member can ask for `forNodeId`, whose host may be dead. */
 const lockRequestSchema = z.object({
   forNodeId: z.string(),
-  timeoutMs: z.literal(LOCK_CALL_TIMEOUT_MS).default(LOCK_CALL_TIMEOUT_MS),
+  timeoutMs: z.literal(MAINTENANCE_CALL_TIMEOUT_MS).default(MAINTENANCE_CALL_TIMEOUT_MS),
 });
-export const acquireLockSchema = lockRequestSchema.extend({
-  forMs: z.number().min(maintenanceBounds.min).max(maintenanceBounds.max),
+export const acquireMaintenanceLockSchema = lockRequestSchema.extend({
+  forMs: z.number().min(maintenanceTtlBounds.min).max(maintenanceTtlBounds.max),
   /** A quorum of the other voters is enough. Otherwise all of them must work. */
   allowsDegraded: z.boolean(),
   isStop: maintenanceLockSchema.shape.isStop,
 });
-export type LockRequest = Pick<z.infer<typeof acquireLockSchema>, 'forMs' | 'allowsDegraded' | 'isStop'>;
-export const releaseLockSchema = lockRequestSchema.extend({
+export type MaintenanceLockRequest = Pick<
+  z.infer<typeof acquireMaintenanceLockSchema>,
+  'forMs' | 'allowsDegraded' | 'isStop'
+>;
+export const releaseMaintenanceLockSchema = lockRequestSchema.extend({
   /** Releases the lock even if the node has not caught up. */
   isForced: z.boolean(),
   /** Releases only the lock with this id, and not a later extension of it. */

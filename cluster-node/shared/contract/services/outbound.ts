@@ -1,7 +1,7 @@
 /** How nodes reach services outside the cluster, and why that fails. Traffic between nodes uses none of this. */
 import * as z from 'zod';
 
-export const PROXY_SECRET = 'proxy/password';
+export const PROXY_SECRET_NAME = 'proxy/password';
 
 export const proxySchema = z.object({
   /** Scheme, host and port. */
@@ -17,10 +17,10 @@ export const proxyWithLoginSchema = proxySchema.extend({ password: z.string().op
 export type ProxyWithLogin = z.infer<typeof proxyWithLoginSchema>;
 
 /** The proxy of a file of duties, if it has one. */
-export function proxyOf(
+export function proxyWithLoginOf(
   file: { duties: { proxy?: ProxySettings | undefined }; secrets: Readonly<Record<string, string>> } | null,
 ): ProxyWithLogin | undefined {
-  return file?.duties.proxy && { ...file.duties.proxy, password: file.secrets[PROXY_SECRET] };
+  return file?.duties.proxy && { ...file.duties.proxy, password: file.secrets[PROXY_SECRET_NAME] };
 }
 
 export const outboundFailureCauses = [

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { segmentsAfter, restorableRangesOf } from './periods.ts';
+import { segmentChainAfter, restorableRangesOf } from './periods.ts';
 
 const [FIRST, SECOND] = ['c-test0001', 'c-test0001/2/17'];
 const backup = (slot: number, generationId = FIRST) => ({ generationId, slot, revision: slot, createdAtUnixMs: slot });
@@ -23,8 +23,8 @@ function shown(...given: Parameters<typeof restorableRangesOf>) {
 it('continues a backup with pieces that overlap it and each other, up to the first hole', () => {
   const row = [segment(5, 20), segment(15, 30), segment(31, 30, { untilUnixMs: 35 })];
   const others = [segment(1, 4), segment(16, 20), segment(32, 40), segment(31, 50, { generationId: SECOND })];
-  expect(segmentsAfter(backup(10), [...row.toReversed(), ...others])).toEqual(row);
-  expect(segmentsAfter({ revision: 10, createdAtUnixMs: 10 }, row)).toEqual([]);
+  expect(segmentChainAfter(backup(10), [...row.toReversed(), ...others])).toEqual(row);
+  expect(segmentChainAfter({ revision: 10, createdAtUnixMs: 10 }, row)).toEqual([]);
 });
 
 it('makes one period of all backups that the log connects', () => {

@@ -3,21 +3,21 @@ import * as z from 'zod';
 import { parseGenerationId } from '../cluster/generation.ts';
 import type { BackupMetadata } from './backups.ts';
 import {
-  segmentContradicts,
+  segmentContradictsPoint,
   discardedHistories,
   type HistoryFork,
-  forksIn,
+  historyForksIn,
   generationOfHistory,
-  withSharedFiles,
+  withPreForkFiles,
 } from './histories.ts';
-import { isUnverifiedSegment, type LinkedSegment } from './segments.ts';
+import { isUnverifiedSegment, type ChecksummedSegment } from './segments.ts';
 import type { LogPoint } from './archiving.ts';
 
 const restorePointSchema = z.object({ atUnixMs: z.number(), revision: z.number() });
 export type RestorePoint = z.infer<typeof restorePointSchema>;
 
 /** The first whole second of a period that begins at this restore point. Earlier seconds cannot be restored. */
-export const firstSecondOf = ({ atUnixMs }: RestorePoint) => Math.ceil(atUnixMs / 1000) * 1000;
+export const firstRestorableUnixMs = ({ atUnixMs }: RestorePoint) => Math.ceil(atUnixMs / 1000) * 1000;
 
 const restorablePeriodSchema = z.object({
   clusterId: z.string(),
@@ -57,27 +57,31 @@ type Base = Pick<BackupMetadata, 'createdAtUnixMs' | 'revision' | 'slot' | 'chec
  * already applied. Two files join by checksum if both have one. Empty for a backup of an earlier release, whose
  * metadata has no slot.
  */
-export function segmentsAfter<T extends LinkedSegment>(backup: Base, segments: readonly T[]): T[] {
+export function segmentChainAfter<T extends ChecksummedSegment>(backup: Base, segments: readonly T[]): T[] {
   return rowAfter(backup, inOrder(segments.filter(({ generationId }) => generationId === backup.generationId)));
 }
 
-function inOrder<T extends LinkedSegment>(segments: readonly T[]): T[] {
+function inOrder<T extends ChecksummedSegment>(segments: readonly T[]): T[] {
   return segments.toSorted((a, b) => a.lastSlot - b.lastSlot || a.untilUnixMs - b.untilUnixMs);
 }
 
 function isFurther(
-  { lastSlot, untilUnixMs }: LinkedSegment,
+  { lastSlot, untilUnixMs }: ChecksummedSegment,
   { slot, unixMs }: { slot: number; unixMs: number },
 ): boolean {
   return (lastSlot - slot || untilUnixMs - unixMs) > 0;
 }
 
-function rowAfter<T extends LinkedSegment>({ slot, createdAtUnixMs, checksum }: Base, ordered: readonly T[]): T[] {
+function rowAfter<T extends ChecksummedSegment>({ slot, createdAtUnixMs, checksum }: Base, ordered: readonly T[]): T[] {
   if (slot === undefined) return [];
   const row: T[] = [];
   let reached = { slot, unixMs: createdAtUnixMs, checksum };
   for (const segment of ordered) {
-    if (!isFurther(segment, reached) || segment.firstSlot > reached.slot + 1 || segmentContradicts(segment, reached))
+    if (
+      !isFurther(segment, reached) ||
+      segment.firstSlot > reached.slot + 1 ||
+      segmentContradictsPoint(segment, reached)
+    )
       continue;
     row.push(segment);
     reached = { slot: segment.lastSlot, unixMs: segment.untilUnixMs, checksum: segment.link?.after };
@@ -86,7 +90,7 @@ function rowAfter<T extends LinkedSegment>({ slot, createdAtUnixMs, checksum }: 
 }
 
 /** A damaged segment continues no period, but shows that the log went on. */
-type FoundSegment = LinkedSegment & { readonly flaw?: string };
+type FoundSegment = ChecksummedSegment & { readonly flaw?: string };
 
 type Span = Pick<RestorablePeriod, 'from' | 'to'>;
 
@@ -99,14 +103,14 @@ interface FoundPeriod extends RestorablePeriod {
 
 /** The backups and segments may belong to several clusters, and may contain duplicates. */
 export function restorableRangesOf(notes: readonly Base[], found: readonly FoundSegment[]): RestorableRanges {
-  const { backups, pieces } = withSharedFiles({ backups: notes, pieces: found });
+  const { backups, pieces } = withPreForkFiles({ backups: notes, pieces: found });
   const discarded = discardedHistories(backups);
   const segmentsOf = Map.groupBy(pieces, ({ generationId }) => generationId);
   const ofAllHistories = [...Map.groupBy(backups, ({ generationId }) => generationId)]
     .flatMap(([id, own]) => (id === undefined ? [] : periodsOf(id, own, inOrder(segmentsOf.get(id) ?? []))))
     .sort(oldestFirst);
   const all = ofAllHistories.filter(({ generationId }) => !discarded.has(generationId));
-  const forks = forksIn(backups);
+  const forks = historyForksIn(backups);
   const lost = ofAllHistories
     .filter(({ generationId }) => discarded.has(generationId))
     .flatMap((period) => discardedPartOf(period, discarded.get(period.generationId), forks.get(period.generationId)));

@@ -3,7 +3,7 @@
  * standard input, because it may hold a secret key. It prints one line of JSON for each event, and the outcome last.
  */
 import * as z from 'zod';
-import { segmentNameSchema } from './segments.ts';
+import { archivedSegmentNameSchema } from './segments.ts';
 import { salvagedSnapshotSchema } from '../cluster/salvage.ts';
 
 /** The point to restore to. */
@@ -20,7 +20,7 @@ export type RestoreTarget = z.infer<typeof restoreTargetSchema>;
 export const replayJobSchema = z.object({
   snapshot: z.string(),
   /** Each file contains the named segments, in the format of formats/file-stream.ts. */
-  files: z.array(z.object({ path: z.string(), names: z.array(segmentNameSchema) })),
+  files: z.array(z.object({ path: z.string(), names: z.array(archivedSegmentNameSchema) })),
   /** The text of age's file of secret keys. */
   identity: z.string(),
   target: restoreTargetSchema,
@@ -30,14 +30,14 @@ export const replayJobSchema = z.object({
 export type ReplayJob = z.infer<typeof replayJobSchema>;
 
 /** A file that cannot be used for the job. */
-export const unusableFileSchema = z.discriminatedUnion('kind', [
+export const unusableReplayFileSchema = z.discriminatedUnion('kind', [
   /** `index` counts through all files. `reason` completes "it cannot be used: …". */
   z.object({ kind: z.literal('badPiece'), index: z.number(), reason: z.string() }),
   z.object({ kind: z.literal('badSnapshot'), reason: z.string() }),
   /** A backup also has what was written in the instant after it began. */
   z.object({ kind: z.literal('snapshotTooLate') }),
 ]);
-export type UnusableFile = z.infer<typeof unusableFileSchema>;
+export type UnusableReplayFile = z.infer<typeof unusableReplayFileSchema>;
 
 export const replayOutcomeSchema = z.discriminatedUnion('kind', [
   /** `pieces`: the number of checked segments. `revisionAtUnixMs` null: the revision's time is not recorded. */
@@ -46,7 +46,7 @@ export const replayOutcomeSchema = z.discriminatedUnion('kind', [
     pieces: z.number(),
     revisionAtUnixMs: z.number().nullable(),
   }),
-  ...unusableFileSchema.options,
+  ...unusableReplayFileSchema.options,
   /** The revisions after this one have no time, and may be before or after the target. */
   z.object({ kind: z.literal('notRecorded'), revision: z.number() }),
 ]);
@@ -55,4 +55,4 @@ export type ReplayOutcome = z.infer<typeof replayOutcomeSchema>;
 export const replayProgressSchema = z.object({ kind: z.literal('progress'), slot: z.number() });
 
 /** A time that is this far ahead of a later one in the log is from a wrong clock. */
-export const CLOCK_SKEW_LIMIT_MS = 60_000;
+export const MAX_REPLAY_CLOCK_SKEW_MS = 60_000;

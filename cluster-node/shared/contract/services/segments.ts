@@ -28,12 +28,12 @@ export const segmentChecksumsSchema = z.object({ before: z.number().optional(), 
 export type SegmentChecksums = z.infer<typeof segmentChecksumsSchema>;
 
 /** Without a `link`, the segment is of an earlier release, or its receipt showed nothing unusual and was pruned. */
-export type LinkedSegment = ArchivedSegment & { readonly link?: SegmentChecksums };
+export type ChecksummedSegment = ArchivedSegment & { readonly link?: SegmentChecksums };
 
 /** Only a replay can tell whether such a segment continues the file before it. */
-export const isUnverifiedSegment = ({ link }: LinkedSegment) => link !== undefined && link.before === undefined;
+export const isUnverifiedSegment = ({ link }: ChecksummedSegment) => link !== undefined && link.before === undefined;
 
-export interface NamedSegment extends ArchivedSegment {
+export interface NamedArchivedSegment extends ArchivedSegment {
   /** The path at the destination, such as `c-k3x9q2ab.log/20261126T120030.000Z.g1.s1201-1340.r977.piece.age`. */
   readonly name: string;
   readonly isEncrypted: boolean;
@@ -42,19 +42,22 @@ export interface NamedSegment extends ArchivedSegment {
 const NAME =
   /^(c-[a-z0-9]{8})\.log\/(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z\.g(?:1|(\d{1,7})-(\d{1,15}))\.s(\d{1,15})-(\d{1,15})\.r(\d{1,16})\.piece(\.age)?$/;
 
-export const segmentNameSchema = z.string().regex(NAME);
+export const archivedSegmentNameSchema = z.string().regex(NAME);
 
 /** The segments' folder at the destination, which keeps them out of the listing of backups. */
-export function segmentFolderOf(clusterId: string): string {
+export function archivedSegmentFolderOf(clusterId: string): string {
   return `${clusterId}.log`;
 }
 
 /** The name prefix of a cluster's segments of the given time. It makes names sort by time. */
 export function segmentNamePrefix(clusterId: string, untilUnixMs: number): string {
-  return `${segmentFolderOf(clusterId)}/${new Date(untilUnixMs).toISOString().replaceAll(/[-:]/g, '')}`;
+  return `${archivedSegmentFolderOf(clusterId)}/${new Date(untilUnixMs).toISOString().replaceAll(/[-:]/g, '')}`;
 }
 
-export function segmentName(segment: ArchivedSegment, { isEncrypted }: { readonly isEncrypted: boolean }): string {
+export function archivedSegmentName(
+  segment: ArchivedSegment,
+  { isEncrypted }: { readonly isEncrypted: boolean },
+): string {
   const { clusterId, number, startedAtUnixMs } = parseGenerationId(segment.generationId);
   const generation = number === 1 && startedAtUnixMs === 0 ? 'g1' : `g${number}-${startedAtUnixMs}`;
   const content = `s${segment.firstSlot}-${segment.lastSlot}.r${segment.revision}`;
@@ -62,7 +65,7 @@ export function segmentName(segment: ArchivedSegment, { isEncrypted }: { readonl
 }
 
 /** null: this is not the name of an archived segment. */
-export function readSegmentName(name: string): NamedSegment | null {
+export function parseArchivedSegmentName(name: string): NamedArchivedSegment | null {
   const [, clusterId, year, month, day, hour, minute, second, number, started, first, last, revision, age] =
     NAME.exec(name) ?? [];
   const untilUnixMs = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}Z`);

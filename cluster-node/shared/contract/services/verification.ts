@@ -4,7 +4,7 @@ import { historyForkSchema } from './histories.ts';
 import { logPointSchema } from './archiving.ts';
 
 /** Identifies a set of encryption keys. */
-export const keyIdSchema = z.string().regex(/^(none|[0-9a-f]{12})$/);
+export const encryptionKeyIdSchema = z.string().regex(/^(none|[0-9a-f]{12})$/);
 
 /** A backup, and the unbroken run of archived segments after it. */
 export const backupChainSchema = z.object({
@@ -45,14 +45,14 @@ const verifiedReadSchema = z.object({
   atUnixMs: z.number(),
   version,
 });
-export type VerifiedRead = z.infer<typeof verifiedReadSchema>;
+export type VerifiedBackupRead = z.infer<typeof verifiedReadSchema>;
 
 const problemSchema = z.object({
   kind: z.enum(['unreadable', 'notShared', 'ownDisk', 'broken', 'outdated', 'forked']).catch('broken'),
   text: z.string(),
   nextStep: z.string(),
 });
-export type VerificationProblem = z.infer<typeof problemSchema>;
+export type BackupVerificationProblem = z.infer<typeof problemSchema>;
 
 /** The knowledge that all nodes share. Each field merges by keeping the later value. */
 const factsSchema = z.object({
@@ -67,9 +67,9 @@ const factsSchema = z.object({
   requestedVersion: version,
   backupWantedAfterUnixMs: z.number(),
 });
-export type VerificationFacts = z.infer<typeof factsSchema>;
+export type BackupVerificationFacts = z.infer<typeof factsSchema>;
 
-export const verifierStateSchema = z.object({
+export const backupVerifierStateSchema = z.object({
   /** The destination and keys that the other fields are about. */
   target: z.string(),
   facts: factsSchema,
@@ -81,9 +81,9 @@ export const verifierStateSchema = z.object({
   checkedVersion: version,
   problem: problemSchema.nullable(),
 });
-export type VerifierState = z.infer<typeof verifierStateSchema>;
+export type BackupVerifierState = z.infer<typeof backupVerifierStateSchema>;
 
-export const verificationReportSchema = z.object({
+export const backupVerificationReportSchema = z.object({
   reading: verifiedReadSchema.nullable(),
   doubtedVersion: version,
   ownDiskOf: z.number().int().optional(),
@@ -92,12 +92,12 @@ export const verificationReportSchema = z.object({
   /** The archive has recently continued in a new history. */
   forkNotice: z.object({ text: z.string(), nextStep: z.string(), isAlert: z.boolean() }).optional(),
 });
-export type VerificationReport = z.infer<typeof verificationReportSchema>;
+export type BackupVerificationReport = z.infer<typeof backupVerificationReportSchema>;
 
 /** The best read that no later problem has put in doubt. Reads by a second host rank first, then the newest. */
-export function bestVerifiedRead(
-  known: readonly Pick<VerificationReport, 'reading' | 'doubtedVersion'>[],
-): VerifiedRead | null {
+export function bestVerifiedBackupRead(
+  known: readonly Pick<BackupVerificationReport, 'reading' | 'doubtedVersion'>[],
+): VerifiedBackupRead | null {
   const doubted = Math.max(...known.map(({ doubtedVersion }) => doubtedVersion));
   const readings = known.flatMap(({ reading }) => (reading !== null && reading.version > doubted ? reading : []));
   return readings.sort((a, b) => Number(b.isSecondHost) - Number(a.isSecondHost) || b.version - a.version)[0] ?? null;

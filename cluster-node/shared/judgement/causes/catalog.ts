@@ -1,6 +1,6 @@
 /** Every cause that a status, an alert or a post-mortem can name. */
 import type { Alarm } from '../../contract/common/alarms.ts';
-import { type ErrorDetails, errorKindOf } from '../../contract/common/error-kinds.ts';
+import { type NodeErrorDetails, nodeErrorKindOf } from '../../contract/common/error-kinds.ts';
 import { clientCauses } from './client-causes.ts';
 import type { CauseDescription } from './description.ts';
 import { networkCauses } from './network-causes.ts';
@@ -13,14 +13,14 @@ export const causeCatalog: Readonly<Record<CauseName, CauseDescription<CauseName
 const names = Object.keys(table) as CauseName[];
 
 /** The system's error says more than the exit or alarm that it led to. */
-function causeOfError(erred: ErrorDetails): CauseName | null {
-  const kind = errorKindOf(erred);
+function causeOfError(erred: NodeErrorDetails): CauseName | null {
+  const kind = nodeErrorKindOf(erred);
   if (kind === 'fileTooLarge') return 'failed';
   if (kind === 'addressMissing') return 'addressChanged';
   return kind === 'accessDenied' || kind === 'nameUnresolved' ? kind : null;
 }
 
-export const causeOfExit = (exit: ErrorDetails): CauseName =>
+export const causeOfExit = (exit: NodeErrorDetails): CauseName =>
   causeOfError(exit) ?? names.find((name) => causeCatalog[name].exits?.[exit.exitReason ?? 'unknown']) ?? 'failed';
 
 export const causeOfAlarm = (alarm: Alarm): CauseName =>

@@ -2,7 +2,7 @@
  * The least harmful step that works when clients ask for more than the cluster allows. A higher setting comes first,
  * unless the client is known to leak. A block comes last, and says what it stops. A Kubernetes API server is never limited.
  */
-import { selectsApiServer, API_PRIORITY_ADVICE } from '../../contract/clients/kubernetes.ts';
+import { selectsKubeApiServer, KUBE_API_PRIORITY_ADVICE } from '../../contract/clients/kubernetes.ts';
 import { type CapacitySettings, suggestedCapacity } from '../../contract/cluster/cluster-settings.ts';
 import type { ClientDemand, AdviceStep } from './description.ts';
 
@@ -27,16 +27,16 @@ const raises: Readonly<Record<keyof CapacitySettings, string>> = {
   maxTxnOps: "If the large transactions are needed, raise the cluster's max-txn-ops setting",
 };
 
-export const adviceOnLimit = (client: string | null): AdviceStep => [
+export const adviceOnClientLimit = (client: string | null): AdviceStep => [
   'Remove or raise the limit, unless you still intend its effect.',
   [client === null ? 'showStatus' : { kind: 'unlimitClient', client }],
 ];
 
-export function adviceOnDemand(demand: ClientDemand = { resource: 'requests' }): AdviceStep {
+export function adviceOnClientDemand(demand: ClientDemand = { resource: 'requests' }): AdviceStep {
   if (demand.isConsole) return ['A console sent this load. Stop its drill, import or trial load.', ['showClients']];
   const [, setting] = resources[demand.resource];
   const more = setting ? provideMore(setting, demand) : [];
-  const isApiServer = selectsApiServer(demand.client ?? '', demand.apiServers ?? []);
+  const isApiServer = selectsKubeApiServer(demand.client ?? '', demand.apiServers ?? []);
   const steps: AdviceStep[] = isApiServer
     ? [...more, ...useLessInKubernetes(demand)]
     : [...(demand.isLeak ? [useLess(demand), ...more] : [...more, useLess(demand)]), ...lastResort(demand)];
@@ -81,7 +81,7 @@ function lastResort({ resource, client, isEndedByLimit, rate = 0 }: ClientDemand
 }
 
 function useLessInKubernetes({ client, resource }: ClientDemand): AdviceStep[] {
-  const instead = resource === 'history' ? 'Raise its etcd-compaction-interval flag.' : API_PRIORITY_ADVICE;
+  const instead = resource === 'history' ? 'Raise its etcd-compaction-interval flag.' : KUBE_API_PRIORITY_ADVICE;
   const free: AdviceStep[] = resource === 'keys' ? [['Otherwise, delete unneeded Kubernetes objects.']] : [];
   return [
     ...free,

@@ -1,9 +1,9 @@
 /** The causes that lie in the behaviour of clients. */
-import { adviceOnDemand, adviceOnLimit } from './client-advice.ts';
+import { adviceOnClientDemand, adviceOnClientLimit } from './client-advice.ts';
 import type { CauseDescription, CauseDetails } from './description.ts';
 
 const onClient = ({ step, demand, limit }: CauseDetails) =>
-  step ?? (limit === undefined ? adviceOnDemand(demand) : adviceOnLimit(limit));
+  step ?? (limit === undefined ? adviceOnClientDemand(demand) : adviceOnClientLimit(limit));
 
 export const clientCauses = {
   clientsLoad: {
@@ -24,7 +24,7 @@ export const clientCauses = {
     title: 'Quota reached',
     brief: () => 'quota reached',
     alarms: { memoryShort: 'had reached the quota' },
-    advice: ({ demand = { resource: 'keys' } }) => adviceOnDemand(demand),
+    advice: ({ demand = { resource: 'keys' } }) => adviceOnClientDemand(demand),
   },
   clientHoarding: { title: 'Resources held by a client', brief: () => 'a client held too much', advice: onClient },
   historyCompacted: {
@@ -36,7 +36,7 @@ export const clientCauses = {
     title: 'Leases revoked by another client',
     brief: () => 'leases revoked by another client',
     advice: ({ demand }) =>
-      adviceOnDemand({ resource: 'requests', ...demand, fix: 'make it revoke only its own leases' }),
+      adviceOnClientDemand({ resource: 'requests', ...demand, fix: 'make it revoke only its own leases' }),
   },
   clientNetwork: {
     title: 'Client connections unreliable',

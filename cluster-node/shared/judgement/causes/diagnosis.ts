@@ -36,9 +36,9 @@ export interface Diagnosis<Node = NodeLocation> extends CauseSign<Node> {
 }
 
 /** A node is at fault if this share of the problems is on its links. */
-export const COMMON_NODE_RATIO = 0.85;
+export const NODE_AT_FAULT_LINK_RATIO = 0.85;
 /** One corrupted connection may be chance. A corrupted handshake looks like a lost one, so findings can be far apart. */
-export const CORRUPTION_THRESHOLDS = { minFindings: 2, maxGapMs: 12_000 };
+export const LINK_CORRUPTION_THRESHOLDS = { minFindings: 2, maxGapMs: 12_000 };
 
 /** The sign of which `one` is a symptom. `signsOf` returns the signs of a cause that cover the time of `one`. */
 export function underlyingSignOf<One extends CauseSign>(
@@ -62,13 +62,13 @@ export function diagnose<Node extends NodeLocation>(
 }
 
 /** The node that bad links have in common. If there is none, it is unknown which end is at fault, so all are named. */
-export function commonLinkNodes<Node extends NodeLocation>(
+export function nodesCommonToBadLinks<Node extends NodeLocation>(
   links: readonly { ends: readonly Node[]; weight: number }[],
 ) {
   const weightOf = (some: typeof links) => some.reduce((sum, { weight }) => sum + weight, 0);
   const all = [...new Set(links.flatMap(({ ends }) => ends))].sort(byName);
   const common = all.filter(
-    (node) => weightOf(links.filter(({ ends }) => ends.includes(node))) >= weightOf(links) * COMMON_NODE_RATIO,
+    (node) => weightOf(links.filter(({ ends }) => ends.includes(node))) >= weightOf(links) * NODE_AT_FAULT_LINK_RATIO,
   );
   const nodes = common.length > 0 ? common : all;
   const names = formatList(nodes.map(({ name }) => name));
@@ -82,13 +82,13 @@ export function adviceOnDiagnosis(
   members: readonly NodeLocation[] = nodes,
 ) {
   const advise: CauseDescription['advice'] = (isShared && causeCatalog[name].sharedAdvice) || causeCatalog[name].advice;
-  return adviceAtNodes(nodes, (places) => advise({ ...places, ...details }), members);
+  return adviceForNodes(nodes, (places) => advise({ ...places, ...details }), members);
 }
 
 type PlacedRemedy = { kind: RemedyKind; node?: string; host?: string; hosts?: string[] };
 
 /** Fills a step with the names of these nodes and their hosts. The remedies do not name the cluster. */
-export function adviceAtNodes(nodes: readonly NodeLocation[], advise: CauseDescription['advice'], members = nodes) {
+export function adviceForNodes(nodes: readonly NodeLocation[], advise: CauseDescription['advice'], members = nodes) {
   const ports = distinct(nodes.flatMap(({ clientPort }) => clientPort?.toString() ?? []));
   const [text, kinds = [], runbook] = advise({
     nodes: formatList(nodes.map(({ name }) => name)) || 'the node',

@@ -1,5 +1,5 @@
 /** The causes that lie on the path to a node. */
-import { adviceOnDemand } from './client-advice.ts';
+import { adviceOnClientDemand } from './client-advice.ts';
 import type { CauseDescription } from './description.ts';
 
 /** These make connections fail just as a firewall does. */
@@ -108,7 +108,7 @@ export const networkCauses = {
       const runbook = 'clients-not-served';
       const ifLasting = 'If clients are still cut off after the fault ends, follow the runbook.';
       if (fault) return [`The fault "${fault}" was injected at that time. ${ifLasting}`, [], runbook];
-      if (demand) return adviceOnDemand(demand);
+      if (demand) return adviceOnClientDemand(demand);
       if (probe === 'unresolved') return [`Fix name resolution for ${hosts} in DNS or in /etc/hosts.`, [], runbook];
       if (probe === 'untrusted')
         return [`Check the plan to see which files on ${hosts} differ, then apply it.`, ['showPlan']];

@@ -3,9 +3,9 @@ import type { CallOutcome, HandshakeRefusal } from '../../contract/clients/clien
 import type { CauseName } from './catalog.ts';
 import type { ClientDemand, RemedyKind, AdviceStep } from './description.ts';
 
-export type RefusalKind = CallOutcome | HandshakeRefusal | 'oversizedTransaction';
+export type RequestRefusalKind = CallOutcome | HandshakeRefusal | 'oversizedTransaction';
 
-export interface RefusalDescription {
+export interface RequestRefusalDescription {
   readonly cause: CauseName;
   /** Follows "… was refused 70 times". */
   readonly why: string;
@@ -36,7 +36,7 @@ export const harmlessHandshakeNote = {
   },
 };
 
-export const refusalDescriptions: Readonly<Partial<Record<RefusalKind, RefusalDescription>>> = {
+export const requestRefusalDescriptions: Readonly<Partial<Record<RequestRefusalKind, RequestRefusalDescription>>> = {
   unauthenticated: {
     cause: 'clientsUnauthorized',
     why: 'authentication is enabled, and the requests had no valid user',

@@ -1,33 +1,33 @@
 import { implement } from '@orpc/server';
 import { accessCalls } from '../../../contract/access.ts';
-import { clientParts, clientTraffic } from '../../monitoring/clients/client-lists.ts';
-import type { LiveContext } from '../../monitoring/live/context.ts';
-import type { DataParts } from '../kv/nodes-to-ask.ts';
-import { refuseConflict } from '../runner/conflicts.ts';
-import { type AccessParts, changeAccess, getAccess, previewAccess } from './access.ts';
+import { clientListsDependenciesOf, fetchClientTraffic } from '../../monitoring/clients/client-lists.ts';
+import type { LiveFleetContext } from '../../monitoring/live/context.ts';
+import type { KvDeps } from '../kv/nodes-to-ask.ts';
+import { refuseIfConflicting } from '../runner/conflicts.ts';
+import { type AccessControlDeps, applyAccessChange, getAccessState, previewAccessChange } from './access.ts';
 import { listCertificates } from './certificate-list.ts';
 
 const os = implement(accessCalls);
 
-export function accessHandlers(parts: LiveContext & DataParts) {
-  const { store, keysOf, observations, clock } = parts;
+export function accessHandlers(deps: LiveFleetContext & KvDeps) {
+  const { store, keysOf, observations, clock } = deps;
   // With the CA key, the console can sign itself a root certificate. Otherwise it needs the nodes' local socket. That
   // socket came in the same release as `sample.certificates`, so check for that field.
   const staysRoot = async (clusterId: string) =>
     (await keysOf(clusterId).authorityHere()).pair !== null ||
     store.listMembers(clusterId).every(({ nodeId }) => observations.node(nodeId)?.sample?.certificates !== undefined);
-  const access: AccessParts = {
-    ...parts,
+  const access: AccessControlDeps = {
+    ...deps,
     staysRoot,
-    trafficOf: (question) => clientTraffic(clientParts(parts), question),
+    trafficOf: (question) => fetchClientTraffic(clientListsDependenciesOf(deps), question),
   };
   return os.router({
-    get: os.get.handler(({ input }) => getAccess(access, input)),
-    preview: os.preview.handler(({ input }) => previewAccess(access, input)),
+    get: os.get.handler(({ input }) => getAccessState(access, input)),
+    preview: os.preview.handler(({ input }) => previewAccessChange(access, input)),
     change: os.change.handler(({ input }) => {
       const cluster = store.cluster(input.clusterId);
-      refuseConflict(parts.operations, { cluster, touches: { needs: ['data'] } });
-      return changeAccess(access, input);
+      refuseIfConflicting(deps.operations, { cluster, touches: { needs: ['data'] } });
+      return applyAccessChange(access, input);
     }),
     certificates: os.certificates.handler(({ input }) => {
       const { clusterId } = store.cluster(input.clusterId);

@@ -5,10 +5,10 @@ import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine
 import { partsFor } from '../../../../test/fixtures/fake-engine/keys.ts';
 import type { AccessChange, Permission } from '../../../contract/access.ts';
 import type { AuditEntry } from '../../../contract/audit.ts';
-import type { TrafficReport } from '../../../contract/clients.ts';
+import type { ClientTrafficReport } from '../../../contract/clients.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
-import { type AccessParts, changeAccess, getAccess, previewAccess } from './access.ts';
+import { type AccessControlDeps, applyAccessChange, getAccessState, previewAccessChange } from './access.ts';
 
 const clusterId = 'c-aaaaaaaa';
 const enable: AccessChange = { kind: 'authEnable', hasPassword: false };
@@ -25,7 +25,7 @@ const put = {
   receivedBytes: 0,
   sentBytes: 0,
 } as const;
-const traffic: TrafficReport = {
+const traffic: ClientTrafficReport = {
   fromUnixMs: 0,
   toUnixMs: 0,
   countedBy: ['node-1'],
@@ -41,7 +41,7 @@ const traffic: TrafficReport = {
 };
 
 let node: SingleMachinePort;
-let access: AccessParts;
+let access: AccessControlDeps;
 let audit: Partial<AuditEntry>[];
 let staysRoot: boolean;
 let close: () => Promise<void>;
@@ -51,7 +51,7 @@ beforeEach(async () => {
   const served = await partsFor(node, (entry) => audit.push(entry));
   ({ close } = served);
   const trafficOf = () => Promise.resolve(traffic);
-  access = { ...served.parts, trafficOf, staysRoot: () => Promise.resolve(staysRoot), clock: () => 4e6 };
+  access = { ...served.deps, trafficOf, staysRoot: () => Promise.resolve(staysRoot), clock: () => 4e6 };
 });
 afterEach(async () => {
   vi.restoreAllMocks();
@@ -59,8 +59,8 @@ afterEach(async () => {
 });
 
 const make = (change: AccessChange, password: string | null = null) =>
-  changeAccess(access, { clusterId, change, password, why: null });
-const state = () => getAccess(access, { clusterId, asKnownBy: null });
+  applyAccessChange(access, { clusterId, change, password, why: null });
+const state = () => getAccessState(access, { clusterId, asKnownBy: null });
 
 async function addUser(user: string, permissions: Permission[]): Promise<void> {
   await make({ kind: 'roleAdd', role: user, permissions });
@@ -92,7 +92,7 @@ it('says who would be refused, and what it does not know, without changing anyth
   await addUser('writer', [below('app/', 'readwrite')]);
   await addUser('reader', [below('app/', 'read'), below('other/', 'write')]);
   await addUser('idle', []);
-  const { callers, runs, warnings } = await previewAccess(access, { clusterId, change: enable });
+  const { callers, runs, warnings } = await previewAccessChange(access, { clusterId, change: enable });
   expect(callers.map(({ client: { certificate }, verdict }) => `${certificate} ${verdict}`)).toEqual([
     'idle refused',
     'operator refused',
@@ -178,5 +178,5 @@ it.each<[AccessChange, RegExp]>([
     /^This matches a single key/,
   ],
 ])('warns of a change that will not do what was meant %#', async (change, warning) => {
-  expect((await previewAccess(access, { clusterId, change })).warnings.join('\n')).toMatch(warning);
+  expect((await previewAccessChange(access, { clusterId, change })).warnings.join('\n')).toMatch(warning);
 });

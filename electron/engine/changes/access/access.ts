@@ -1,23 +1,23 @@
 /** Reads and changes a cluster's users, roles and authentication. Changes are previewed, and recorded in the audit. */
-import { LISTED_TRAFFIC_ROWS } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { MAX_LISTED_TRAFFIC_ROWS } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type {
   AccessChangeRequest,
   AccessPreview,
   AccessPreviewRequest,
   AccessState,
 } from '../../../contract/access.ts';
-import type { TrafficQuery, TrafficReport } from '../../../contract/clients.ts';
+import type { ClientTrafficQuery, ClientTrafficReport } from '../../../contract/clients.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askNodes, type NodesToAsk } from '../kv/ask-nodes.ts';
-import type { DataParts } from '../kv/nodes-to-ask.ts';
+import type { KvDeps } from '../kv/nodes-to-ask.ts';
 import { findAffectedCallers } from './callers.ts';
 import { type AccessPlan, planAccessChange } from './plan.ts';
-import { type AccessRules, readAccess } from './read-access.ts';
+import { type AccessRules, readAccessRules } from './read-access.ts';
 import type { AccessStep } from './steps.ts';
 
-export interface AccessParts extends DataParts {
-  readonly trafficOf: (question: TrafficQuery) => Promise<TrafficReport>;
+export interface AccessControlDeps extends KvDeps {
+  readonly trafficOf: (question: ClientTrafficQuery) => Promise<ClientTrafficReport>;
   /** Whether this console has root's rights on every node once authentication is on. */
   readonly staysRoot: (clusterId: string) => Promise<boolean>;
   readonly clock: () => number;
@@ -26,27 +26,33 @@ export interface AccessParts extends DataParts {
 const LATELY_MS = 3_600_000;
 const CHECK = 'Once the cluster has a quorum, check the users and roles, and make the changes that are missing.';
 
-export async function getAccess(
-  parts: AccessParts,
+export async function getAccessState(
+  deps: AccessControlDeps,
   asked: { clusterId: string; asKnownBy: string | null },
 ): Promise<AccessState> {
-  return stateOf(await parts.nodesFor(asked), asked.asKnownBy !== null);
+  return stateOf(await deps.nodesFor(asked), asked.asKnownBy !== null);
 }
 
-export async function previewAccess(parts: AccessParts, question: AccessPreviewRequest): Promise<AccessPreview> {
-  const { plan, before, remedies } = await planAccess(parts, question);
+export async function previewAccessChange(
+  deps: AccessControlDeps,
+  question: AccessPreviewRequest,
+): Promise<AccessPreview> {
+  const { plan, before, remedies } = await planAccess(deps, question);
   const { title, steps, refusals, warnings } = plan;
   const shown = { title, runs: steps.map(({ text }) => text), refusals: [...refusals], remedies };
   const after = steps.reduce((rules: AccessRules, step) => step.after(rules), before);
   const concernsNobody =
     refusals.length > 0 || steps.length === 0 || !after.isEnabled || question.change.kind === 'roleAdd';
   if (concernsNobody) return { ...shown, warnings: [...warnings], callers: [] };
-  const { reports, doubts } = await latestCallers(parts, question.clusterId);
+  const { reports, doubts } = await latestCallers(deps, question.clusterId);
   return { ...shown, warnings: [...warnings, ...doubts], callers: findAffectedCallers(reports, { before, after }) };
 }
 
-export async function changeAccess(parts: AccessParts, order: AccessChangeRequest): Promise<{ outcome: string }> {
-  const { plan, nodes, remedies } = await planAccess(parts, order);
+export async function applyAccessChange(
+  deps: AccessControlDeps,
+  order: AccessChangeRequest,
+): Promise<{ outcome: string }> {
+  const { plan, nodes, remedies } = await planAccess(deps, order);
   const { title, steps, refusals } = plan;
   if (refusals.length > 0) {
     const nextStep = 'Nothing was changed. Fix the problem, then try again.';
@@ -54,7 +60,7 @@ export async function changeAccess(parts: AccessParts, order: AccessChangeReques
   }
   if (steps.length === 0) return { outcome: 'This is already the case. Nothing was changed.' };
   const about = { operationId: newId('a'), kind: order.change.kind, title, why: order.why, plan: null };
-  const outcome = await parts.audit.of({ ...about, cluster: nodes.cluster }, async () => {
+  const outcome = await deps.audit.of({ ...about, cluster: nodes.cluster }, async () => {
     for (const [at, step] of steps.entries())
       await make(nodes, step, order.password ?? '').catch((error: unknown) => {
         throw at === 0 ? error : stoppedAt(at, steps, error);
@@ -64,11 +70,11 @@ export async function changeAccess(parts: AccessParts, order: AccessChangeReques
   return { outcome };
 }
 
-async function planAccess(parts: AccessParts, { clusterId, change }: AccessPreviewRequest) {
-  const nodes = await parts.nodesFor({ clusterId });
+async function planAccess(deps: AccessControlDeps, { clusterId, change }: AccessPreviewRequest) {
+  const nodes = await deps.nodesFor({ clusterId });
   const before = await stateOf(nodes, false);
   const plan: AccessPlan = planAccessChange(before, change);
-  if (change.kind !== 'authEnable' || before.isEnabled || (await parts.staysRoot(clusterId)))
+  if (change.kind !== 'authEnable' || before.isEnabled || (await deps.staysRoot(clusterId)))
     return { nodes, before, plan, remedies: undefined };
   const lockedOut =
     'This console would lock itself out: it lacks the CA key, and not every node is known to run a release that admits it through SSH. Import the key first.';
@@ -77,11 +83,12 @@ async function planAccess(parts: AccessParts, { clusterId, change }: AccessPrevi
 }
 
 /** Running nodes report more of the last minute's clients than their flight records store. */
-async function latestCallers({ trafficOf, clock }: AccessParts, clusterId: string) {
+async function latestCallers({ trafficOf, clock }: AccessControlDeps, clusterId: string) {
   const period = { fromUnixMs: clock() - LATELY_MS, toUnixMs: clock() };
   const reports = await Promise.all([trafficOf({ clusterId }), trafficOf({ clusterId, period })]);
   const isCut = reports.some(
-    (report) => report.clients.length >= LISTED_TRAFFIC_ROWS || report.clients.some(({ address }) => address === ''),
+    (report) =>
+      report.clients.length >= MAX_LISTED_TRAFFIC_ROWS || report.clients.some(({ address }) => address === ''),
   );
   const doubts = [
     ...reports[0].notKnown.map((text) => `The list of clients may be incomplete: ${text}`),
@@ -91,7 +98,7 @@ async function latestCallers({ trafficOf, clock }: AccessParts, clusterId: strin
 }
 
 async function stateOf(nodes: NodesToAsk, serializable: boolean): Promise<AccessState> {
-  const { value, member } = await askNodes(nodes, (client) => readAccess(client, { serializable }));
+  const { value, member } = await askNodes(nodes, (client) => readAccessRules(client, { serializable }));
   return { node: member.name, ...value };
 }
 

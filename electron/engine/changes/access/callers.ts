@@ -5,20 +5,20 @@
 import {
   type Client,
   isConsoleClient,
-  totalOf,
+  sumCounts,
   clientKey,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { type NotableRequest } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type AffectedCaller, type Permission, ROOT_NAME } from '../../../contract/access.ts';
-import { permissionName } from '../../../contract/access-words.ts';
-import type { TrafficReport } from '../../../contract/clients.ts';
+import { type AffectedCaller, type Permission, ROOT_USER_AND_ROLE_NAME } from '../../../contract/access.ts';
+import { describePermission } from '../../../contract/access-words.ts';
+import type { ClientTrafficReport } from '../../../contract/clients.ts';
 import { keyText } from '../../../contract/key-text.ts';
 import { scopesOverlap } from './permissions.ts';
 import type { AccessRules } from './read-access.ts';
 import { findRole, findUser } from './steps.ts';
 
-type Lists = Pick<TrafficReport, 'clients' | 'slowest' | 'largest'>;
+type Lists = Pick<ClientTrafficReport, 'clients' | 'slowest' | 'largest'>;
 type Judgement = Pick<AffectedCaller, 'verdict' | 'reason'>;
 
 const order: readonly AffectedCaller['verdict'][] = ['refused', 'partlyRefused', 'limited', 'admitted'];
@@ -42,7 +42,7 @@ export function findAffectedCallers(
   const judged = [...rows].flatMap(([key, same]) => {
     const [{ address, certificate, user } = { address: '', certificate: null, user: null }] = same;
     const client = { address, certificate, user };
-    const calls = Math.max(...same.map((row) => totalOf(row.calls)));
+    const calls = Math.max(...same.map((row) => sumCounts(row.calls)));
     if (calls === 0 || address === '' || isConsoleClient(client)) return [];
     const own = requests.filter((request) => clientKey(request.client) === key);
     const [was, now] = [judge(before, client, own), judge(after, client, own)];
@@ -63,7 +63,8 @@ function judge(rules: AccessRules, client: Client, requests: readonly NotableReq
       client.user === null ? `Its certificate names no user. It is refused${unless}.` : `There is no user ${name}.`;
     return { verdict: 'refused', reason: why };
   }
-  if (user.roles.includes(ROOT_NAME)) return { verdict: 'admitted', reason: `As ${name}, it has full access.` };
+  if (user.roles.includes(ROOT_USER_AND_ROLE_NAME))
+    return { verdict: 'admitted', reason: `As ${name}, it has full access.` };
   const permissions = user.roles.flatMap((role) => findRole(rules, role)?.permissions ?? []);
   if (permissions.length === 0) return { verdict: 'refused', reason: `The user ${name} has no permissions.` };
   const denied = [...new Set(requests.flatMap((request) => deniedIn(request, permissions)))];
@@ -73,7 +74,7 @@ function judge(rules: AccessRules, client: Client, requests: readonly NotableReq
       reason: `As ${name}, it may not ${formatList(denied, 'or')}, which it has been doing.`,
     };
   const more = permissions.length - NAMED_PERMISSIONS;
-  const may = permissions.slice(0, NAMED_PERMISSIONS).map(permissionName).join('; ');
+  const may = permissions.slice(0, NAMED_PERMISSIONS).map(describePermission).join('; ');
   return { verdict: 'limited', reason: `As ${name}, it may only ${may}${more > 0 ? `; and ${more} more` : ''}.` };
 }
 

@@ -2,10 +2,10 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import type { ListedCertificate } from '../../../contract/access.ts';
-import { OPERATOR_PAIR_NAME, USERS_FOLDER } from '../../state/certificates/client-files.ts';
-import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
-import { hasChain } from '../../state/certificates/issuer.ts';
-import { CA_PAIR_NAME, loadCertificate, pairNamesIn } from '../../state/certificates/key-files.ts';
+import { OPERATOR_KEY_PAIR_NAME, USER_CERTIFICATES_FOLDER } from '../../state/certificates/client-files.ts';
+import type { ClusterTlsKeys } from '../../state/certificates/cluster-keys.ts';
+import { hasIntermediateChain } from '../../state/certificates/issuer.ts';
+import { CA_KEY_PAIR_NAME, loadCertificate, keyPairNamesIn } from '../../state/certificates/key-files.ts';
 import { certificateFingerprint, isDueForRenewal, isSignedBy } from '../../state/certificates/validity.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 
@@ -15,7 +15,7 @@ const SHOWN_FINGERPRINT = 15;
 type Named = Pick<ListedCertificate, 'kind' | 'name'>;
 
 export async function listCertificates(
-  keys: ClusterKeys,
+  keys: ClusterTlsKeys,
   { members, nowUnixMs }: { readonly members: readonly StoredMember[]; readonly nowUnixMs: number },
 ): Promise<ListedCertificate[]> {
   const { certificates: authorities } = await keys.authorityHere();
@@ -24,16 +24,16 @@ export async function listCertificates(
     const pem = await loadCertificate([folder], file);
     return pem === null ? [] : [{ ...named, path: join(folder, `${file}.pem`), ...judged(pem) }];
   };
-  const users = join(keys.dir, USERS_FOLDER);
+  const users = join(keys.dir, USER_CERTIFICATES_FOLDER);
   const leaves = await Promise.all([
     ...members.flatMap(({ name, nodeId }) => [
       inFile({ kind: 'server', name }, keys.dir, `${nodeId}-client`),
       inFile({ kind: 'peer', name }, keys.dir, `${nodeId}-peer`),
     ]),
-    inFile({ kind: 'operator', name: OPERATOR_PAIR_NAME }, keys.dir, OPERATOR_PAIR_NAME),
-    ...(await pairNamesIn(users)).sort().map((name) => inFile({ kind: 'user', name }, users, name)),
+    inFile({ kind: 'operator', name: OPERATOR_KEY_PAIR_NAME }, keys.dir, OPERATOR_KEY_PAIR_NAME),
+    ...(await keyPairNamesIn(users)).sort().map((name) => inFile({ kind: 'user', name }, users, name)),
   ]);
-  const path = join(keys.dir, `${CA_PAIR_NAME}.pem`);
+  const path = join(keys.dir, `${CA_KEY_PAIR_NAME}.pem`);
   return [
     ...authorities.map((pem) => ({
       kind: 'authority' as const,
@@ -54,7 +54,7 @@ function datesOf(
     const validity = { fromUnixMs: validFromDate.getTime(), untilUnixMs: validToDate.getTime() };
     if (validity.untilUnixMs <= nowUnixMs) return { validity, state: 'expired' };
     if (validity.fromUnixMs > nowUnixMs) return { validity, state: 'notYetValid' };
-    if (!hasChain(pem) && !authorities.some((authority) => isSignedBy(pem, authority)))
+    if (!hasIntermediateChain(pem) && !authorities.some((authority) => isSignedBy(pem, authority)))
       return { validity, state: 'untrusted' };
     return { validity, state: isDueForRenewal(pem, nowUnixMs) ? 'endsSoon' : 'valid' };
   } catch {

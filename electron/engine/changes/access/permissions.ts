@@ -36,7 +36,7 @@ export function isSameScope(a: KeyScope, b: KeyScope): boolean {
 }
 
 /** False for a range that does not end after it begins. */
-export function hasKeys(scope: KeyScope): boolean {
+export function isScopeNonEmpty(scope: KeyScope): boolean {
   return scopesOverlap(scope, scope);
 }
 

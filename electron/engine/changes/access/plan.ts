@@ -1,10 +1,10 @@
 /** Converts a requested change of users, roles or authentication into steps, or into reasons to refuse it. Pure. */
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type AccessChange, type Permission, ROOT_NAME } from '../../../contract/access.ts';
-import { permissionName, scopeName } from '../../../contract/access-words.ts';
+import { type AccessChange, type Permission, ROOT_USER_AND_ROLE_NAME } from '../../../contract/access.ts';
+import { describePermission, describeKeyScope } from '../../../contract/access-words.ts';
 import { certificateUserSchema } from '../../../contract/clusters.ts';
-import { hasKeys } from './permissions.ts';
+import { isScopeNonEmpty } from './permissions.ts';
 import type { AccessRules } from './read-access.ts';
 import * as step from './steps.ts';
 import { findPermission, findRole, type AccessStep, findUser } from './steps.ts';
@@ -47,7 +47,10 @@ function draftOf(rules: AccessRules, change: AccessChange): Draft {
       return {
         title: `Delete the user ${change.user}`,
         steps: [step.deleteUser(change.user)],
-        refusals: [noUser(rules, change.user), rules.isEnabled && change.user === ROOT_NAME && KEEPS_ROOT],
+        refusals: [
+          noUser(rules, change.user),
+          rules.isEnabled && change.user === ROOT_USER_AND_ROLE_NAME && KEEPS_ROOT,
+        ],
       };
     case 'userPassword': {
       const hasNone = findUser(rules, change.user)?.hasPassword === false;
@@ -69,7 +72,7 @@ function draftOf(rules: AccessRules, change: AccessChange): Draft {
           ...change.permissions.map(noKeys),
         ],
         warnings: [
-          change.role === ROOT_NAME && 'The role root has full access, regardless of its permissions.',
+          change.role === ROOT_USER_AND_ROLE_NAME && 'The role root has full access, regardless of its permissions.',
           spaced(change.role),
           ...change.permissions.map(noPattern),
         ],
@@ -79,7 +82,10 @@ function draftOf(rules: AccessRules, change: AccessChange): Draft {
       return {
         title: `Delete the role ${change.role}`,
         steps: [step.deleteRole(change.role)],
-        refusals: [noRole(rules, change.role), rules.isEnabled && change.role === ROOT_NAME && KEEPS_ROOT],
+        refusals: [
+          noRole(rules, change.role),
+          rules.isEnabled && change.role === ROOT_USER_AND_ROLE_NAME && KEEPS_ROOT,
+        ],
         warnings: [users.length > 0 && `${formatList(users)} will lose this role.`],
       };
     }
@@ -92,7 +98,7 @@ function draftOf(rules: AccessRules, change: AccessChange): Draft {
         steps: isThere ? [] : [step.grantPermission(role, permission)],
         refusals: [noRole(rules, role), noKeys(permission)],
         warnings: [
-          before !== undefined && !isThere && `This replaces its permission to ${permissionName(before)}.`,
+          before !== undefined && !isThere && `This replaces its permission to ${describePermission(before)}.`,
           noPattern(permission),
         ],
       };
@@ -104,7 +110,8 @@ function draftOf(rules: AccessRules, change: AccessChange): Draft {
         title: `Revoke a permission from the role ${role}`,
         steps: [step.revokePermission(role, scope)],
         refusals: [
-          noRole(rules, role) || (isMissing && `The role ${role} has no permission for exactly ${scopeName(scope)}.`),
+          noRole(rules, role) ||
+            (isMissing && `The role ${role} has no permission for exactly ${describeKeyScope(scope)}.`),
         ],
       };
     }
@@ -112,12 +119,14 @@ function draftOf(rules: AccessRules, change: AccessChange): Draft {
 }
 
 function enabling(rules: AccessRules, { hasPassword }: Of<'authEnable'>): Draft {
-  const root = findUser(rules, ROOT_NAME);
+  const root = findUser(rules, ROOT_USER_AND_ROLE_NAME);
   return {
     title: 'Turn authentication on',
     steps: [
-      ...(root === undefined ? [step.addUser(ROOT_NAME, hasPassword)] : []),
-      ...(root?.roles.includes(ROOT_NAME) ? [] : [step.grantRole(ROOT_NAME, ROOT_NAME)]),
+      ...(root === undefined ? [step.addUser(ROOT_USER_AND_ROLE_NAME, hasPassword)] : []),
+      ...(root?.roles.includes(ROOT_USER_AND_ROLE_NAME)
+        ? []
+        : [step.grantRole(ROOT_USER_AND_ROLE_NAME, ROOT_USER_AND_ROLE_NAME)]),
       ...(rules.isEnabled ? [] : [step.setAuthEnabled(true)]),
     ],
     refusals: [
@@ -135,7 +144,7 @@ function addingUser(rules: AccessRules, { user, hasPassword, roles }: Of<'userAd
     refusals: [
       findUser(rules, user) !== undefined && `The user ${user} already exists.`,
       user === CONSOLE_USER && `The name ${user} is reserved for the console.`,
-      ...roles.map((role) => role !== ROOT_NAME && noRole(rules, role)),
+      ...roles.map((role) => role !== ROOT_USER_AND_ROLE_NAME && noRole(rules, role)),
     ],
     warnings: [
       roles.length === 0 && 'Without a role, the user cannot read or write any keys.',
@@ -159,9 +168,9 @@ function changingRoles(rules: AccessRules, { user, grant, revoke }: Of<'userRole
     ],
     refusals: [
       noUser(rules, user),
-      ...grant.map((role) => role !== ROOT_NAME && noRole(rules, role)),
+      ...grant.map((role) => role !== ROOT_USER_AND_ROLE_NAME && noRole(rules, role)),
       ...revoke.map((role) => !held.includes(role) && `${user} does not have the role ${role}.`),
-      rules.isEnabled && user === ROOT_NAME && revoke.includes(ROOT_NAME) && KEEPS_ROOT,
+      rules.isEnabled && user === ROOT_USER_AND_ROLE_NAME && revoke.includes(ROOT_USER_AND_ROLE_NAME) && KEEPS_ROOT,
     ],
   };
 }
@@ -182,4 +191,4 @@ function noPattern({ scope: { kind, key } }: Permission): string | false {
 }
 
 const noKeys = ({ scope }: Permission) =>
-  !hasKeys(scope) && `There are no ${scopeName(scope)}: a range must end after it begins.`;
+  !isScopeNonEmpty(scope) && `There are no ${describeKeyScope(scope)}: a range must end after it begins.`;

@@ -8,7 +8,7 @@ import { permissionOf } from './permissions.ts';
 export type AccessRules = Omit<AccessState, 'node'>;
 
 /** Rejects with EtcdCallError. */
-export async function readAccess(
+export async function readAccessRules(
   client: EtcdClient,
   { serializable }: { serializable: boolean },
 ): Promise<AccessRules> {

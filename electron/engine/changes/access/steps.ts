@@ -1,7 +1,7 @@
 /** The individual changes to users and roles, each with its description, request and effect on the rules. */
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { Permission, KeyScope } from '../../../contract/access.ts';
-import { permissionName, scopeName } from '../../../contract/access-words.ts';
+import { describePermission, describeKeyScope } from '../../../contract/access-words.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { isSameScope, permissionTypes, keyRangeOf } from './permissions.ts';
 import type { AccessRules } from './read-access.ts';
@@ -102,7 +102,7 @@ export function grantPermission(name: string, permission: Permission): AccessSte
   const { right, scope } = permission;
   const perm = { permType: permissionTypes[right], ...keyRangeOf(scope) };
   return {
-    text: `Let the role ${name} ${permissionName(permission)}.`,
+    text: `Let the role ${name} ${describePermission(permission)}.`,
     send: (client) => client.auth('RoleGrantPermission', pb.AuthRoleGrantPermissionRequest.encode({ name, perm })),
     after: (rules) => withPermission(rules, name, { scope, now: [permission] }),
     isDone: (rules) => findPermission(rules, name, scope)?.right === right,
@@ -112,7 +112,7 @@ export function grantPermission(name: string, permission: Permission): AccessSte
 export function revokePermission(role: string, scope: KeyScope): AccessStep {
   const request = { role, ...keyRangeOf(scope) };
   return {
-    text: `Revoke the permission for ${scopeName(scope)} from the role ${role}.`,
+    text: `Revoke the permission for ${describeKeyScope(scope)} from the role ${role}.`,
     send: (client) => client.auth('RoleRevokePermission', pb.AuthRoleRevokePermissionRequest.encode(request)),
     after: (rules) => withPermission(rules, role, { scope, now: [] }),
     isDone: (rules) => findPermission(rules, role, scope) === undefined,

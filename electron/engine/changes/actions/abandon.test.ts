@@ -2,22 +2,25 @@ import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { unfinishedWorkOf } from '../../monitoring/status/unfinished.ts';
-import type { KeysState } from '../../state/certificates/pure/keys-state.ts';
+import type { ClusterTlsKeysState } from '../../state/certificates/pure/keys-state.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import { refuseOutdatedConsent } from '../runner/consent.ts';
-import { abandonAction } from './abandon.ts';
-import { consentToCheck, consequenceOf } from './consequence.ts';
+import { abandonChangeAction } from './abandon.ts';
+import { consentToCheck, actionConsequenceOf } from './consequence.ts';
 
-function judged(given: Pick<KeysState, 'replacement' | 'ifAbandoned'>, lifecycle: 'provisioned' | 'incomplete') {
+function judged(
+  given: Pick<ClusterTlsKeysState, 'replacement' | 'ifAbandoned'>,
+  lifecycle: 'provisioned' | 'incomplete',
+) {
   const example = observedExample({ voters: 3 });
-  const keys: KeysState = { authorityKey: 'copied', leftOut: [], ...given };
+  const keys: ClusterTlsKeysState = { authorityKey: 'copied', leftOut: [], ...given };
   const status = clusterStatusOf({ ...example, cluster: { ...example.cluster, lifecycle }, keys });
-  const { refusals, warnings } = abandonAction.consequence(status, {
+  const { refusals, warnings } = abandonChangeAction.consequence(status, {
     kind: 'abandon',
     clusterId: example.cluster.clusterId,
   });
   const { remedies = [] } = remediesOf(refusals);
-  return { offers: abandonAction.offers(status).length, instead: remedies.map(({ kind }) => kind), warnings };
+  return { offers: abandonChangeAction.offers(status).length, instead: remedies.map(({ kind }) => kind), warnings };
 }
 
 const paused = { replacement: 'paused', ifAbandoned: 'oldAuthority' } as const;
@@ -54,7 +57,7 @@ it('shows the quorum that comes back with the nodes that an interrupted restore 
     fenced: example.members.map(({ nodeId, memberSlot }) => ({ nodeId, didRun: memberSlot < 3 })),
   } as const;
   const status = clusterStatusOf({ ...example, cluster: { ...example.cluster, lifecycle: 'incomplete', order } });
-  const { refusals, after } = abandonAction.consequence(status, {
+  const { refusals, after } = abandonChangeAction.consequence(status, {
     kind: 'abandon',
     clusterId: example.cluster.clusterId,
   });
@@ -63,10 +66,10 @@ it('shows the quorum that comes back with the nodes that an interrupted restore 
 
 it('does not give up the authority by a consent to give up another change', () => {
   const example = observedExample({ voters: 3 });
-  const keys: KeysState = { authorityKey: 'copied', leftOut: [], ...paused };
+  const keys: ClusterTlsKeysState = { authorityKey: 'copied', leftOut: [], ...paused };
   const action = { kind: 'abandon', clusterId: example.cluster.clusterId } as const;
   const shownIn = (lifecycle: 'provisioned' | 'incomplete') =>
-    consequenceOf({ ...example, cluster: { ...example.cluster, lifecycle }, keys }, action);
+    actionConsequenceOf({ ...example, cluster: { ...example.cluster, lifecycle }, keys }, action);
   const run = (lifecycle: 'provisioned' | 'incomplete') => () =>
     refuseOutdatedConsent(shownIn('incomplete').consent, clusterStatusOf(example), consentToCheck(shownIn(lifecycle)));
   expect(run('incomplete')).not.toThrow();
@@ -78,14 +81,14 @@ it('says that writes stop when it takes a running generation back', () => {
   const generation = { number: 1, startedAtUnixMs: 1, nextMemberSlot: 4 };
   const order = { command: { kind: 'undoRestore', generation: 1, revisionBump: 1 }, generation, fenced: [] } as const;
   const cluster = { ...example.cluster, lifecycle: 'incomplete', generation, order } as const;
-  const shown = consequenceOf({ ...example, cluster }, { kind: 'abandon', clusterId: cluster.clusterId });
+  const shown = actionConsequenceOf({ ...example, cluster }, { kind: 'abandon', clusterId: cluster.clusterId });
   expect(shown).toMatchObject({ refusals: [], after: { writable: true }, consent: { outage: true } });
   expect(shown.expectedUnavailabilityMs).toBeGreaterThan(0);
 });
 
 it('advises to give up a new CA only if abandoning would do that', () => {
   const example = observedExample({ voters: 3 });
-  const keys: KeysState = { authorityKey: 'copied', leftOut: [], ...paused };
+  const keys: ClusterTlsKeysState = { authorityKey: 'copied', leftOut: [], ...paused };
   const advised = (cluster: object) => {
     const status = clusterStatusOf({ ...example, cluster: { ...example.cluster, ...cluster }, keys });
     return remediesOf([unfinishedWorkOf(status).find(({ kind }) => kind === 'certificates')?.advice]).remedies?.map(
@@ -100,6 +103,6 @@ it('names the settings that are given up', () => {
   const example = observedExample({ voters: 3 });
   const lastApplied = { ...example.cluster, settings: {} };
   const cluster = { ...example.cluster, electionTimeoutMs: 777, lastApplied };
-  const { warnings } = consequenceOf({ ...example, cluster }, { kind: 'abandon', clusterId: cluster.clusterId });
+  const { warnings } = actionConsequenceOf({ ...example, cluster }, { kind: 'abandon', clusterId: cluster.clusterId });
   expect(warnings).toEqual([expect.stringMatching(/Discarded: .*777/)]);
 });

@@ -15,7 +15,7 @@ import type { ActionKind, ActionOf } from './action-kind.ts';
 import type { ConsequenceDraft } from './draft.ts';
 import { estimatedRestartMs } from './on-node.ts';
 
-export const abandonAction: ActionKind<ActionOf<'abandon'>> = {
+export const abandonChangeAction: ActionKind<ActionOf<'abandon'>> = {
   recordedAs: 'membersChange',
   title: ({ cluster }) => `Abandon the unfinished change to ${cluster.name}`,
   words: () => ({ run: 'Abandon' }),

@@ -8,18 +8,18 @@ import type { Action, ActionConsequence } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { FaultLocation } from '../../monitoring/faults/ledger.ts';
 import type { FaultTraits } from '../../monitoring/faults/pure/fault-state.ts';
-import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { UnfinishedWork } from '../../monitoring/status/unfinished.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { ChangeOutcome, ChangeStep } from '../runner/change.ts';
 import type { ConflictScope } from '../runner/conflicts.ts';
 import type { ConsequenceDraft } from './draft.ts';
-import type { FaultPort } from './fault-port.ts';
+import type { FaultAccess } from './fault-port.ts';
 
-export interface ActionPort {
-  readonly nodes: NodePort;
-  readonly faults: FaultPort;
+export interface ActionDeps {
+  readonly nodes: NodeAccess;
+  readonly faults: FaultAccess;
   /** Abandons these changes. Returns the outcome if that modified any host. `clusters/` implements this. */
   readonly abandon: (
     clusterId: string,
@@ -78,12 +78,12 @@ interface InSteps<A extends Action> {
 export interface ActionStep extends Pick<ChangeStep<never>, 'title' | 'stops'> {
   /** The step's lines in the preview. */
   readonly says: ActionConsequence['runs'];
-  readonly run: (port: ActionPort, run: OperationRun) => Promise<ChangeOutcome>;
+  readonly run: (port: ActionDeps, run: OperationRun) => Promise<ChangeOutcome>;
 }
 
 /** The step stops no node. The action's consequence describes it. */
 interface InOneStep<A extends Action> {
-  readonly run: (port: ActionPort, run: OperationRun, action: A) => Promise<ChangeOutcome>;
+  readonly run: (port: ActionDeps, run: OperationRun, action: A) => Promise<ChangeOutcome>;
 }
 
 /** An action that delegates its work to another change. */

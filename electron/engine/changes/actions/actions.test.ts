@@ -6,13 +6,13 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Action, availableActionSchema } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
-import { linksBetween } from '../../../shared/partitions.ts';
+import { linksBetweenGroups } from '../../../shared/partitions.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Example, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { type OperationSpec, OperationManager } from '../../state/operations/operations.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { rollingRestartChange } from '../install/cluster/restart.ts';
-import { nodePart } from '../runner/conflicts.ts';
+import { nodeResource } from '../runner/conflicts.ts';
 import { storedExample } from '../runner/fleet-under-test.ts';
 import { type ActionContext, availableActionsOf, previewAction } from './actions.ts';
 
@@ -27,7 +27,7 @@ const others: Action[] = [
   { kind: 'nodeRestart', clusterId, nodeId },
   { kind: 'nodeKill', clusterId, nodeId },
   { kind: 'failover', clusterId, target: nodeId },
-  { kind: 'partition', clusterId, links: linksBetween([[1, 2], [3]]), ttlMs: 30_000 },
+  { kind: 'partition', clusterId, links: linksBetweenGroups([[1, 2], [3]]), ttlMs: 30_000 },
   { kind: 'clusterDestroy', clusterId, confirmName: 'orders' },
 ];
 
@@ -50,13 +50,13 @@ describe('while an operation is under way', () => {
 
   const refused = async (...actions: Action[]) => {
     const example = observedExample({ voters: 3 });
-    const parts = {
+    const deps = {
       operations,
       previewDestruction: () => [],
       faults: { observed: () => example },
       store: { cluster: () => ({ ...example.cluster, origin }), listClusters: () => [], getCluster: () => null },
     } as unknown as ActionContext;
-    const previews = await Promise.all(actions.map((action) => previewAction(parts, action)));
+    const previews = await Promise.all(actions.map((action) => previewAction(deps, action)));
     return previews.map(({ refusals }) => refusals.some((reason) => reason.includes('is still running')));
   };
   const begin = (kind: Operation['kind'], about: Partial<OperationSpec> = { clusterId }) =>
@@ -94,7 +94,7 @@ describe('while an operation is under way', () => {
   });
 
   it('work on one node is in the way of work on that node, and a kill of none', async () => {
-    begin('nodeRestart', { clusterId, changes: [nodePart(nodeId)] });
+    begin('nodeRestart', { clusterId, changes: [nodeResource(nodeId)] });
     expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, false, false]);
     expect(await refused({ kind: 'nodeStop', clusterId, nodeId: nodeIdOf(3) })).toEqual([false]);
     expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeId, nodeIdOf(3)] })).toEqual([true]);

@@ -1,34 +1,34 @@
 /** Every action is one change. Its kind (`registry.ts`) gives the consequence and the steps. */
 import type { Action, ActionConsequence, AvailableAction } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
-import { mutatingCalls } from '../../hosts/agents/agent-link.ts';
+import { mutatingAgentCalls } from '../../hosts/agents/agent-link.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';
 import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { blockingOrderAdvice } from '../../monitoring/status/unfinished.ts';
-import { advice, objectionFields } from '../../state/failures/pure/advice.ts';
+import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
+import { advice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { planChange, previewOfPlan, type ChangeRequest, refusalError } from '../runner/admission.ts';
 import {
   type Change,
-  type ReadOnlyContext,
+  type ReadOnlyChangeContext,
   type ChangeOutcome,
-  type RunnerContext,
+  type ChangeRunnerContext,
   type ChangeStep,
   UNKNOWN_OUTCOME,
-  type StepContext,
+  type ChangeStepContext,
 } from '../runner/change.ts';
-import { nodePart, type ConflictScope } from '../runner/conflicts.ts';
+import { nodeResource, type ConflictScope } from '../runner/conflicts.ts';
 import { refuseOutdatedConsent } from '../runner/consent.ts';
-import { joinOutcomes, withPartialProgress, stepResultOf } from '../runner/outcomes.ts';
+import { joinChangeOutcomes, withPartialProgress, stepResultOf } from '../runner/outcomes.ts';
 import { beginChange } from '../runner/runner.ts';
-import type { ActionPort, ActionDelegates } from './action-kind.ts';
-import { noOpMessage, consentToCheck, consequenceOf, actionLabelsOf } from './consequence.ts';
-import type { FaultPort } from './fault-port.ts';
+import type { ActionDeps, ActionDelegates } from './action-kind.ts';
+import { noOpMessage, consentToCheck, actionConsequenceOf, actionLabelsOf } from './consequence.ts';
+import type { FaultAccess } from './fault-port.ts';
 import { actionKinds, actionKindOf } from './registry.ts';
 import { actionStepsOf } from './steps.ts';
 
-export type ActionContext = ActionPort & ActionDelegates & RunnerContext;
+export type ActionContext = ActionDeps & ActionDelegates & ChangeRunnerContext;
 
 interface Facts {
   readonly cluster: StoredCluster;
@@ -39,12 +39,15 @@ interface Facts {
 const act: Change<Action, Facts, ActionContext> = {
   name: 'action',
   conflictsAsRefused: true,
-  observe({ faults, store }: { faults: Pick<FaultPort, 'observed'>; store: FleetStore }, action) {
+  observe({ faults, store }: { faults: Pick<FaultAccess, 'observed'>; store: FleetStore }, action) {
     const observed = faults.observed(action.clusterId);
     const status = clusterStatusOf(observed);
     const { waitsForNobody, endsOrders } = actionKindOf(action);
-    const unfinished = waitsForNobody || endsOrders ? null : blockingOrderAdvice(status);
-    const consequence = { ...consequenceOf(observed, action), ...(unfinished && objectionFields([unfinished], [])) };
+    const unfinished = waitsForNobody || endsOrders ? null : blockingChangeAdvice(status);
+    const consequence = {
+      ...actionConsequenceOf(observed, action),
+      ...(unfinished && refusalAndWarningFields([unfinished], [])),
+    };
     return { cluster: store.cluster(action.clusterId), status, consequence };
   },
   plan(action, { cluster, status, consequence }) {
@@ -54,12 +57,12 @@ const act: Change<Action, Facts, ActionContext> = {
     const checked = consentToCheck(consequence);
     const outcomes: ChangeOutcome[] = [];
     const steps = (already === null ? actionStepsOf(status, action) : []).map(
-      ({ title, says, stops, run }): ChangeStep<StepContext<ActionContext>> => ({
+      ({ title, says, stops, run }): ChangeStep<ChangeStepContext<ActionContext>> => ({
         title,
         saysOnHosts: 'steps' in kind ? says : consequence.runs,
         risk: stops || checked ? 'stopsVoter' : 'changesHost',
         ...(stops && { stops }),
-        done: () => stepResultOf(joinOutcomes(outcomes)).detail,
+        done: () => stepResultOf(joinChangeOutcomes(outcomes)).detail,
         async run(work) {
           outcomes.push(await run(auditedPort(work), work.run));
           return typeof outcomes.at(-1) === 'string' ? undefined : UNKNOWN_OUTCOME;
@@ -82,7 +85,7 @@ const act: Change<Action, Facts, ActionContext> = {
       lock: waitsForNobody ? 'ignore' : hasSeveral ? 'majority' : 'respect',
       steps,
       onFailure: (_, error, done) => withPartialProgress(error, done, 'To continue, run it again.'),
-      outcome: () => already ?? joinOutcomes(outcomes),
+      outcome: () => already ?? joinChangeOutcomes(outcomes),
     };
   },
 };
@@ -93,7 +96,7 @@ function touchesOf(status: ClusterStatus, action: Action): ConflictScope | undef
   const own = kind.touches?.(action, status) ?? {};
   if (own === 'all') return undefined;
   const stops = actionStepsOf(status, action).flatMap(({ stops }) => (stops && stops.verb !== 'kill' ? stops : []));
-  const changes = [...(own.changes ?? []), ...stops.map(({ nodeId }) => nodePart(nodeId))];
+  const changes = [...(own.changes ?? []), ...stops.map(({ nodeId }) => nodeResource(nodeId))];
   // A stop also conflicts with work on the node's host, because a reboot would start the node again.
   const stopped = status.members.find((one) =>
     stops.some(({ nodeId, verb }) => verb === 'stop' && nodeId === one.nodeId),
@@ -103,8 +106,11 @@ function touchesOf(status: ClusterStatus, action: Action): ConflictScope | undef
 }
 
 /** Throws FailureError `notFound`. */
-export async function previewAction(parts: ReadOnlyContext<ActionContext>, action: Action): Promise<ActionConsequence> {
-  const { facts, plan } = await planChange(parts, act, { order: action });
+export async function previewAction(
+  deps: ReadOnlyChangeContext<ActionContext>,
+  action: Action,
+): Promise<ActionConsequence> {
+  const { facts, plan } = await planChange(deps, act, { order: action });
   const { consequence } = facts;
   const kind = actionKindOf(action);
   const { refusals, warnings } = previewOfPlan(plan);
@@ -112,32 +118,32 @@ export async function previewAction(parts: ReadOnlyContext<ActionContext>, actio
     ...consequence,
     refusals,
     warnings: [...consequence.warnings, ...warnings],
-    runs: (await kind.runs?.(parts, facts.status)) ?? plan.steps.flatMap(({ saysOnHosts = [] }) => saysOnHosts),
+    runs: (await kind.runs?.(deps, facts.status)) ?? plan.steps.flatMap(({ saysOnHosts = [] }) => saysOnHosts),
   };
 }
 
 /** Without a consent, any outage is accepted. Throws FailureError `refused`, `consentOutdated`, `notFound`. */
-export async function beginAction(parts: ActionContext, request: ChangeRequest<Action>): Promise<Operation> {
+export async function beginAction(deps: ActionContext, request: ChangeRequest<Action>): Promise<Operation> {
   const kind = actionKindOf(request.order);
-  if (!('begin' in kind)) return beginChange(parts, act, { ...request, acceptOutage: true });
-  const preview = await previewAction(parts, request.order);
+  if (!('begin' in kind)) return beginChange(deps, act, { ...request, acceptOutage: true });
+  const preview = await previewAction(deps, request.order);
   if (preview.refusals.length > 0) throw refusalError(preview);
-  refuseOutdatedConsent(request.consent, parts.nodes.status(request.order.clusterId), consentToCheck(preview));
-  const operation = await kind.begin(parts, request.order);
-  parts.audit.explain(operation.operationId, request.why ?? null);
+  refuseOutdatedConsent(request.consent, deps.nodes.status(request.order.clusterId), consentToCheck(preview));
+  const operation = await kind.begin(deps, request.order);
+  deps.audit.explain(operation.operationId, request.why ?? null);
   return operation;
 }
 
 /** Records an action's requests to the hosts' agents in its audit log entry. */
-function auditedPort({ parts, log }: StepContext<ActionPort & RunnerContext>): ActionPort {
-  const { nodes, faults, store } = parts;
+function auditedPort({ deps, log }: ChangeStepContext<ActionDeps & ChangeRunnerContext>): ActionDeps {
+  const { nodes, faults, store } = deps;
   const call: AgentPool['call'] = (hostId, name, params) => {
     const send = () => nodes.agents.call(hostId, name, params);
-    if (!mutatingCalls.has(name) || !('nodeId' in params)) return send();
+    if (!mutatingAgentCalls.has(name) || !('nodeId' in params)) return send();
     return log.record(store.getHost(hostId)?.name ?? hostId, `agent: ${name} ${params.nodeId}`, send);
   };
   const agents = { call, stateOf: (hostId: string) => faults.agents.stateOf(hostId) };
-  return { ...parts, nodes: { ...nodes, agents }, faults: { ...faults, agents } };
+  return { ...deps, nodes: { ...nodes, agents }, faults: { ...faults, agents } };
 }
 
 /**

@@ -1,8 +1,8 @@
 /** Waits for a started node to catch up with the others. */
 
-import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { awaitCatchUp } from '../runner/catch-up.ts';
 import type { ChangeOutcome } from '../runner/change.ts';
@@ -14,7 +14,7 @@ import { type NodeActionContext, hostStepName } from './node-service.ts';
  * Waits until the node has reached the slot that the others had decided. Reports how long that took, or how far it got.
  */
 export async function waitForNodeCatchUp(
-  port: NodePort,
+  port: NodeAccess,
   run: OperationRun,
   at: { began: NodeActionContext; exceptPid: number | null; what: string },
 ): Promise<ChangeOutcome> {
@@ -56,5 +56,5 @@ export async function waitForNodeCatchUp(
 function lacksQuorum(status: ClusterStatus, waitedMs: number): boolean {
   if (status.possiblyAlive.length < status.quorumSize) return true;
   const running = status.members.filter((member) => member.alive).length;
-  return running < status.quorumSize && waitedMs > timeoutsMs.reports;
+  return running < status.quorumSize && waitedMs > progressTimeoutsMs.reports;
 }

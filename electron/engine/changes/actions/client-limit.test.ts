@@ -3,10 +3,10 @@ import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { refuseOutdatedConsent } from '../runner/consent.ts';
-import type { ActionPort } from './action-kind.ts';
+import type { ActionDeps } from './action-kind.ts';
 import { clientUnlimitAction } from './client-limit.ts';
 import { ScriptedCluster } from './cluster-under-test.ts';
-import { consentToCheck, consequenceOf } from './consequence.ts';
+import { consentToCheck, actionConsequenceOf } from './consequence.ts';
 import { actionStepsOf } from './steps.ts';
 
 const action = { kind: 'clientUnlimit', clusterId: 'c-00000001', client: 'shop' } as const;
@@ -37,7 +37,7 @@ test.each([
   expect(clientUnlimitAction.title(nodes.status(), action)).toBe(title);
   const [step] = actionStepsOf(nodes.status(), action);
   const run = { signal: new AbortController().signal } as OperationRun;
-  expect(await step?.run({ nodes } as unknown as ActionPort, run)).toBe(outcome);
+  expect(await step?.run({ nodes } as unknown as ActionDeps, run)).toBe(outcome);
   expect(call.mock.calls).toMatchObject([[expect.any(String), 'limitClient', { client: 'shop', ttlMs: 0 }]]);
 });
 
@@ -54,10 +54,10 @@ test.each([
   const order = { ...limiting, client, rate };
   const nodes = new ScriptedCluster(blocking([blocked]));
   vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true });
-  const { warnings } = consequenceOf(observedExample(blocking([blocked])), order);
+  const { warnings } = actionConsequenceOf(observedExample(blocking([blocked])), order);
   const [step] = actionStepsOf(nodes.status(), order);
   const run = { signal: new AbortController().signal } as OperationRun;
-  for (const text of [warnings, await step?.run({ nodes } as unknown as ActionPort, run)])
+  for (const text of [warnings, await step?.run({ nodes } as unknown as ActionDeps, run)])
     expect(JSON.stringify(text).includes(`match both names: ${blocked} is blocked`)).toBe(warns);
 });
 
@@ -72,18 +72,18 @@ test.each([
 ])('the preview of a limit on %s beside the API servers %j', (client, apiServers, warning) => {
   const serving = { ...blocking([]).change[1].sample.serving, apiServers };
   const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
-  expect(consequenceOf(observed, { ...limiting, client }).warnings.join()).toMatch(warning);
+  expect(actionConsequenceOf(observed, { ...limiting, client }).warnings.join()).toMatch(warning);
 });
 
 test('the preview of a removal shows the limit', () => {
-  expect(consequenceOf(observedExample(blocking(['shop'])), action).warnings.join()).toContain('shop is blocked');
+  expect(actionConsequenceOf(observedExample(blocking(['shop'])), action).warnings.join()).toContain('shop is blocked');
 });
 
 test.each([action, limiting])('$kind does not end a limit that was set after its preview', (order) => {
   const admit = (shown: ReturnType<typeof blocking>, current: typeof shown) => () => {
     const now = observedExample(current);
-    const { consent } = consequenceOf(observedExample(shown), order);
-    refuseOutdatedConsent(consent, clusterStatusOf(now), consentToCheck(consequenceOf(now, order)));
+    const { consent } = actionConsequenceOf(observedExample(shown), order);
+    refuseOutdatedConsent(consent, clusterStatusOf(now), consentToCheck(actionConsequenceOf(now, order)));
   };
   for (const shown of [[], ['shop']])
     expect(admit(blocking(shown), blocking(['shop'], 2))).toThrow('Another limit was set: shop is blocked');
@@ -100,7 +100,7 @@ test.each([
   vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true, replaced });
   const [step] = actionStepsOf(nodes.status(), limiting);
   const run = { signal: new AbortController().signal } as OperationRun;
-  const outcome = await step?.run({ nodes } as unknown as ActionPort, run);
+  const outcome = await step?.run({ nodes } as unknown as ActionDeps, run);
   expect(JSON.stringify(outcome).includes('the preview did not show: shop was blocked')).toBe(isNamed);
 });
 
@@ -110,5 +110,5 @@ test('removing a limit that no sample had shown does not say that none was found
   vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true, replaced });
   const [step] = actionStepsOf(nodes.status(), action);
   const run = { signal: new AbortController().signal } as OperationRun;
-  expect(await step?.run({ nodes } as unknown as ActionPort, run)).toMatch(/^Removed the limit on "shop".*was blocked/);
+  expect(await step?.run({ nodes } as unknown as ActionDeps, run)).toMatch(/^Removed the limit on "shop".*was blocked/);
 });

@@ -5,23 +5,26 @@ import {
   clientSelectorsOf,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
-  type ActiveLimit,
-  describeLimit,
-  formatLimit,
-  type LimitRequest,
+  type ActiveClientLimit,
+  describeClientLimit,
+  formatClientLimitRate,
+  type ClientLimitRequest,
   MAX_CLIENT_LIMITS,
 } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
-import { API_PRIORITY_ADVICE, selectsApiServer } from '../../../../cluster-node/shared/contract/clients/kubernetes.ts';
-import { apiServersIn, activeLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import {
+  KUBE_API_PRIORITY_ADVICE,
+  selectsKubeApiServer,
+} from '../../../../cluster-node/shared/contract/clients/kubernetes.ts';
+import { kubeApiServersIn, activeClientLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type ClusterStatus, hostNameOf } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { ChangeOutcome } from '../runner/change.ts';
-import { awaitReports } from '../runner/follow.ts';
-import type { ActionKind, ActionOf, ActionPort } from './action-kind.ts';
+import { awaitHostReports } from '../runner/follow.ts';
+import type { ActionKind, ActionOf, ActionDeps } from './action-kind.ts';
 
 const MAX_NAMED_CLIENTS = 5;
 /** A subnet, an address with a port, or a trailing wildcard. A certificate name may begin with a wildcard. */
@@ -54,10 +57,10 @@ export const clientLimitAction: ActionKind<ActionOf<'clientLimit'>> = {
       ...effectAtOlderNodes(status),
       ...limitsOf(status)
         .filter((limit) => limit.client === client)
-        .map((limit) => `This replaces the current limit: it is ${formatLimit(limit.rate)}.`),
+        .map((limit) => `This replaces the current limit: it is ${formatClientLimitRate(limit.rate)}.`),
       ...stricterLimits(status, { client, rate }),
     ],
-    runs: onEachNode(status, `${client} is ${formatLimit(rate)}${rate === 0 ? '' : ' across all nodes'}`),
+    runs: onEachNode(status, `${client} is ${formatClientLimitRate(rate)}${rate === 0 ? '' : ' across all nodes'}`),
     replacesLimit: limitOn(status, client),
     undo: `Remove the limit. It expires after ${formatDuration(durationMs)}.`,
     after: connectivityNow(status),
@@ -68,7 +71,7 @@ export const clientLimitAction: ActionKind<ActionOf<'clientLimit'>> = {
     send(
       port,
       { ...action, ttlMs: action.durationMs, signal },
-      () => `${action.client} is ${formatLimit(action.rate)} for ${formatDuration(action.durationMs)}.`,
+      () => `${action.client} is ${formatClientLimitRate(action.rate)} for ${formatDuration(action.durationMs)}.`,
     ),
 };
 
@@ -95,7 +98,7 @@ export const clientUnlimitAction: ActionKind<ActionOf<'clientUnlimit'>> = {
         ),
       ],
       warnings: [
-        current ? `Currently, ${describeLimit(current)}` : `No node reports a limit on "${client}".`,
+        current ? `Currently, ${describeClientLimit(current)}` : `No node reports a limit on "${client}".`,
         ...(others.length === 0 ? [] : [stayInEffect(others)]),
       ],
       runs: onEachNode(status, `remove the limit on ${client}`),
@@ -124,7 +127,7 @@ const stayInEffect = (clients: readonly string[]) =>
 const isPartOf = (part: string, selector: string) =>
   part.split(' ').every((word) => selector.split(' ').includes(word));
 const areNested = (a: string, b: string) => isPartOf(a, b) || isPartOf(b, a);
-const limitsOf = ({ members }: ClusterStatus) => activeLimitsIn(members.map(({ sample }) => sample?.serving));
+const limitsOf = ({ members }: ClusterStatus) => activeClientLimitsIn(members.map(({ sample }) => sample?.serving));
 const limitOn = (status: ClusterStatus, client: string) =>
   limitsOf(status).find((limit) => limit.client === client) ?? null;
 const enforcing = ({ members }: ClusterStatus) => members.filter(({ sample }) => sample?.serving?.limits);
@@ -139,15 +142,18 @@ function unreachable(status: ClusterStatus): Advice[] {
   return [advice(text, { kind: 'showStatus', cluster: status.cluster.name })];
 }
 
-function effectOnKubernetes(status: ClusterStatus, { client, rate }: Pick<LimitRequest, 'client' | 'rate'>): string[] {
-  if (!selectsApiServer(client, apiServersIn(status.members.map(({ sample }) => sample?.serving)))) return [];
+function effectOnKubernetes(
+  status: ClusterStatus,
+  { client, rate }: Pick<ClientLimitRequest, 'client' | 'rate'>,
+): string[] {
+  if (!selectsKubeApiServer(client, kubeApiServersIn(status.members.map(({ sample }) => sample?.serving)))) return [];
   const effect =
     rate === 0
       ? 'A block takes the control plane down: its health checks fail, and controllers lose their leadership and exit.'
       : 'A limit slows all of them down, and can take the control plane down: its health checks may fail, and controllers may lose their leadership and exit.';
   return [
     `This applies to a Kubernetes API server, which sends the requests of all Kubernetes users and controllers. ${effect}`,
-    API_PRIORITY_ADVICE,
+    KUBE_API_PRIORITY_ADVICE,
   ];
 }
 
@@ -182,12 +188,15 @@ function knownMatches({ members }: ClusterStatus, selector: string) {
 }
 
 /** A request must pass every limit that matches its client, so a new limit cannot relax a differently named limit. */
-function stricterLimits(status: ClusterStatus, { client, rate }: Pick<LimitRequest, 'client' | 'rate'>): string[] {
+function stricterLimits(
+  status: ClusterStatus,
+  { client, rate }: Pick<ClientLimitRequest, 'client' | 'rate'>,
+): string[] {
   const aliases = new Set(knownMatches(status, client).flatMap(clientSelectorsOf));
   return limitsOf(status)
     .filter((limit) => limit.client !== client && limit.rate < rate)
     .filter((limit) => areNested(limit.client, client) || aliases.has(limit.client))
-    .map((limit) => `A stricter limit still applies to clients that match both names: ${describeLimit(limit)}`);
+    .map((limit) => `A stricter limit still applies to clients that match both names: ${describeClientLimit(limit)}`);
 }
 
 function describeMatches(status: ClusterStatus, selector: string): string {
@@ -197,10 +206,10 @@ function describeMatches(status: ClusterStatus, selector: string): string {
     : `Among the busiest clients, it applies to ${formatList([...names].slice(0, MAX_NAMED_CLIENTS))}.`;
 }
 
-type Order = Omit<LimitRequest, 'version'> & { readonly clusterId: string; readonly signal: AbortSignal };
+type Order = Omit<ClientLimitRequest, 'version'> & { readonly clusterId: string; readonly signal: AbortSignal };
 
 async function send(
-  { nodes }: ActionPort,
+  { nodes }: ActionDeps,
   { clusterId, signal, client, rate, ttlMs }: Order,
   done: (hadLimit: boolean) => string,
 ): Promise<ChangeOutcome> {
@@ -211,7 +220,7 @@ async function send(
     asked.map(({ hostId, nodeId }) => nodes.agents.call(hostId, 'limitClient', { nodeId, ...order })),
   );
   // Accept a higher version too: a node raises the version if it has a later one, and may get the limit from a peer first.
-  const isOwn = (limit?: ActiveLimit) => limit?.rate === rate && (limit.version ?? Infinity) >= order.version;
+  const isOwn = (limit?: ActiveClientLimit) => limit?.rate === rate && (limit.version ?? Infinity) >= order.version;
   const confirming = (status: ClusterStatus) =>
     enforcing(status).filter(({ sample }) => {
       const limit = sample?.serving?.limits?.find((one) => one.client === client);
@@ -222,7 +231,7 @@ async function send(
     const cause = first?.status === 'rejected' ? ` ${failureOf(first.reason).message}` : '';
     return { state: 'unknown', outcome: `No node has confirmed the change.${cause} Run it again.` };
   }
-  const after = await awaitReports(
+  const after = await awaitHostReports(
     nodes,
     { clusterId, signal },
     (now) => confirming(now).length === enforcing(now).length,
@@ -239,12 +248,14 @@ async function send(
   notes.unshift(...stricterLimits(after, order));
   // Detect a replaced limit that the preview did not show. Samples lag, so the consent cannot cover a limit that was just
   // set.
-  const isUnseen = (limit: ActiveLimit) =>
+  const isUnseen = (limit: ActiveClientLimit) =>
     (ttlMs === 0 || !isOwn(limit)) && limit.version !== limitOn(before, client)?.version;
   const unseen = answers
     .flatMap((answer) => (answer.status === 'fulfilled' && answer.value.replaced) || [])
     .find(isUnseen);
   if (unseen)
-    notes.unshift(`This ended a limit that the preview did not show: ${client} was ${formatLimit(unseen.rate)}.`);
+    notes.unshift(
+      `This ended a limit that the preview did not show: ${client} was ${formatClientLimitRate(unseen.rate)}.`,
+    );
   return [done(unseen !== undefined || limitOn(before, client) !== null), ...notes].join(' ');
 }

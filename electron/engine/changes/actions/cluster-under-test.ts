@@ -1,6 +1,6 @@
 /** A cluster for tests of planned stops. It reports what the test says, and time passes only in waits. */
-import type { LockResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
-import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { MaintenanceLockResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
+import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Change, type Example, NOW, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { LeaderChanges } from '../../monitoring/telemetry/leader-changes.ts';
@@ -8,7 +8,7 @@ import { ObservationStore } from '../../monitoring/telemetry/observations.ts';
 
 export const down = (state: 'stopped' | 'restarting'): Change => ({ service: { state, pid: null }, sample: false });
 
-export class ScriptedCluster implements NodePort {
+export class ScriptedCluster implements NodeAccess {
   /** Calls to agents, waits, and what the test adds. */
   readonly happened: string[] = [];
   readonly observations = new ObservationStore();
@@ -20,14 +20,14 @@ export class ScriptedCluster implements NodePort {
   next: Example | undefined;
   isOfEarlierRelease = false;
   /** What the nodes say when they are asked for the turn. */
-  answer = (): LockResult => ({ kind: 'done', isChanged: true, turnId: 't' });
+  answer = (): MaintenanceLockResult => ({ kind: 'done', isChanged: true, turnId: 't' });
 
   readonly agents = {
     call: async (_hostId: string, name: string) => {
       this.happened.push(name);
       return this.answer();
     },
-  } as NodePort['agents'];
+  } as NodeAccess['agents'];
 
   constructor(example: Example) {
     this.example = example;

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { type Action, actionConsequenceSchema } from '../../../contract/actions.ts';
-import { linksBetween, bridgePartition, isolateMember } from '../../../shared/partitions.ts';
+import { linksBetweenGroups, bridgePartition, isolateMember } from '../../../shared/partitions.ts';
 import { type Change, type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
-import { consequenceOf } from './consequence.ts';
+import { actionConsequenceOf } from './consequence.ts';
 
 const clusterId = 'c-00000001';
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
@@ -20,7 +20,7 @@ const cut = (links: Extract<Action, { kind: 'partition' }>['links']): Action => 
   ttlMs: 30_000,
 });
 const consequence = (example: Example, action: Action) =>
-  actionConsequenceSchema.parse(consequenceOf(observedExample(example), action));
+  actionConsequenceSchema.parse(actionConsequenceOf(observedExample(example), action));
 
 it('does not count a node whose disk hangs, and says so', () => {
   expect(consequence({ voters: 3, change: { 3: { isDiskHanging: true } } }, onNode('nodeStop', 2))).toMatchObject({
@@ -258,7 +258,7 @@ describe('what would happen', () => {
   it('only nodes without any way to the leader fall behind', () => {
     const reported = consequence(
       { voters: 5 },
-      cut([...isolateMember(5, [1, 2, 3, 4, 5]), ...linksBetween([[1], [4]])]),
+      cut([...isolateMember(5, [1, 2, 3, 4, 5]), ...linksBetweenGroups([[1], [4]])]),
     );
     expect(reported.warnings).toContain('node-5 falls behind until the partition heals.');
     expect(reported.warnings).toContain(
@@ -267,7 +267,7 @@ describe('what would happen', () => {
   });
 
   it('all apart: nobody writes until it heals', () => {
-    const reported = consequence({ voters: 3 }, cut(linksBetween([[1], [2], [3]])));
+    const reported = consequence({ voters: 3 }, cut(linksBetweenGroups([[1], [2], [3]])));
     expect(reported).toMatchObject({
       expectedUnavailabilityMs: null,
       after: { working: 1, writable: false, tolerates: -1 },

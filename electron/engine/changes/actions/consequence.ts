@@ -11,19 +11,19 @@ import { type ClusterStatus, clusterStatusOf, memberBySlot } from '../../monitor
 import { availabilityAt, connectivityNow, quorumSummary } from '../../monitoring/status/connectivity.ts';
 import { CutLinks } from '../../monitoring/status/links.ts';
 import { maintenanceCautions, maintenanceOf } from '../../monitoring/status/maintenance.ts';
-import { hangingDisks } from '../../monitoring/status/node-words.ts';
+import { describeHangingDisks } from '../../monitoring/status/node-words.ts';
 import type { ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
 import { domainLossWarnings, currentDomainTolerance } from '../../monitoring/status/survival.ts';
-import { objectionFields } from '../../state/failures/pure/advice.ts';
+import { refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { consentOf } from '../runner/consent.ts';
 import type { ConsequenceDraft } from './draft.ts';
-import { NO_CLIENT_SERVED, servesNoClient } from './faults/traffic.ts';
+import { NO_CLIENT_SERVED_MESSAGE, servesNoClient } from './faults/traffic.ts';
 import { actionKindOf } from './registry.ts';
 import { actionStepsOf } from './steps.ts';
 
 type Foreseen = ActionConsequence & { readonly consent: Consent };
 
-export function consequenceOf(observed: ObservedCluster, action: Action): Foreseen {
+export function actionConsequenceOf(observed: ObservedCluster, action: Action): Foreseen {
   const status = clusterStatusOf(observed);
   const already = noOpMessage(status, action);
   const draft = already === null ? actionKindOf(action).consequence(status, action) : nothingToDo(status, already);
@@ -71,7 +71,7 @@ function completed(status: ClusterStatus, draft: ConsequenceDraft): Omit<Foresee
   if (mayStopWrites()) warnings.unshift(quorumLoss(after));
   else if (after.writable && servesNoClient(status, draft)) {
     after.writable = null;
-    warnings.unshift(`Writes may stop: ${NO_CLIENT_SERVED}.`);
+    warnings.unshift(`Writes may stop: ${NO_CLIENT_SERVED_MESSAGE}.`);
   } else if (after.writable && draft.stopsVoter && draft.after.cut.length > 0 && serving.length < status.quorumSize) {
     after.writable = null;
     warnings.unshift('Writes may stop: not all remaining nodes can reach the current leader.');
@@ -79,13 +79,13 @@ function completed(status: ClusterStatus, draft: ConsequenceDraft): Omit<Foresee
     warnings.push(`${quorumBackMs === null ? 'Afterwards' : 'Until then'} no further failure is tolerated.`);
   else if (after.writable && after.tolerates > 0) warnings.push(...newRisks(status, draft));
   if (after.working < before.working) warnings.push(...maintenanceCautions(status).map(({ cause }) => cause));
-  warnings.push(...hangingDisks(status));
+  warnings.push(...describeHangingDisks(status));
   if (unheard.length > 0)
     warnings.push(
       `${formatList(unheard)} ${unheard.length === 1 ? 'is' : 'are'} not reporting; these numbers include only the other nodes.`,
     );
   return {
-    ...objectionFields(draft.refusals, warnings),
+    ...refusalAndWarningFields(draft.refusals, warnings),
     ...(draft.result !== undefined && { result: draft.result }),
     before,
     after,

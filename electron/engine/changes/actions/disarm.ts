@@ -3,7 +3,7 @@ import { formatList } from '../../../../cluster-node/shared/contract/common/word
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
-import { awaitReports } from '../runner/follow.ts';
+import { awaitHostReports } from '../runner/follow.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 
 export const alarmsDisarmAction: ActionKind<ActionOf<'alarmsDisarm'>> = {
@@ -25,7 +25,7 @@ export const alarmsDisarmAction: ActionKind<ActionOf<'alarmsDisarm'>> = {
   waitsForNobody: true,
   async run({ disarm, nodes }, { signal }, { clusterId }) {
     const ended = await disarm(clusterId);
-    const status = await awaitReports(nodes, { clusterId, signal }, (now) => !isArmed(now));
+    const status = await awaitHostReports(nodes, { clusterId, signal }, (now) => !isArmed(now));
     const outcome = ended.length === 0 ? 'No activated alarms remain.' : `Disarmed ${formatList(ended)}.`;
     return [outcome, ...stayingAlarms(status)].join(' ');
   },

@@ -7,7 +7,7 @@ import {
   nodeIdOf,
   observedExample,
 } from '../../monitoring/status/observed-under-test.ts';
-import { consequenceOf } from './consequence.ts';
+import { actionConsequenceOf } from './consequence.ts';
 
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
 const minority: Change = { sample: { quorumConnected: false, believedLeader: 0, leaderBallot: 0 } };
@@ -23,7 +23,7 @@ function faultOn(slots: readonly number[], nature: Partial<FaultView>): FaultVie
 function toSecond(example: Omit<Example, 'voters'>, fault?: FaultView) {
   const observed = observedExample({ voters: 3, ...example });
   const action = { kind: 'failover', clusterId: observed.cluster.clusterId, target: nodeIdOf(2) } as const;
-  return consequenceOf(fault ? { ...observed, faults: [fault] } : observed, action);
+  return actionConsequenceOf(fault ? { ...observed, faults: [fault] } : observed, action);
 }
 
 describe('a failover without a leader', () => {

@@ -11,7 +11,13 @@ import { undoRemedies } from '../../monitoring/status/undo-remedies.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { noLeaderRefusal, runFailover } from './hand-over.ts';
-import { memberNameOf, nodesNotDown, draftForNode, hostCommandPreview, unreachableRefusals } from './on-node.ts';
+import {
+  memberNameOf,
+  nodesNotDown,
+  draftNodeConsequence,
+  hostCommandPreview,
+  unreachableRefusals,
+} from './on-node.ts';
 
 export const failoverAction: ActionKind<ActionOf<'failover'>> = {
   recordedAs: 'failover',
@@ -33,7 +39,7 @@ export const failoverAction: ActionKind<ActionOf<'failover'>> = {
     return member === leaderMember(status) ? `${member.name} is already the leader` : null;
   },
   consequence: (status, action) =>
-    draftForNode(status, action.target, (target) => {
+    draftNodeConsequence(status, action.target, (target) => {
       const leader = leaderMember(status);
       return {
         refusals: refusals(status, target, leader),

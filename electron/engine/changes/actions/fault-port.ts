@@ -5,7 +5,7 @@ import type { FaultLedger } from '../../monitoring/faults/ledger.ts';
 import type { ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
 import type { ObservationStore } from '../../monitoring/telemetry/observations.ts';
 
-export interface FaultPort {
+export interface FaultAccess {
   readonly agents: Pick<AgentPool, 'call' | 'stateOf'>;
   readonly ledger: FaultLedger;
   readonly commands: Pick<CommandFaults, 'inject' | 'poll' | 'heal' | 'search'>;

@@ -6,7 +6,7 @@
 import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
-import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import { healthOf } from '../../monitoring/status/cluster-health.ts';
 import { type ClusterStatus, hostNameOf, isServing, leaderMember } from '../../monitoring/status/cluster-status.ts';
 import { isInLeaderSite } from '../../monitoring/status/leader-site.ts';
@@ -14,7 +14,7 @@ import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { undoRemedies } from '../../monitoring/status/undo-remedies.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { type Advice, advice, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import type { OperationBody, OperationRun } from '../../state/operations/operations.ts';
 import { waitForStatus, leaderChangeAfter, memberOf } from '../runner/follow.ts';
@@ -35,12 +35,12 @@ const CONFIRM = { hostId: null, host: null, step: 'Confirm the new leader' };
 
 /** `isChosen`: the operator wants this leader. Otherwise leadership may return to a preferred site afterwards. */
 export async function runFailover(
-  port: NodePort,
+  port: NodeAccess,
   run: OperationRun,
   at: { clusterId: string; target: string; isChosen?: boolean },
 ): Promise<Awaited<ReturnType<OperationBody>>> {
   // Samples are taken at different times, so they briefly show no leader after a membership or ballot change.
-  const settled = { clusterId: at.clusterId, timeoutMs: timeoutsMs.election, signal: run.signal };
+  const settled = { clusterId: at.clusterId, timeoutMs: progressTimeoutsMs.election, signal: run.signal };
   const before =
     (await waitForStatus(port, settled, (now) => (now.leader !== null || staysWithoutQuorum(now) ? now : null))) ??
     port.status(at.clusterId);
@@ -72,7 +72,7 @@ export async function runFailover(
 }
 
 /** The working node that should take over: the most up-to-date in the preferred site, or else in the cluster. */
-export function successorOf(status: ClusterStatus, memberSlot: number): MemberStatus | undefined {
+export function leaderSuccessorOf(status: ClusterStatus, memberSlot: number): MemberStatus | undefined {
   const leaving = maintenanceOf(status)?.nodeId;
   const others = status.members.filter(
     (one) => one.memberSlot !== memberSlot && one.nodeId !== leaving && status.working.includes(one.memberSlot),
@@ -122,7 +122,7 @@ interface Transfer {
  * Returns true if a leader confirms the hand-over, false if the outcome is unknown. If leadership moves by itself
  * meanwhile, asks the new leader. Throws FailureError if the hand-over certainly did not happen.
  */
-async function transfer(port: NodePort, run: OperationRun, at: Transfer): Promise<boolean> {
+async function transfer(port: NodeAccess, run: OperationRun, at: Transfer): Promise<boolean> {
   const { clusterId, leader, target } = at;
   let from = leader;
   for (let leaders = 1; ; leaders += 1) {
@@ -146,7 +146,7 @@ async function transfer(port: NodePort, run: OperationRun, at: Transfer): Promis
   }
 }
 
-function moved(port: NodePort, clusterId: string, { nodeId, name, hostId }: MemberStatus): FailureError {
+function moved(port: NodeAccess, clusterId: string, { nodeId, name, hostId }: MemberStatus): FailureError {
   return new FailureError({
     kind: 'notLeader',
     host: hostNameOf(port.status(clusterId), { hostId }),
@@ -157,7 +157,7 @@ function moved(port: NodePort, clusterId: string, { nodeId, name, hostId }: Memb
 }
 
 async function askToHandOver(
-  port: NodePort,
+  port: NodeAccess,
   { nodeId, hostId, name, host, memberSlot }: MemberStatus & { host: string },
   request: { target: number; isPassing: boolean },
 ): Promise<'transferred' | 'unknown' | 'notLeader'> {
@@ -192,12 +192,12 @@ function commandOf(nodeId: string): string {
  * asked, which may have led again between two attempts. Throws FailureError.
  */
 async function confirm(
-  port: NodePort,
+  port: NodeAccess,
   run: OperationRun,
   at: { clusterId: string; target: string; last: Led },
 ): Promise<number> {
   const confirmed = await run.step(CONFIRM, async () => {
-    const wait = { clusterId: at.clusterId, timeoutMs: timeoutsMs.election, signal: run.signal };
+    const wait = { clusterId: at.clusterId, timeoutMs: progressTimeoutsMs.election, signal: run.signal };
     const isNew = ({ memberSlot, ballot }: Led) => ballot > at.last.ballot && memberSlot !== at.last.memberSlot;
     const found = await waitForStatus(port, wait, (status) =>
       status.leader && isNew(status.leader) && isServing(status) ? { status, leader: status.leader } : null,
@@ -217,7 +217,7 @@ function elsewhere(status: ClusterStatus, wanted: string): FailureError {
     kind: 'transferFailed',
     message: leader
       ? `${leader.name} is the leader (ballot ${formatBallot(status.leader?.ballot ?? 0)}), not ${wanted}.`
-      : `There is still no leader ${formatDuration(timeoutsMs.election)} after the leadership transfer to ${wanted}.`,
+      : `There is still no leader ${formatDuration(progressTimeoutsMs.election)} after the leadership transfer to ${wanted}.`,
     nextStep: leader ? 'Fail over again if you still want that node to lead.' : 'Check which nodes can reach a quorum.',
   });
 }

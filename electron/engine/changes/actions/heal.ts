@@ -2,14 +2,14 @@
 import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { connectivityNow, faultLinks, silentLinks } from '../../monitoring/status/connectivity.ts';
+import { connectivityNow, linksCutByFaults, silentLinks } from '../../monitoring/status/connectivity.ts';
 import { impairmentsOf } from '../../monitoring/status/impairments.ts';
 import { CutLinks } from '../../monitoring/status/links.ts';
 import { possiblyActiveFaults } from '../../monitoring/status/observed-cluster.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import type { ConsequenceDraft } from './draft.ts';
-import { healEverything, healFault } from './healing.ts';
-import { electionMs, hostCommandPreview } from './on-node.ts';
+import { healAllFaults, healFault } from './healing.ts';
+import { estimatedElectionMs, hostCommandPreview } from './on-node.ts';
 
 export const healAction: ActionKind<ActionOf<'heal'>> = {
   recordedAs: 'faultHeal',
@@ -25,7 +25,7 @@ export const healAction: ActionKind<ActionOf<'heal'>> = {
   consequence: (status, { faultId }) => {
     const fault = faultOf(status, faultId);
     const refusals = fault ? [] : [`There is no fault ${faultId} on ${status.cluster.name}.`];
-    return healing(status, { refusals, healed: fault ? [fault] : [], left: faultLinks(status, faultId) });
+    return healing(status, { refusals, healed: fault ? [fault] : [], left: linksCutByFaults(status, faultId) });
   },
   waitsForNobody: true,
   run: ({ faults }, run, action) => healFault(faults, run, action),
@@ -42,7 +42,7 @@ export const healAllAction: ActionKind<ActionOf<'healAll'>> = {
   },
   consequence: (status) => healing(status, { refusals: [], healed: possiblyActiveFaults(status.faults), left: [] }),
   waitsForNobody: true,
-  run: ({ faults }, run, action) => healEverything(faults, run, { ...action, search: true }),
+  run: ({ faults }, run, action) => healAllFaults(faults, run, { ...action, search: true }),
 };
 
 function faultOf({ faults }: ClusterStatus, faultId: string): FaultView | undefined {
@@ -81,7 +81,7 @@ function healing(
       cut: [...at.left, ...silent],
       impairments: impairmentsOf(staying),
     },
-    quorumBackMs: electionMs(status),
+    quorumBackMs: estimatedElectionMs(status),
     undo: 'Inject the fault again.',
   };
 }

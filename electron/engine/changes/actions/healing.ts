@@ -8,7 +8,7 @@ import type { ActiveFault, Link } from '../../../../cluster-node/shared/contract
 import type { FaultView } from '../../../contract/model.ts';
 import { isolateMember } from '../../../shared/partitions.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
-import { type CommandFaultView, isOpenCommand } from '../../monitoring/faults/command-view.ts';
+import { type CommandFaultView, isOpenCommandFault } from '../../monitoring/faults/command-view.ts';
 import { clusterStatusOf, hostNameOf } from '../../monitoring/status/cluster-status.ts';
 import { CutLinks } from '../../monitoring/status/links.ts';
 import {
@@ -17,11 +17,11 @@ import {
   type ObservedCluster,
 } from '../../monitoring/status/observed-cluster.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { ChangeOutcome } from '../runner/change.ts';
-import { joinOutcomes } from '../runner/outcomes.ts';
-import type { FaultPort } from './fault-port.ts';
+import { joinChangeOutcomes } from '../runner/outcomes.ts';
+import type { FaultAccess } from './fault-port.ts';
 import { whyCannotInject } from './holders.ts';
 
 const HEAL = 'Remove the fault and verify';
@@ -31,9 +31,9 @@ const STILL_HELD = 'stillHeld';
 const HEARD_MS = 1000;
 
 /** Body of a `faultHeal` operation on one fault. */
-export async function healFault(port: FaultPort, run: OperationRun, at: { clusterId: string; faultId: string }) {
+export async function healFault(port: FaultAccess, run: OperationRun, at: { clusterId: string; faultId: string }) {
   const fault = port.ledger.get(at.faultId);
-  if (isOpenCommand(fault)) return undoCommand(port, run, fault);
+  if (isOpenCommandFault(fault)) return undoCommand(port, run, fault);
   const observed = port.observed(at.clusterId);
   const named = port.ledger.get(at.faultId)?.nodes.filter((node) => node.state !== 'healed') ?? [];
   const nodes = observed.members.filter((member) => named.some((node) => node.nodeId === member.nodeId));
@@ -44,12 +44,12 @@ export async function healFault(port: FaultPort, run: OperationRun, at: { cluste
  * Body of a `faultHeal` operation on all faults: every node is asked for its faults, including those that this console
  * does not know about.
  */
-export async function healEverything(port: FaultPort, run: OperationRun, at: { clusterId: string; search?: boolean }) {
+export async function healAllFaults(port: FaultAccess, run: OperationRun, at: { clusterId: string; search?: boolean }) {
   const onNodes = Promise.allSettled([healNodes(port, run, at)]);
   return combineHealResults([...(await undoCommands(port, run, at)), ...(await onNodes)]);
 }
 
-async function healNodes(port: FaultPort, run: OperationRun, at: { clusterId: string }) {
+async function healNodes(port: FaultAccess, run: OperationRun, at: { clusterId: string }) {
   const observed = port.observed(at.clusterId);
   const known = possiblyActiveFaults(port.ledger.list(at.clusterId)).flatMap((fault) =>
     fault.command ? [] : fault.faultId,
@@ -74,7 +74,7 @@ interface Healing {
   readonly known: readonly string[];
 }
 
-async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): Promise<ChangeOutcome> {
+async function healOnAll(port: FaultAccess, run: OperationRun, healing: Healing): Promise<ChangeOutcome> {
   const { observed, nodes } = healing;
   const began = port.clock();
   const faultIds = new Set(healing.known);
@@ -94,7 +94,7 @@ async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): 
             asked.add(faultId);
             faultIds.add(faultId);
             port.ledger.beginHealing(faultId);
-            if ((await healOnNode(port, { faultId, node })) === 'readBack') healed = true;
+            if ((await healFaultOnNode(port, { faultId, node })) === 'readBack') healed = true;
           }
           // A paused node can report its other faults only after it has resumed.
           ids = ((await healing.faultIds(node)) ?? []).filter((faultId) => !asked.has(faultId));
@@ -132,8 +132,8 @@ function placeOf(observed: ObservedCluster, node: DesiredMember) {
  * Throws AgentError if the node cannot be reached; the ledger then marks the fault as unknown on that node. Throws
  * FailureError `stillHeld` if the node still reports the fault.
  */
-export async function healOnNode(
-  port: FaultPort,
+export async function healFaultOnNode(
+  port: FaultAccess,
   at: { faultId: string; node: DesiredMember },
 ): Promise<'readBack' | 'notRunning'> {
   const { nodeId, hostId } = at.node;
@@ -164,7 +164,7 @@ function stillHeld(node: DesiredMember, fault: ActiveFault): FailureError {
 }
 
 /** The node's active faults. null: the node is not running, and its faults have ended with its process. Throws AgentError. */
-async function faultsOn(port: FaultPort, node: DesiredMember): Promise<ActiveFault[] | null> {
+async function faultsOn(port: FaultAccess, node: DesiredMember): Promise<ActiveFault[] | null> {
   const { nodeId, hostId } = node;
   const answer = await port.agents.call(hostId, 'listFaults', { nodeId }).catch(ignoreNotRunning);
   port.ledger.noteHeld(nodeId, answer ?? { faults: [], isComplete: true });
@@ -182,7 +182,7 @@ export function ignoreNotRunning(error: unknown): undefined {
  * the result as a sentence.
  */
 async function hearAgain(
-  port: FaultPort,
+  port: FaultAccess,
   run: OperationRun,
   { clusterId, faults }: { clusterId: string; faults: readonly FaultView[] },
 ): Promise<string> {
@@ -195,7 +195,7 @@ async function hearAgain(
     const links = [...cut, ...silenced.flatMap(({ memberSlot }) => isolateMember(memberSlot, slots))];
     const healedAt = port.clock();
     const deafNow = () => deafNodes(port.observed(clusterId), { links, healedAt, silenced });
-    const wait = { clusterId, timeoutMs: timeoutsMs.election, signal: run.signal };
+    const wait = { clusterId, timeoutMs: progressTimeoutsMs.election, signal: run.signal };
     const heard = await port.observations.waitFor(() => (deafNow().length === 0 ? true : null), wait);
     const deaf = deafNow();
     const unseen = unseenEnds(port.observed(clusterId), links);
@@ -266,7 +266,7 @@ function deafNodes(
  * Heals an operator's command: the host runs the undo, and only its success counts.
  * Throws FailureError `stillHeld` if the undo fails.
  */
-async function undoCommand(port: FaultPort, run: OperationRun, fault: CommandFaultView): Promise<ChangeOutcome> {
+async function undoCommand(port: FaultAccess, run: OperationRun, fault: CommandFaultView): Promise<ChangeOutcome> {
   const { hostId, host, undo } = fault.command;
   const { state, detail } = await run.step({ hostId, host, step: `Undo ${fault.faultId}` }, async () => {
     const after = await port.commands.heal(fault, run.signal);
@@ -287,7 +287,7 @@ async function undoCommand(port: FaultPort, run: OperationRun, fault: CommandFau
  * `search`: afterwards, also undo what other consoles have begun.
  */
 async function undoCommands(
-  port: FaultPort,
+  port: FaultAccess,
   run: OperationRun,
   { clusterId, search }: { clusterId: string; search?: boolean },
 ): Promise<PromiseSettledResult<ChangeOutcome>[]> {
@@ -297,7 +297,7 @@ async function undoCommands(
       results.set(fault.faultId, ...(await Promise.allSettled([undoCommand(port, run, fault)])));
   };
   const undoKnown = () => {
-    const byHost = Map.groupBy(port.ledger.list(clusterId).filter(isOpenCommand), ({ command }) => command.hostId);
+    const byHost = Map.groupBy(port.ledger.list(clusterId).filter(isOpenCommandFault), ({ command }) => command.hostId);
     return Promise.all([...byHost.values()].map(serially));
   };
   await undoKnown();
@@ -311,5 +311,5 @@ function combineHealResults(results: readonly PromiseSettledResult<ChangeOutcome
     if (result.status === 'rejected') throw result.reason;
     return result.value;
   });
-  return joinOutcomes(outcomes);
+  return joinChangeOutcomes(outcomes);
 }

@@ -3,7 +3,7 @@ import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
 
 /** Splits members into `holders`, which are running and reachable and so can apply a fault, and the `idle` rest. */
-export function faultHoldersOf(
+export function splitFaultTargets(
   { hosts }: ObservedCluster,
   ends: readonly MemberStatus[],
 ): { holders: MemberStatus[]; idle: MemberStatus[] } {

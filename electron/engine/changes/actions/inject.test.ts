@@ -24,10 +24,10 @@ import { type OperationBody, OperationManager } from '../../state/operations/ope
 import { foundingMemberFields } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { consentOf } from '../runner/consent.ts';
-import type { FaultPort } from './fault-port.ts';
-import { healEverything, healFault } from './healing.ts';
+import type { FaultAccess } from './fault-port.ts';
+import { healAllFaults, healFault } from './healing.ts';
 import { faultTraitsOf } from './registry.ts';
-import { runInDrill } from './steps.ts';
+import { runActionInDrill } from './steps.ts';
 
 const clusterId = 'c-00000001';
 const links = isolateMember(1, [1, 2, 3]);
@@ -82,7 +82,7 @@ describe('faults', () => {
   let store: FleetStore;
   let operations: OperationManager;
   let agents: AgentPool;
-  let port: FaultPort;
+  let port: FaultAccess;
   let nodes: FakeNode[];
   /** Member slots of nodes that the samples show to be stopped. */
   let stopped: number[];
@@ -141,7 +141,7 @@ describe('faults', () => {
       const unused = () => {
         throw new Error('no fault needs this');
       };
-      return runInDrill(
+      return runActionInDrill(
         {
           faults: port,
           nodes,
@@ -190,7 +190,7 @@ describe('faults', () => {
       'Cut 4 links on 2 nodes (node-1 cut off from node-2 and node-3). It is not confirmed yet: nothing is sent on the cut links, since node-1 is stopped.',
     );
     expect(injected.steps.at(-1)).toMatchObject({ state: 'unknown' });
-    const healing = perform((run) => healEverything(port, run, { clusterId }));
+    const healing = perform((run) => healAllFaults(port, run, { clusterId }));
     now += 100;
     const healed = await sampledUntil(healing, port, () => now);
     expect(healed.outcome).toMatch(/^Healed on 2 nodes in \d+ ms\. node-1 is stopped: its links cannot be checked\.$/);
@@ -290,7 +290,7 @@ describe('faults', () => {
     };
     nodes[1]!.held.set(foreign.faultId, foreign);
     nodes[2]!.behaviour = 'stopped';
-    const healing = perform((run) => healEverything(port, run, { clusterId }));
+    const healing = perform((run) => healAllFaults(port, run, { clusterId }));
     while (nodes[1]!.calls.length < 3) await new Promise(setImmediate);
     now += 100;
     const steps = (await sampledUntil(healing, port, () => now)).steps;
@@ -304,7 +304,7 @@ describe('faults', () => {
   });
 });
 
-async function sampledUntil<T>(operation: Promise<T>, port: FaultPort, clock: () => number): Promise<T> {
+async function sampledUntil<T>(operation: Promise<T>, port: FaultAccess, clock: () => number): Promise<T> {
   for (;;) {
     const ended = await Promise.race([operation, nextTurn(null)]);
     if (ended !== null) return ended;

@@ -11,10 +11,10 @@ import type { FaultTraits } from '../../monitoring/faults/pure/fault-state.ts';
 import { hostNameOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import type { OperationRun, StepName } from '../../state/operations/operations.ts';
+import type { OperationRun, OperationStepName } from '../../state/operations/operations.ts';
 import { newId } from '../../state/store/ids.ts';
-import { type FaultPort } from './fault-port.ts';
-import { healOnNode } from './healing.ts';
+import { type FaultAccess } from './fault-port.ts';
+import { healFaultOnNode } from './healing.ts';
 
 export interface FaultInjection {
   readonly clusterId: string;
@@ -27,13 +27,13 @@ export interface FaultInjection {
   /** What each holder does: "Set the deadline and cut the links". */
   readonly step: string;
   /** The steps that `proven` runs. */
-  readonly proofs: readonly StepName[];
+  readonly proofs: readonly OperationStepName[];
   /** Verifies that the fault has an effect, and returns the outcome. If it throws, the fault is removed again. */
   readonly proven: (faultId: string) => Promise<string>;
 }
 
 /** Body of a `faultInject` operation: returns its outcome, throws FailureError if the fault could not be applied. */
-export async function injectFault(port: FaultPort, run: OperationRun, injection: FaultInjection): Promise<string> {
+export async function injectFault(port: FaultAccess, run: OperationRun, injection: FaultInjection): Promise<string> {
   const { clusterId, nature, ttlMs, holders } = injection;
   const faultId = newId('f');
   run.announce([...holders.map((holder) => stepOf(port, injection, holder)), ...injection.proofs]);
@@ -53,12 +53,12 @@ export function describeFaultExpiry(ttlMs: number): string {
   return `Heal the fault. It expires automatically after ${formatDuration(ttlMs)}, with or without this console.`;
 }
 
-function stepOf(port: FaultPort, { clusterId, step }: FaultInjection, { hostId }: MemberStatus): StepName {
+function stepOf(port: FaultAccess, { clusterId, step }: FaultInjection, { hostId }: MemberStatus): OperationStepName {
   return { hostId, host: hostNameOf(port.observed(clusterId), { hostId }), step };
 }
 
 async function injectOnAll(
-  port: FaultPort,
+  port: FaultAccess,
   run: OperationRun,
   { faultId, injection }: { faultId: string; injection: FaultInjection },
 ): Promise<void> {
@@ -77,7 +77,7 @@ async function injectOnAll(
 }
 
 async function injectOn(
-  port: FaultPort,
+  port: FaultAccess,
   at: { holder: MemberStatus; lease: FaultLease; aim: PacketMatch | undefined },
 ): Promise<void> {
   const { nodeId, hostId } = at.holder;
@@ -118,9 +118,9 @@ function unknownThere({ name }: MemberStatus, { fault }: FaultLease, cause: Agen
 }
 
 /** Heals the nodes that applied the fault, so that nothing stays half-applied. */
-async function takeBack(port: FaultPort, faultId: string, holders: readonly MemberStatus[]): Promise<void> {
+async function takeBack(port: FaultAccess, faultId: string, holders: readonly MemberStatus[]): Promise<void> {
   const took = port.ledger.get(faultId)?.nodes.filter((node) => node.state !== 'failed') ?? [];
   const nodes = holders.filter((holder) => took.some((node) => node.nodeId === holder.nodeId));
-  await Promise.all(nodes.map((node) => healOnNode(port, { faultId, node }).catch(() => undefined)));
+  await Promise.all(nodes.map((node) => healFaultOnNode(port, { faultId, node }).catch(() => undefined)));
   port.ledger.release(faultId, 'neverBit');
 }

@@ -3,7 +3,7 @@
  * lease, so it ends by itself if the console does.
  */
 import type { Operation } from '../../../contract/model.ts';
-import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import type { OperationManager } from '../../state/operations/operations.ts';
 
 const HOLD_MS = 10_000;
@@ -18,13 +18,13 @@ const UNHELD = new Set<Operation['kind']>([
   'setAsideDelete',
 ]);
 
-export interface LeaderHoldsParts {
+export interface LeaderPlacementHoldDeps {
   readonly operations: Pick<OperationManager, 'running' | 'onChange'>;
-  readonly nodes: Pick<NodePort, 'agents' | 'status'>;
+  readonly nodes: Pick<NodeAccess, 'agents' | 'status'>;
 }
 
 /** Returns a function that stops suspending leader placement. */
-export function suspendLeaderPlacement({ operations, nodes }: LeaderHoldsParts): () => void {
+export function suspendLeaderPlacement({ operations, nodes }: LeaderPlacementHoldDeps): () => void {
   const held = new Set<string>();
   const hold = async ({ kind, clusterId }: Operation) => {
     if (clusterId === null || UNHELD.has(kind) || held.has(clusterId)) return;

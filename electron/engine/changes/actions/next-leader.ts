@@ -1,23 +1,30 @@
 /** Finds out which node takes over after the leader has gone down. */
-import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import { leaderMember } from '../../monitoring/status/cluster-status.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { waitForStatus, leaderChangeAfter, describeLeaderChange } from '../runner/follow.ts';
 import { type NodeActionContext, clusterStepName } from './node-service.ts';
 
 export async function awaitLeaderChange(
-  port: NodePort,
+  port: NodeAccess,
   run: OperationRun,
   began: NodeActionContext,
-  { withinMs = timeoutsMs.election, otherwise = ' No other node has become the leader: writes have stopped.' } = {},
+  {
+    withinMs = progressTimeoutsMs.election,
+    otherwise = ' No other node has become the leader: writes have stopped.',
+  } = {},
 ): Promise<string> {
   let sentence = otherwise;
   await run.step(clusterStepName('Wait for a new leader'), async () => {
     const now = port.status(began.clusterId);
     const left = now.possiblyAlive.filter((slot) => slot !== began.member.memberSlot).length;
     if (left < now.quorumSize) return { state: 'skipped', detail: 'too few voters are left to elect another leader' };
-    const wait = { clusterId: began.clusterId, timeoutMs: Math.min(withinMs, timeoutsMs.election), signal: run.signal };
+    const wait = {
+      clusterId: began.clusterId,
+      timeoutMs: Math.min(withinMs, progressTimeoutsMs.election),
+      signal: run.signal,
+    };
     const status = await waitForStatus(port, wait, (now) =>
       now.leader !== null && now.leader.memberSlot !== began.member.memberSlot ? now : null,
     );
@@ -30,7 +37,11 @@ export async function awaitLeaderChange(
 }
 
 /** A sentence that names the new leader, if this node was the leader. */
-export async function describeNewLeader(port: NodePort, run: OperationRun, began: NodeActionContext): Promise<string> {
+export async function describeNewLeader(
+  port: NodeAccess,
+  run: OperationRun,
+  began: NodeActionContext,
+): Promise<string> {
   if (!began.led) return '';
   const at = { clusterId: began.clusterId, sinceUnixMs: began.atUnixMs, signal: run.signal };
   return describeLeaderChange(port.status(began.clusterId), await leaderChangeAfter(port, at));

@@ -5,13 +5,13 @@
 import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
 import type { ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { AgentError, isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
-import type { NodePort, ServicePort } from '../../monitoring/live/node-port.ts';
+import type { NodeAccess, NodeServiceAccess } from '../../monitoring/live/node-port.ts';
 import { hostNameOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { adviceWhileDown } from '../../monitoring/status/next-steps.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { asNextStep, seeLogAdvice } from '../../state/failures/pure/advice.ts';
-import type { OperationRun, StepName } from '../../state/operations/operations.ts';
+import type { OperationRun, OperationStepName } from '../../state/operations/operations.ts';
 import { catchUpTargetSlot, memberOf } from '../runner/follow.ts';
 
 /** How long to poll a service's state after a call that got no reply. */
@@ -31,7 +31,7 @@ export interface NodeActionContext {
 }
 
 export function nodeActionContext(
-  port: NodePort,
+  port: NodeAccess,
   { clusterId, nodeId }: { clusterId: string; nodeId: string },
 ): NodeActionContext {
   const before = port.status(clusterId);
@@ -49,7 +49,7 @@ export function nodeActionContext(
 }
 
 /** If the node was the leader, the time without a leader is measured from here. */
-export function markLeaderStopped(port: NodePort, began: NodeActionContext): void {
+export function markLeaderStopped(port: NodeAccess, began: NodeActionContext): void {
   if (began.led) port.leaders.markEnded(began.clusterId, began.member.memberSlot, port.clock());
 }
 
@@ -57,7 +57,7 @@ type ServiceCall = Extract<AgentCall, 'start' | 'stop' | 'restart'>;
 
 /** Requests a state of the service. If the answer is lost, reads the state back. */
 export async function setServiceState(
-  port: NodePort,
+  port: NodeAccess,
   run: OperationRun,
   at: { began: NodeActionContext; step: string; call: ServiceCall; wanted: ServiceState['state'] },
 ): Promise<void> {
@@ -84,7 +84,7 @@ export interface ServiceRequest {
  * time. Throws AgentError if the call certainly had no effect, and FailureError if the node's exit says what to do.
  */
 export async function requestServiceState(
-  port: ServicePort,
+  port: NodeServiceAccess,
   request: ServiceRequest,
   signal: AbortSignal,
 ): Promise<ServiceState | null> {
@@ -101,7 +101,7 @@ export async function requestServiceState(
   return answer;
 }
 
-function withAdvice(port: ServicePort, { clusterId, nodeId }: ServiceRequest, error: AgentError): Error {
+function withAdvice(port: NodeServiceAccess, { clusterId, nodeId }: ServiceRequest, error: AgentError): Error {
   if (error.exitReason === undefined) return error;
   const status = port.status(clusterId);
   const remedy = adviceWhileDown(status, memberOf(status, nodeId), error.exitReason);
@@ -109,7 +109,11 @@ function withAdvice(port: ServicePort, { clusterId, nodeId }: ServiceRequest, er
 }
 
 /** The service's state in the next samples, once it is as wanted or has failed. null: no sample arrived in time. */
-async function readBack(port: ServicePort, request: ServiceRequest, signal: AbortSignal): Promise<ServiceState | null> {
+async function readBack(
+  port: NodeServiceAccess,
+  request: ServiceRequest,
+  signal: AbortSignal,
+): Promise<ServiceState | null> {
   const askedAt = port.clock();
   const seen = () => memberOf(port.status(request.clusterId), request.nodeId);
   const settled = await port.observations.waitFor(
@@ -156,10 +160,10 @@ export function describeService(service: ServiceState): string {
   return `${service.state}${pid}${service.reason ? `: ${service.reason}` : ''}`;
 }
 
-export function hostStepName(began: NodeActionContext, step: string): StepName {
+export function hostStepName(began: NodeActionContext, step: string): OperationStepName {
   return { hostId: began.member.hostId, host: began.host, step };
 }
 
-export function clusterStepName(step: string): StepName {
+export function clusterStepName(step: string): OperationStepName {
   return { hostId: null, host: null, step };
 }

@@ -10,7 +10,7 @@ import type { AgentErrorKind } from '../../../contract/failure-kinds.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';
-import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import {
   type Change,
@@ -24,8 +24,8 @@ import { ObservationStore } from '../../monitoring/telemetry/observations.ts';
 import { type OperationBody, OperationManager } from '../../state/operations/operations.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { consentOf } from '../runner/consent.ts';
-import type { ActionPort } from './action-kind.ts';
-import { runInDrill } from './steps.ts';
+import type { ActionDeps } from './action-kind.ts';
+import { runActionInDrill } from './steps.ts';
 
 const clusterId = 'c-00000001';
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
@@ -57,7 +57,7 @@ describe('node operations', () => {
     rmSync(dir, { recursive: true });
   });
 
-  const port = (): NodePort => ({
+  const port = (): NodeAccess => ({
     agents: {
       call: async (_hostId: string, call: string) => {
         calls.push(call);
@@ -77,7 +77,7 @@ describe('node operations', () => {
     operations.settled(operations.begin({ kind: 'nodeStop', title: 't', clusterId }, body).operationId);
   const act = (action: Action) =>
     perform((run) => {
-      return runInDrill({ nodes: port() } as ActionPort, run, {
+      return runActionInDrill({ nodes: port() } as ActionDeps, run, {
         action,
         consent: consentOf(port().status(clusterId), { outage: true }),
       });

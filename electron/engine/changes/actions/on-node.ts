@@ -12,20 +12,20 @@ import type { ConsequenceDraft } from './draft.ts';
 const RESTART_MS = 1500;
 
 /** Builds the draft for a node of the cluster. Refuses if there is no such node. */
-export function draftForNode(
+export function draftNodeConsequence(
   status: ClusterStatus,
   nodeId: string,
   draft: (member: MemberStatus) => ConsequenceDraft,
 ): ConsequenceDraft {
   const member = memberById(status, nodeId);
-  return member ? draft(member) : refusedDraft(status, noSuchNode(status, nodeId));
+  return member ? draft(member) : refusedConsequence(status, noSuchNodeMessage(status, nodeId));
 }
 
-export function noSuchNode(status: ClusterStatus, nodeId: string): string {
+export function noSuchNodeMessage(status: ClusterStatus, nodeId: string): string {
   return `There is no node ${nodeId} in ${status.cluster.name}.`;
 }
 
-export function refusedDraft(status: ClusterStatus, reason: string): ConsequenceDraft {
+export function refusedConsequence(status: ClusterStatus, reason: string): ConsequenceDraft {
   return { refusals: [reason], warnings: [], runs: [], after: connectivityNow(status) };
 }
 
@@ -57,22 +57,22 @@ export function estimatedRestartSeconds(status: ClusterStatus): number {
 }
 
 /** How long writes stop if this node stops: not at all for a follower, one election for the leader. */
-export function interruptionMs(status: ClusterStatus, member: MemberStatus): number {
-  return status.leader?.memberSlot === member.memberSlot ? electionMs(status) : 0;
+export function estimatedWriteDowntimeMs(status: ClusterStatus, member: MemberStatus): number {
+  return status.leader?.memberSlot === member.memberSlot ? estimatedElectionMs(status) : 0;
 }
 
-export function electionMs(status: ClusterStatus): number {
+export function estimatedElectionMs(status: ClusterStatus): number {
   const { electionTimeoutMs, heartbeatMs } = status.cluster;
   return electionTimeoutMs + heartbeatMs;
 }
 
-export function leaderWarning(status: ClusterStatus, member: MemberStatus, after: Connectivity): string[] {
+export function leaderStopWarnings(status: ClusterStatus, member: MemberStatus, after: Connectivity): string[] {
   if (status.leader?.memberSlot !== member.memberSlot) return [];
   const candidates = availabilityAt(after, status.quorumSize).candidates;
   const names = status.members.filter((one) => candidates.includes(one.memberSlot)).map((one) => one.name);
   if (names.length === 0) return [];
   return [
-    `${member.name} is the leader. Writes stop for about ${electionMs(status)} ms, until ${formatList(names, 'or')} becomes the leader.`,
+    `${member.name} is the leader. Writes stop for about ${estimatedElectionMs(status)} ms, until ${formatList(names, 'or')} becomes the leader.`,
   ];
 }
 

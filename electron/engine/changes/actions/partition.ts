@@ -1,9 +1,9 @@
 /** Cuts links between nodes for a limited time. */
 import { pluralize, formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FaultOf, Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { faultTtlSetting } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { isolateMember } from '../../../shared/partitions.ts';
-import { type FaultTraits, nodesExpectedToDrop } from '../../monitoring/faults/pure/fault-state.ts';
+import { type FaultTraits, nodesExpectedToDropMessages } from '../../monitoring/faults/pure/fault-state.ts';
 import { partitionTitle } from '../../monitoring/faults/pure/fault-title.ts';
 import {
   type ClusterStatus,
@@ -16,12 +16,12 @@ import { CutLinks, reachableMembers } from '../../monitoring/status/links.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { ChangeOutcome } from '../runner/change.ts';
-import type { ActionKind, ActionOf, ActionPort, FaultKind } from './action-kind.ts';
+import type { ActionKind, ActionOf, ActionDeps, FaultKind } from './action-kind.ts';
 import type { ConsequenceDraft } from './draft.ts';
-import { faultHoldersOf, whyCannotInject } from './holders.ts';
+import { splitFaultTargets, whyCannotInject } from './holders.ts';
 import { injectFault } from './inject.ts';
-import { electionMs, nodesNotDown, hostCommandPreview } from './on-node.ts';
-import { VERIFY_STEP, verifyPartition, whyUnverified } from './verify-partition.ts';
+import { estimatedElectionMs, nodesNotDown, hostCommandPreview } from './on-node.ts';
+import { VERIFY_FAULT_STEP, verifyPartition, whyPartitionUnverified } from './verify-partition.ts';
 
 export const partitionAction: ActionKind<ActionOf<'partition'>> & FaultKind<'partition'> = {
   recordedAs: 'faultInject',
@@ -45,7 +45,7 @@ export const partitionAction: ActionKind<ActionOf<'partition'>> & FaultKind<'par
     const nodes = slots.length > 2 ? nodesNotDown(status) : status.members.slice(1);
     return nodes
       .map(({ memberSlot }) => isolateMember(memberSlot, slots))
-      .map((links) => ({ kind: 'partition', clusterId, links, ttlMs: faultTtl.usual }));
+      .map((links) => ({ kind: 'partition', clusterId, links, ttlMs: faultTtlSetting.usual }));
   },
   consequence,
   nature: (fault, { members }) => natureOf(fault, members),
@@ -57,7 +57,7 @@ function natureOf({ kind, links }: FaultOf<'partition'>, members: Parameters<typ
 }
 
 async function cut(
-  { faults: port }: ActionPort,
+  { faults: port }: ActionDeps,
   run: OperationRun,
   action: ActionOf<'partition'>,
 ): Promise<ChangeOutcome> {
@@ -67,11 +67,11 @@ async function cut(
   const ends = members.filter(({ memberSlot }) =>
     links.some(({ from, to }) => from === memberSlot || to === memberSlot),
   );
-  const { holders, idle } = faultHoldersOf(observed, ends);
+  const { holders, idle } = splitFaultTargets(observed, ends);
   const alive = members.filter((one) => one.alive === true).map((one) => one.memberSlot);
-  const biting = nodesExpectedToDrop(links, { holders: holders.map((one) => one.memberSlot), alive });
+  const biting = nodesExpectedToDropMessages(links, { holders: holders.map((one) => one.memberSlot), alive });
   const nodes = holders.filter((one) => biting.includes(one.memberSlot));
-  const unproven = nodes.length === 0 ? whyUnverified(observed, idle) : null;
+  const unproven = nodes.length === 0 ? whyPartitionUnverified(observed, idle) : null;
   const fault: FaultOf<'partition'> = { kind: 'partition', links: [...links] };
   const nature = natureOf(fault, members);
   return injectFault(port, run, {
@@ -81,7 +81,7 @@ async function cut(
     ttlMs,
     holders,
     step: 'Set the deadline and cut the links',
-    proofs: [VERIFY_STEP],
+    proofs: [VERIFY_FAULT_STEP],
     proven: async (faultId) => {
       const dropped = await verifyPartition(port, run, { faultId, nodes, unproven });
       const proof = unproven ? `. It is ${unproven}.` : `; ${pluralize(dropped, 'message')} already dropped.`;
@@ -100,7 +100,7 @@ function consequence(status: ClusterStatus, { links, ttlMs }: ActionOf<'partitio
   const now = connectivityNow(status);
   const after: Connectivity = { ...now, cut: [...now.cut, ...links] };
   const ends = status.members.filter((one) => links.some(({ from, to }) => [from, to].includes(one.memberSlot)));
-  const { holders, idle } = faultHoldersOf(status, ends);
+  const { holders, idle } = splitFaultTargets(status, ends);
   return {
     refusals: partitionRefusals(status, links, holders),
     warnings: [
@@ -120,7 +120,7 @@ function consequence(status: ClusterStatus, { links, ttlMs }: ActionOf<'partitio
       );
     }),
     after,
-    interruptionMs: leaderLosesQuorum(status, after) ? electionMs(status) : 0,
+    interruptionMs: leaderLosesQuorum(status, after) ? estimatedElectionMs(status) : 0,
     undo: `Heal the fault. It expires automatically after ${formatDuration(ttlMs)}, with or without this console.`,
     actsIn: 'node',
     cutLinks: [...links],
@@ -152,7 +152,7 @@ function leaderCutWarning(status: ClusterStatus, after: Connectivity): string[] 
   if (names.length === 0) return [];
   const leader = leaderMember(status);
   return [
-    `${leader?.name ?? 'The leader'} loses its quorum. Writes stop for about ${electionMs(status)} ms, until ${formatList(names, 'or')} becomes the leader.`,
+    `${leader?.name ?? 'The leader'} loses its quorum. Writes stop for about ${estimatedElectionMs(status)} ms, until ${formatList(names, 'or')} becomes the leader.`,
   ];
 }
 

@@ -10,7 +10,7 @@ import {
   nodeIdOf,
   observedExample,
 } from '../../monitoring/status/observed-under-test.ts';
-import { consequenceOf } from './consequence.ts';
+import { actionConsequenceOf } from './consequence.ts';
 import { faultTraitsOf } from './registry.ts';
 
 const clusterId = 'c-00000001';
@@ -32,7 +32,7 @@ const paused = () => {
 
 describe('pausing a node', () => {
   it('stops writes until the others have a leader, where it leads', () => {
-    const reported = consequenceOf(observed({ voters: 3 }), pause(1));
+    const reported = actionConsequenceOf(observed({ voters: 3 }), pause(1));
     expect(reported).toMatchObject({
       refusals: [],
       after: { working: 2, tolerates: 0, writable: true },
@@ -46,13 +46,13 @@ describe('pausing a node', () => {
 
   it('brings back a quorum that it takes when it ends', () => {
     const stopped = { service: { state: 'stopped', pid: null }, sample: false } as const;
-    const reported = consequenceOf(observed({ voters: 3, change: { 3: stopped } }), pause(2));
+    const reported = actionConsequenceOf(observed({ voters: 3, change: { 3: stopped } }), pause(2));
     expect(reported).toMatchObject({ after: { writable: false }, expectedUnavailabilityMs: 10_350 });
   });
 
   it('counts a confirmed pause, though the last sample is from before it began', () => {
     const at = { ...observed({ voters: 3 }), faults: paused().faults };
-    expect(consequenceOf(at, pause(3))).toMatchObject({ before: { working: 2 }, after: { writable: false } });
+    expect(actionConsequenceOf(at, pause(3))).toMatchObject({ before: { working: 2 }, after: { writable: false } });
   });
 
   it.each<[string, ReturnType<typeof observed>, Action, RegExp]>([
@@ -64,19 +64,19 @@ describe('pausing a node', () => {
     ],
     ['longer than the watchdog of systemd waits', observed({ voters: 3 }, 'system'), pause(2, 16_000), /15 s at most/],
   ])('is refused for %s', (_, at, action, reason) => {
-    expect(consequenceOf(at, action).refusals).toEqual([expect.stringMatching(reason)]);
+    expect(actionConsequenceOf(at, action).refusals).toEqual([expect.stringMatching(reason)]);
   });
 
   it('is possible for 15 s under systemd, and for an hour elsewhere', () => {
-    expect(consequenceOf(observed({ voters: 3 }, 'system'), pause(2, 15_000)).refusals).toEqual([]);
-    expect(consequenceOf(observed({ voters: 3 }), pause(2, 3_600_000)).refusals).toEqual([]);
+    expect(actionConsequenceOf(observed({ voters: 3 }, 'system'), pause(2, 15_000)).refusals).toEqual([]);
+    expect(actionConsequenceOf(observed({ voters: 3 }), pause(2, 3_600_000)).refusals).toEqual([]);
   });
 
   it('is told as what it is, and healed with the node counted as back', () => {
     expect(healthOf(clusterStatusOf(paused())).detail).toBe(
       '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-2 is paused until 22:13:25 UTC.',
     );
-    expect(consequenceOf(paused(), pause(2)).warnings).toEqual(['node-2 is already paused; nothing to do.']);
-    expect(consequenceOf(paused(), { kind: 'healAll', clusterId })).toMatchObject({ after: { working: 3 } });
+    expect(actionConsequenceOf(paused(), pause(2)).warnings).toEqual(['node-2 is already paused; nothing to do.']);
+    expect(actionConsequenceOf(paused(), { kind: 'healAll', clusterId })).toMatchObject({ after: { working: 3 } });
   });
 });

@@ -1,12 +1,12 @@
 /** Pauses a node's process for a while, as on a host that hangs. Then the process resumes. */
-import { MAX_PAUSE_MS, DEFAULT_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { MAX_NODE_PAUSE_MS, DEFAULT_NODE_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FaultTraits } from '../../monitoring/faults/pure/fault-state.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { type Advice } from '../../state/failures/pure/advice.ts';
-import { nodePart } from '../runner/conflicts.ts';
+import { nodeResource } from '../runner/conflicts.ts';
 import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
 import { whyCannotInject } from './holders.ts';
 import { injectFault } from './inject.ts';
@@ -25,20 +25,20 @@ export const pauseAction: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
   offers: (status) => {
     const { clusterId } = status.cluster;
     const running = connectivity.nodesInCondition(status, 'leader', 'follower', 'candidate', 'minority');
-    return running.map(({ nodeId }) => ({ kind: 'pause', clusterId, nodeId, ttlMs: DEFAULT_PAUSE_MS }));
+    return running.map(({ nodeId }) => ({ kind: 'pause', clusterId, nodeId, ttlMs: DEFAULT_NODE_PAUSE_MS }));
   },
   already: (status, { nodeId }) => {
     const member = memberById(status, nodeId);
     return member?.pausedBy ? `${member.name} is already paused` : null;
   },
   consequence: (status, { nodeId, ttlMs }) =>
-    connectivity.draftForNode(status, nodeId, (member) => {
+    connectivity.draftNodeConsequence(status, nodeId, (member) => {
       const { name, service, memberSlot } = member;
       const after = connectivity.connectivityWithout(connectivityNow(status), memberSlot);
       return {
         refusals: refusals(status, member, ttlMs),
         warnings: [
-          ...connectivity.leaderWarning(status, member, after),
+          ...connectivity.leaderStopWarnings(status, member, after),
           `Connections to ${name} stay open, but it does not respond for ${formatDuration(ttlMs)}.`,
         ],
         runs: [
@@ -49,12 +49,12 @@ export const pauseAction: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
           ),
         ],
         after,
-        interruptionMs: connectivity.interruptionMs(status, member),
-        quorumBackMs: ttlMs + connectivity.electionMs(status),
+        interruptionMs: connectivity.estimatedWriteDowntimeMs(status, member),
+        quorumBackMs: ttlMs + connectivity.estimatedElectionMs(status),
         undo: `Heal the fault. The host resumes ${name} after ${formatDuration(ttlMs)}, with or without this console.`,
       };
     }),
-  touches: ({ nodeId }) => ({ needs: [nodePart(nodeId)] }),
+  touches: ({ nodeId }) => ({ needs: [nodeResource(nodeId)] }),
   nature: (_, { nodeId, members }) => natureOf(members.find((one) => one.nodeId === nodeId)?.name ?? nodeId),
   run: async ({ nodes, faults }, run, action) => {
     const { clusterId, ttlMs } = action;
@@ -87,7 +87,7 @@ function natureOf(name: string): FaultTraits {
 function refusals(status: ClusterStatus, member: MemberStatus, ttlMs: number): Advice[] {
   const { cluster } = status;
   if (member.alive !== true) return [`${member.name} ${whyCannotInject(status, member)}, so it cannot be paused.`];
-  const longestMs = MAX_PAUSE_MS[cluster.place];
+  const longestMs = MAX_NODE_PAUSE_MS[cluster.place];
   if (ttlMs > longestMs)
     return [
       `On ${cluster.name} a pause may last ${formatDuration(longestMs)} at most: systemd restarts a node that is unresponsive for longer.`,

@@ -3,22 +3,22 @@
 import type { Fault } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import {
   canActInLayer,
-  describeFault,
+  faultDescriptionOf,
   type FaultKindName,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { Action } from '../../../contract/actions.ts';
 import type { FaultLocation } from '../../monitoring/faults/ledger.ts';
 import type { FaultTraits } from '../../monitoring/faults/pure/fault-state.ts';
-import { abandonAction } from './abandon.ts';
+import { abandonChangeAction } from './abandon.ts';
 import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
 import { clientLimitAction, clientUnlimitAction } from './client-limit.ts';
 import { clusterDestroyAction } from './destroy.ts';
 import { alarmsDisarmAction } from './disarm.ts';
 import { failoverAction } from './failover.ts';
-import { faultOnClients } from './faults/on-clients.ts';
-import { faultOnLinks } from './faults/on-links.ts';
-import { faultOnNodes } from './faults/on-nodes.ts';
-import { faultOnPackets } from './faults/on-packets.ts';
+import { clientFaultAction } from './faults/on-clients.ts';
+import { linkFaultAction } from './faults/on-links.ts';
+import { nodeFaultAction } from './faults/on-nodes.ts';
+import { packetFaultAction } from './faults/on-packets.ts';
 import { healAction, healAllAction } from './heal.ts';
 import { nodeKillAction } from './node-kill.ts';
 import { nodeStopAction } from './node-stop.ts';
@@ -47,7 +47,7 @@ export const actionKinds: {
   nodeKill: nodeKillAction,
   partition: partitionAction,
   pause: pauseAction,
-  abandon: abandonAction,
+  abandon: abandonChangeAction,
   clusterDestroy: clusterDestroyAction,
 };
 
@@ -57,9 +57,9 @@ function hasOwnFile(kind: string): kind is OwnKind {
 
 function named(kind: Action['kind']): unknown {
   if (hasOwnFile(kind)) return actionKinds[kind];
-  const { on } = describeFault(kind);
-  if (on === 'links') return canActInLayer('kernel', kind) ? faultOnPackets : faultOnLinks;
-  return on === 'clients' ? faultOnClients : faultOnNodes;
+  const { on } = faultDescriptionOf(kind);
+  if (on === 'links') return canActInLayer('kernel', kind) ? packetFaultAction : linkFaultAction;
+  return on === 'clients' ? clientFaultAction : nodeFaultAction;
 }
 
 export function actionKindOf<A extends Action>(action: A): ActionKind<A> {

@@ -7,10 +7,10 @@ import { unfinishedWorkOf } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { unfinishedChangesOf } from '../../state/store/unfinished-change.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import type { ChangeOutcome, RunnerContext } from '../runner/change.ts';
+import type { ChangeOutcome, ChangeRunnerContext } from '../runner/change.ts';
 import { currentConsent } from '../runner/consent.ts';
 import { fleetContext } from '../runner/fleet-under-test.ts';
-import { markAbandoned } from '../runner/progress.ts';
+import { markChangesAbandoned } from '../runner/progress.ts';
 import type { ActionStep } from './action-kind.ts';
 import { type ActionContext, beginAction, previewAction } from './actions.ts';
 import { ScriptedCluster } from './cluster-under-test.ts';
@@ -37,7 +37,7 @@ function setUp(ends: readonly (ChangeOutcome | FailureError)[], lifecycle: Store
 
   const example = observedExample(nodes.example);
   const cluster = { ...example.cluster, lifecycle };
-  const newClaim: RunnerContext['newClaim'] = ({ needs }, { run }) => ({
+  const newClaim: ChangeRunnerContext['newClaim'] = ({ needs }, { run }) => ({
     run,
     isTaken: false,
     loss: null,
@@ -46,7 +46,7 @@ function setUp(ends: readonly (ChangeOutcome | FailureError)[], lifecycle: Store
     fail: async () => {},
   });
   const context = fleetContext(nodes.clock);
-  const parts = {
+  const deps = {
     ...context,
     store: Object.assign(context.store, { cluster: () => cluster }),
     previewDestruction: () => [{ host: 'host-1', what: 'delete' }],
@@ -55,8 +55,8 @@ function setUp(ends: readonly (ChangeOutcome | FailureError)[], lifecycle: Store
     newClaim,
     refuseWhileHeld: () => note('looks for a lock'),
   } as unknown as ActionContext;
-  const act = async (order: Action) => parts.operations.settled((await beginAction(parts, { order })).operationId);
-  return { parts, act, nodes, happened: nodes.happened };
+  const act = async (order: Action) => deps.operations.settled((await beginAction(deps, { order })).operationId);
+  return { deps, act, nodes, happened: nodes.happened };
 }
 
 it("one step only respects the hosts' lock", async () => {
@@ -99,27 +99,27 @@ async function interrupted(agoMs = 0) {
 }
 
 it('the same action shows and does only what an interrupted one has left, and all the next time', async () => {
-  const { parts, act } = await interrupted();
-  expect((await previewAction(parts, restart)).runs).toHaveLength(2);
-  expect((await previewAction(parts, { ...restart, nodeId: nodeIdOf(3) })).runs).toHaveLength(3);
+  const { deps, act } = await interrupted();
+  expect((await previewAction(deps, restart)).runs).toHaveLength(2);
+  expect((await previewAction(deps, { ...restart, nodeId: nodeIdOf(3) })).runs).toHaveLength(3);
   expect((await act(restart)).outcome).toBe('Two. Three.');
   expect((await act(restart)).outcome).toBe('One. Two. Three.');
 });
 
 it('the status offers to continue or abandon an interrupted action', async () => {
-  const { parts, nodes, act } = await interrupted();
-  const storedChanges = parts.store.listUnfinishedChanges(clusterId);
+  const { deps, nodes, act } = await interrupted();
+  const storedChanges = deps.store.listUnfinishedChanges(clusterId);
   expect(unfinishedWorkOf({ ...nodes.status(), storedChanges })).toMatchObject([
     { advice: { remedies: [{ kind: 'continueChange', action: restart }, { kind: 'abandonChange' }] } },
   ]);
-  markAbandoned(parts, parts.store.cluster(clusterId), unfinishedWorkOf({ ...nodes.status(), storedChanges }));
+  markChangesAbandoned(deps, deps.store.cluster(clusterId), unfinishedWorkOf({ ...nodes.status(), storedChanges }));
   expect((await act(restart)).outcome).toBe('One. Two. Three.');
 });
 
 it('an action continues after the progress that 0.3.0 stores', async () => {
-  const { parts, act, nodes } = setUp(['One.', 'Two.', 'Three.']);
+  const { deps, act, nodes } = setUp(['One.', 'Two.', 'Three.']);
   const done = ['["Act",[{"host":"host-2","what":"act"}]]'];
-  parts.store.putDocument('actionProgress', clusterId, { title: 'Restart node-2', done, atUnixMs: nodes.nowUnixMs });
+  deps.store.putDocument('actionProgress', clusterId, { title: 'Restart node-2', done, atUnixMs: nodes.nowUnixMs });
   expect((await act(restart)).outcome).toBe('Two. Three.');
 });
 
@@ -130,9 +130,9 @@ it('an interrupted action begins anew after another operation', async () => {
 });
 
 it('an interrupted action is forgotten and begins anew after an hour', async () => {
-  const { act, parts, nodes } = await interrupted(3_600_000);
-  expect(unfinishedChangesOf(parts.store, clusterId, nodes.nowUnixMs - 1)).toHaveLength(1);
-  expect(unfinishedChangesOf(parts.store, clusterId, nodes.nowUnixMs)).toEqual([]);
+  const { act, deps, nodes } = await interrupted(3_600_000);
+  expect(unfinishedChangesOf(deps.store, clusterId, nodes.nowUnixMs - 1)).toHaveLength(1);
+  expect(unfinishedChangesOf(deps.store, clusterId, nodes.nowUnixMs)).toEqual([]);
   expect((await act(restart)).outcome).toBe('One. Two. Three.');
 });
 
@@ -143,18 +143,18 @@ it('no step runs if there is nothing to do', async () => {
 });
 
 it('no step runs beside an unfinished destruction, except to heal', async () => {
-  const { parts, act } = setUp(['One.'], 'destroying');
+  const { deps, act } = setUp(['One.'], 'destroying');
   await expect(act(restart)).rejects.toMatchObject({ failure: { kind: 'refused' } });
-  expect((await previewAction(parts, { kind: 'healAll', clusterId })).refusals).toEqual([]);
+  expect((await previewAction(deps, { kind: 'healAll', clusterId })).refusals).toEqual([]);
 });
 
 it('an action that another change carries out is still held to its refusals and its consent', async () => {
-  const { parts } = setUp([]);
+  const { deps } = setUp([]);
   const order = { kind: 'clusterDestroy', clusterId, confirmName: 'orders' } as const;
-  expect((await previewAction(parts, order)).runs).toEqual([{ host: 'host-1', what: 'delete' }]);
-  const consent = { ...currentConsent(parts.nodes.status(clusterId)), generation: 2 };
-  await expect(beginAction(parts, { order, consent })).rejects.toMatchObject({ failure: { kind: 'consentOutdated' } });
-  await expect(beginAction(parts, { order: { ...order, confirmName: 'other' } })).rejects.toMatchObject({
+  expect((await previewAction(deps, order)).runs).toEqual([{ host: 'host-1', what: 'delete' }]);
+  const consent = { ...currentConsent(deps.nodes.status(clusterId)), generation: 2 };
+  await expect(beginAction(deps, { order, consent })).rejects.toMatchObject({ failure: { kind: 'consentOutdated' } });
+  await expect(beginAction(deps, { order: { ...order, confirmName: 'other' } })).rejects.toMatchObject({
     failure: { kind: 'refused' },
   });
 });

@@ -1,16 +1,16 @@
 /** Starts one stopped node, or several at once. After a loss of quorum, no node can catch up until a quorum runs again. */
 
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { ChangeOutcome } from '../runner/change.ts';
-import { nodePart } from '../runner/conflicts.ts';
-import { awaitReports, memberOf } from '../runner/follow.ts';
-import { joinOutcomes } from '../runner/outcomes.ts';
+import { nodeResource } from '../runner/conflicts.ts';
+import { awaitHostReports, memberOf } from '../runner/follow.ts';
+import { joinChangeOutcomes } from '../runner/outcomes.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { waitForNodeCatchUp } from './catch-up.ts';
 import type { ConsequenceDraft } from './draft.ts';
@@ -18,8 +18,8 @@ import { nodeActionContext, hostStepName, setServiceState } from './node-service
 import {
   memberNameOf,
   nodesInCondition,
-  noSuchNode,
-  refusedDraft,
+  noSuchNodeMessage,
+  refusedConsequence,
   hostCommandPreview,
   unreachableRefusals,
 } from './on-node.ts';
@@ -35,7 +35,7 @@ export const nodeStartAction: ActionKind<ActionOf<'nodeStart'>> = {
   },
   already: (status, { nodeId }) => runsAlready(status, nodeId),
   consequence: (status, { nodeId }) => consequence(status, [nodeId]),
-  touches: ({ nodeId }) => ({ changes: [nodePart(nodeId)] }),
+  touches: ({ nodeId }) => ({ changes: [nodeResource(nodeId)] }),
   run: ({ nodes }, run, { clusterId, nodeId }) => startSeveral(nodes, run, { clusterId, nodeIds: [nodeId] }),
 };
 
@@ -54,7 +54,7 @@ export const nodesStartAction: ActionKind<ActionOf<'nodesStart'>> = {
     return each.includes(null) ? null : each.join('; nothing to do. ');
   },
   consequence: (status, { nodeIds }) => consequence(status, nodeIds),
-  touches: ({ nodeIds }) => ({ changes: nodeIds.map(nodePart) }),
+  touches: ({ nodeIds }) => ({ changes: nodeIds.map(nodeResource) }),
   run: ({ nodes }, run, action) => startSeveral(nodes, run, action),
 };
 
@@ -68,7 +68,9 @@ function runsAlready(status: ClusterStatus, nodeId: string): string | null {
 function consequence(status: ClusterStatus, nodeIds: readonly string[]): ConsequenceDraft {
   const members = status.members.filter((one) => nodeIds.includes(one.nodeId));
   const missing = nodeIds.find((nodeId) => !members.some((one) => one.nodeId === nodeId));
-  return missing === undefined ? start(status, members) : refusedDraft(status, noSuchNode(status, missing));
+  return missing === undefined
+    ? start(status, members)
+    : refusedConsequence(status, noSuchNodeMessage(status, missing));
 }
 
 function paused({ cluster: { name: cluster } }: ClusterStatus, { name, pausedBy }: MemberStatus): Advice[] {
@@ -94,7 +96,7 @@ function start(status: ClusterStatus, members: readonly MemberStatus[]): Consequ
 }
 
 async function startSeveral(
-  port: NodePort,
+  port: NodeAccess,
   run: OperationRun,
   { clusterId, nodeIds }: Omit<ActionOf<'nodesStart'>, 'kind'>,
 ): Promise<ChangeOutcome> {
@@ -106,10 +108,10 @@ async function startSeveral(
   const started = nodes.filter((_, at) => starts[at]?.status === 'fulfilled');
   // Wait for all nodes. Otherwise the first node would report a missing quorum while the others are starting.
   const isUp = (status: ClusterStatus) => started.every(({ nodeId }) => memberOf(status, nodeId).alive);
-  if (nodes.length > 1) await awaitReports(port, { clusterId, signal: run.signal }, isUp);
+  if (nodes.length > 1) await awaitHostReports(port, { clusterId, signal: run.signal }, isUp);
   const outcomes = await Promise.all(
     started.map((began) => waitForNodeCatchUp(port, run, { began, exceptPid: null, what: 'is running' })),
   );
   for (const start of starts) if (start.status === 'rejected') throw start.reason;
-  return joinOutcomes(outcomes);
+  return joinChangeOutcomes(outcomes);
 }

@@ -4,9 +4,9 @@ import type { Consent } from '../../../contract/consent.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { ChangeOutcome } from '../runner/change.ts';
-import { joinOutcomes } from '../runner/outcomes.ts';
+import { joinChangeOutcomes } from '../runner/outcomes.ts';
 import { stopVoter } from '../runner/stop-voter.ts';
-import type { ActionPort, ActionStep } from './action-kind.ts';
+import type { ActionDeps, ActionStep } from './action-kind.ts';
 import { actionKindOf } from './registry.ts';
 
 /** Empty if another change does the work. */
@@ -17,8 +17,8 @@ export function actionStepsOf(status: ClusterStatus, action: Action): readonly A
 }
 
 /** Runs an action as a step of a drill. The drill has its own admission checks and audit entry. */
-export async function runInDrill(
-  port: ActionPort,
+export async function runActionInDrill(
+  port: ActionDeps,
   run: OperationRun,
   { action, consent }: { readonly action: Action; readonly consent: Consent },
 ): Promise<ChangeOutcome> {
@@ -28,5 +28,5 @@ export async function runInDrill(
     const work = () => step.run(port, run);
     outcomes.push(await (step.stops ? stopVoter(nodes, { ...step.stops, consent, signal: run.signal }, work) : work()));
   }
-  return joinOutcomes(outcomes);
+  return joinChangeOutcomes(outcomes);
 }

@@ -1,6 +1,9 @@
 /** What a planned stop does when the cluster is no longer as its preview showed it. */
 import { expect, it } from 'vitest';
-import { STOP_LOCK_TTL_MS, type LockResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
+import {
+  NODE_STOP_LOCK_TTL_MS,
+  type MaintenanceLockResult,
+} from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { Action } from '../../../contract/actions.ts';
 import type { Consent } from '../../../contract/consent.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
@@ -9,15 +12,15 @@ import { failureOf } from '../../state/failures/failure.ts';
 import { refuseOutdatedConsent } from '../runner/consent.ts';
 import { stopVoter } from '../runner/stop-voter.ts';
 import { down, ScriptedCluster } from './cluster-under-test.ts';
-import { consentToCheck, consequenceOf } from './consequence.ts';
+import { consentToCheck, actionConsequenceOf } from './consequence.ts';
 
 const clusterId = 'c-00000001';
 const nodeId = nodeIdOf(2);
 const whole = { voters: 3 };
 const withoutThird = (voters: number) => ({ voters, change: { 3: down('stopped') } });
-const granted: LockResult = { kind: 'done', isChanged: true, turnId: 't' };
+const granted: MaintenanceLockResult = { kind: 'done', isChanged: true, turnId: 't' };
 const preview = (example: Example, action: Action = { kind: 'nodeStop', clusterId, nodeId }) =>
-  consequenceOf(observedExample(example), action);
+  actionConsequenceOf(observedExample(example), action);
 
 /** Stops node-2. Returns what happened, or the failure if it was not stopped. */
 async function stop(cluster: ScriptedCluster, consent: Consent): Promise<string> {
@@ -88,7 +91,7 @@ it('decides on new samples where nodes of an earlier release have no turn', asyn
 it('outwaits the turn that a killed console has left, but no other', async () => {
   const [left, taken] = [new ScriptedCluster(whole), new ScriptedCluster(whole)];
   taken.answer = () => ({ kind: 'held', reason: 'node-3 is being stopped.' });
-  left.answer = () => (left.nowUnixMs < NOW + STOP_LOCK_TTL_MS ? taken.answer() : granted);
+  left.answer = () => (left.nowUnixMs < NOW + NODE_STOP_LOCK_TTL_MS ? taken.answer() : granted);
   expect(await stop(left, preview(whole).consent)).toBe('takeTurn,stops,releaseTurn');
   expect(await stop(taken, preview(whole).consent)).toMatch(/^busy/);
 });
@@ -96,7 +99,7 @@ it('outwaits the turn that a killed console has left, but no other', async () =>
 it('checks again if it was suspended while it took the turn', async () => {
   const cluster = new ScriptedCluster(whole);
   cluster.answer = () => {
-    cluster.nowUnixMs += STOP_LOCK_TTL_MS;
+    cluster.nowUnixMs += NODE_STOP_LOCK_TTL_MS;
     cluster.example = withoutThird(3);
     return granted;
   };
@@ -106,7 +109,7 @@ it('checks again if it was suspended while it took the turn', async () => {
 it('gives up if every turn is half over when it hears of it', async () => {
   const cluster = new ScriptedCluster(whole);
   cluster.answer = () => {
-    cluster.nowUnixMs += STOP_LOCK_TTL_MS;
+    cluster.nowUnixMs += NODE_STOP_LOCK_TTL_MS;
     return granted;
   };
   expect(await stop(cluster, preview(whole).consent)).toMatch(/responses are too slow/);

@@ -1,33 +1,33 @@
 /** What stopping, restarting and killing a node have in common. */
 import { upperFirst } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { ChangeOutcome } from '../runner/change.ts';
-import type { PlannedStop } from '../runner/stop-obstacles.ts';
+import type { PlannedNodeStop } from '../runner/stop-obstacles.ts';
 import type { ActionStep } from './action-kind.ts';
 import type { ConsequenceDraft } from './draft.ts';
 import { type NodeActionContext, nodeActionContext } from './node-service.ts';
 import {
   connectivityWithout,
-  interruptionMs,
-  leaderWarning,
+  estimatedWriteDowntimeMs,
+  leaderStopWarnings,
   memberNameOf,
   nodesNotDown,
-  draftForNode,
+  draftNodeConsequence,
   hostCommandPreview,
   unreachableRefusals,
 } from './on-node.ts';
 
 interface Stop {
-  readonly verb: PlannedStop['verb'];
+  readonly verb: PlannedNodeStop['verb'];
   /** `usual`: the default consequence of losing this node. */
   readonly consequence: (status: ClusterStatus, member: MemberStatus, usual: ConsequenceDraft) => ConsequenceDraft;
   /** The action's line in the preview. */
   readonly says: (member: MemberStatus) => string;
-  readonly run: (nodes: NodePort, run: OperationRun, began: NodeActionContext) => Promise<ChangeOutcome>;
+  readonly run: (nodes: NodeAccess, run: OperationRun, began: NodeActionContext) => Promise<ChangeOutcome>;
 }
 
 type OfNode = { readonly clusterId: string; readonly nodeId: string };
@@ -41,7 +41,7 @@ export function nodeStopBehaviour<Kind extends 'nodeStop' | 'nodeRestart' | 'nod
     offers: (status: ClusterStatus) =>
       nodesNotDown(status).map(({ nodeId }) => ({ kind, clusterId: status.cluster.clusterId, nodeId })),
     consequence: (status: ClusterStatus, { nodeId }: OfNode) =>
-      draftForNode(status, nodeId, (member) => stop.consequence(status, member, lossOf(status, member))),
+      draftNodeConsequence(status, nodeId, (member) => stop.consequence(status, member, lossOf(status, member))),
     steps: (status: ClusterStatus, { clusterId, nodeId }: OfNode): ActionStep[] =>
       status.members
         .filter((member) => member.nodeId === nodeId)
@@ -56,6 +56,6 @@ export function nodeStopBehaviour<Kind extends 'nodeStop' | 'nodeRestart' | 'nod
 
 function lossOf(status: ClusterStatus, member: MemberStatus): ConsequenceDraft {
   const after = connectivityWithout(connectivityNow(status), member.memberSlot);
-  const [refusals, warnings] = [unreachableRefusals(status, member), leaderWarning(status, member, after)];
-  return { refusals, warnings, after, stopsVoter: true, interruptionMs: interruptionMs(status, member) };
+  const [refusals, warnings] = [unreachableRefusals(status, member), leaderStopWarnings(status, member, after)];
+  return { refusals, warnings, after, stopsVoter: true, interruptionMs: estimatedWriteDowntimeMs(status, member) };
 }

@@ -4,29 +4,29 @@ import { pluralize, formatDuration, formatList } from '../../../../cluster-node/
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import type { OperationRun, StepName } from '../../state/operations/operations.ts';
-import type { FaultPort } from './fault-port.ts';
+import type { OperationRun, OperationStepName } from '../../state/operations/operations.ts';
+import type { FaultAccess } from './fault-port.ts';
 import { whyCannotInject } from './holders.ts';
 
-export const VERIFY_STEP: StepName = { hostId: null, host: null, step: 'Check the effect' };
+export const VERIFY_FAULT_STEP: OperationStepName = { hostId: null, host: null, step: 'Check the effect' };
 /** Heartbeats cross every link many times in this time. */
 const BITE_WITHIN_MS = 3000;
 const INSPECT_INTERVAL_MS = 50;
 
 /** Explains why a partition cannot be verified: it cuts no link between two running nodes, so no message can be dropped. */
-export function whyUnverified(observed: ObservedCluster, idle: readonly MemberStatus[]): string {
+export function whyPartitionUnverified(observed: ObservedCluster, idle: readonly MemberStatus[]): string {
   const why = idle.map((one) => `${one.name} ${whyCannotInject(observed, one)}`);
   return `not confirmed yet: nothing is sent on the cut links${why.length > 0 ? `, since ${formatList(why)}` : ''}`;
 }
 
 /** Waits until each of these nodes has dropped something; returns how many messages were dropped in all. */
 export async function verifyPartition(
-  port: FaultPort,
+  port: FaultAccess,
   run: OperationRun,
   at: { faultId: string; nodes: readonly MemberStatus[]; unproven: string | null },
 ): Promise<number> {
   let dropped = 0;
-  await run.step(VERIFY_STEP, async () => {
+  await run.step(VERIFY_FAULT_STEP, async () => {
     if (at.unproven !== null) return { state: 'unknown', detail: at.unproven };
     const endsAt = port.clock() + BITE_WITHIN_MS;
     for (;;) {
@@ -42,7 +42,7 @@ export async function verifyPartition(
   return dropped;
 }
 
-async function droppedOn(port: FaultPort, at: { faultId: string; node: MemberStatus }) {
+async function droppedOn(port: FaultAccess, at: { faultId: string; node: MemberStatus }) {
   const { nodeId, hostId, name } = at.node;
   const held = await port.agents.call(hostId, 'listFaults', { nodeId });
   port.ledger.noteHeld(nodeId, held);

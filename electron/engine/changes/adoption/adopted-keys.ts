@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { tryOrNull } from '../../state/basics/attempt.ts';
-import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
+import type { ClusterTlsKeys } from '../../state/certificates/cluster-keys.ts';
 import { loadKeyPair } from '../../state/certificates/key-files.ts';
 import { writeDurably } from '../../state/computer/private-files.ts';
 import { type ClusterRecord, digestOfDuties } from '../cluster-record/cluster-record.ts';
-import type { FoundNode } from './found-on-host.ts';
+import type { ScannedNode } from './found-on-host.ts';
 
 /**
  * Saves the nodes' certificates and keys, so that the next plan has nothing to replace. `keepsNewer`: does not
@@ -17,7 +17,7 @@ import type { FoundNode } from './found-on-host.ts';
  */
 export async function saveNodeKeys(
   dir: string,
-  nodes: readonly FoundNode[],
+  nodes: readonly ScannedNode[],
   { keepsNewer = false } = {},
 ): Promise<void> {
   for (const { nodeId, tls } of nodes)
@@ -43,7 +43,7 @@ function issuedAt(certificate: string): number {
  * intermediate CA.
  */
 export async function saveAuthorities(
-  keys: ClusterKeys,
+  keys: ClusterTlsKeys,
   trusted: readonly string[],
   issuer?: readonly string[],
 ): Promise<void> {
@@ -60,14 +60,14 @@ export async function saveAuthorities(
 }
 
 /** The duties of the last change that reached any of these nodes. null: none has duties. */
-export function newestDuties(nodes: readonly FoundNode[]): DutiesFile | null {
+export function newestDuties(nodes: readonly ScannedNode[]): DutiesFile | null {
   return (
     nodes.flatMap(({ duties }) => duties ?? []).toSorted((a, b) => b.duties.revision - a.duties.revision)[0] ?? null
   );
 }
 
 /** The duties whose digest is in the record. Records of 0.5.0 have no digest, so a majority of the members must agree instead. */
-export function trustedDuties({ members, progress }: ClusterRecord, nodes: readonly FoundNode[]): DutiesFile | null {
+export function trustedDuties({ members, progress }: ClusterRecord, nodes: readonly ScannedNode[]): DutiesFile | null {
   const byDigest = Map.groupBy(
     nodes.flatMap(({ duties }) => duties ?? []),
     digestOfDuties,

@@ -5,56 +5,56 @@
 import type { ClusterAdoption, AdoptionRequest } from '../../../contract/adoption.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { knownRecord } from '../../state/store/known-records.ts';
+import { knownClusterRecord } from '../../state/store/known-records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
 import type { ClusterRecord } from '../cluster-record/cluster-record.ts';
-import { recordDifferences } from './found-cluster.ts';
+import { clusterRecordDifferences } from './found-cluster.ts';
 import type { HostScanResult } from './found-on-host.ts';
-import { hostOfMember, hostOfNode, movedHost, type RecordedMember } from './recorded-hosts.ts';
-import { type RecordSearchResult, searchHosts } from './search.ts';
+import { hostOfMember, hostOfNode, movedHost, type ClusterRecordMember } from './recorded-hosts.ts';
+import { type ClusterRecordSearchResult, searchForClusterRecord } from './search.ts';
 import { refuseWhileBusy, importClusterRecord } from './take-record.ts';
 
 /**
  * Throws FailureError with the obstacle: `noRecord`, `whichCluster`, `recordNotOurs`, `authoritiesDiffer`,
  * `wrongAuthority`, …
  */
-export async function previewAdoption(parts: ClusterContext, request: AdoptionRequest): Promise<ClusterAdoption> {
-  return (await inspect(parts, request, { withKeys: false })).view;
+export async function previewAdoption(deps: ClusterContext, request: AdoptionRequest): Promise<ClusterAdoption> {
+  return (await inspect(deps, request, { withKeys: false })).view;
 }
 
 /**
  * `digest`: digest of the approved record. Returns what was adopted. Throws the errors of `previewAdoption`, and
  * FailureError `busy`, `recordChanged`.
  */
-export async function adopt(
-  parts: ApplyContext,
+export async function performAdoption(
+  deps: ApplyContext,
   request: AdoptionRequest & { digest: string },
 ): Promise<ClusterAdoption> {
-  const { view, search } = await inspect(parts, request, { withKeys: true });
-  refuseWhileBusy(parts, view);
+  const { view, search } = await inspect(deps, request, { withKeys: true });
+  refuseWhileBusy(deps, view);
   if (view.digest !== request.digest)
     throw new FailureError({
       kind: 'recordChanged',
       message: `${view.name} was changed by "${view.lastOperation.title}" (${view.lastOperation.who}) since it was read. Nothing was adopted.`,
       nextStep: 'Search again, and confirm the current record.',
     });
-  await importClusterRecord(parts, search, { isAdoption: true });
-  return (await inspect(parts, request, { withKeys: false })).view;
+  await importClusterRecord(deps, search, { isAdoption: true });
+  return (await inspect(deps, request, { withKeys: false })).view;
 }
 
 async function inspect(
-  parts: ClusterContext,
+  deps: ClusterContext,
   request: AdoptionRequest,
   options: { withKeys: boolean },
-): Promise<{ view: ClusterAdoption; search: RecordSearchResult }> {
-  const { store } = parts;
-  const search = await searchHosts(parts, request, options);
+): Promise<{ view: ClusterAdoption; search: ClusterRecordSearchResult }> {
+  const { store } = deps;
+  const search = await searchForClusterRecord(deps, request, options);
   const { newest, found, unreached, here, trusted } = search;
   const { record, digest, authority } = newest.signed;
   const { clusterId } = record.cluster;
   refuseTakenName(store, record);
-  const known = store.getCluster(clusterId) === null ? null : knownRecord(store, clusterId);
+  const known = store.getCluster(clusterId) === null ? null : knownClusterRecord(store, clusterId);
   const isKnown = known?.digest === digest && newest.rivals.every((one) => known.rivals?.includes(one));
   const { title, who, startedAtUnixMs, result } = record.lastOperation;
   const members = record.members.map((member) =>
@@ -77,7 +77,7 @@ async function inspect(
       ...trusted
         .filter((one) => certificateFingerprint(one) !== authority)
         .map((one) => `Its CA is being replaced: the nodes also trust ${certificateFingerprint(one)}.`),
-      ...recordDifferences(record, found),
+      ...clusterRecordDifferences(record, found),
       ...record.members.flatMap((member) => {
         const moved = movedHost(store, found, member);
         return moved ? [`${moved.name} has moved from ${moved.address} to ${member.host.address}.`] : [];
@@ -91,7 +91,7 @@ async function inspect(
 
 function memberView(
   store: FleetStore,
-  member: RecordedMember,
+  member: ClusterRecordMember,
   { found, unreached }: { found: readonly HostScanResult[]; unreached: readonly string[] },
 ): ClusterAdoption['members'][number] {
   const { nodeId, name, address } = member;

@@ -5,13 +5,13 @@ import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
-import { isNewerRecord } from '../cluster-record/judge.ts';
-import { recordCheckContextOf } from '../cluster-record/read-host-records.ts';
+import { isNewerClusterRecord } from '../cluster-record/judge.ts';
+import { clusterRecordCheckContextOf } from '../cluster-record/read-host-records.ts';
 import { hostOfMember, remainingMembers } from './recorded-hosts.ts';
-import { type RecordSearchResult, searchHosts } from './search.ts';
-import { importClusterRecord, importUnreadFiles } from './take-record.ts';
+import { type ClusterRecordSearchResult, searchForClusterRecord } from './search.ts';
+import { importClusterRecord, importUnreadNodeFiles } from './take-record.ts';
 
-export interface RecordSyncOptions {
+export interface ClusterRecordSyncOptions {
   /** The hosts to ask. They have answered just now. */
   readonly hostIds: readonly string[];
   /** Ids of the cluster's other hosts. */
@@ -21,24 +21,24 @@ export interface RecordSyncOptions {
   readonly signal: AbortSignal;
 }
 
-/** Throws FailureError `behind` if only the operator can decide, and the errors of `searchHosts` and `importClusterRecord`. */
+/** Throws FailureError `behind` if only the operator can decide, and the errors of `searchForClusterRecord` and `importClusterRecord`. */
 export async function syncClusterRecord(
-  parts: ApplyContext,
+  deps: ApplyContext,
   cluster: StoredCluster,
-  following: RecordSyncOptions,
+  following: ClusterRecordSyncOptions,
 ): Promise<void> {
   const { hostIds, silent, isChanging, signal } = following;
   const request = { hostIds: [...hostIds], cluster: cluster.clusterId, authority: null };
-  const search = await searchHosts(parts, request, { withKeys: true, place: cluster.place, silent, signal });
-  const judging = await recordCheckContextOf(parts, cluster);
+  const search = await searchForClusterRecord(deps, request, { withKeys: true, place: cluster.place, silent, signal });
+  const judging = await clusterRecordCheckContextOf(deps, cluster);
   const { signed, rivals } = search.newest;
   const isKnown = signed.digest === judging.known?.digest;
   const hasNewRival = isKnown && !rivals.every((one) => judging.known?.rivals?.includes(one));
-  if (!isKnown && !isNewerRecord(signed, judging)) return;
-  const obstacle = obstacleIn(parts, cluster, search);
+  if (!isKnown && !isNewerClusterRecord(signed, judging)) return;
+  const obstacle = obstacleIn(deps, cluster, search);
   if (obstacle !== null) throw behind(cluster, search, obstacle);
-  if (!isKnown || hasNewRival) await importClusterRecord(parts, search, { isChanging });
-  else await importUnreadFiles(parts, search, { isChanging });
+  if (!isKnown || hasNewRival) await importClusterRecord(deps, search, { isChanging });
+  else await importUnreadNodeFiles(deps, search, { isChanging });
 }
 
 interface Obstacle {
@@ -46,7 +46,11 @@ interface Obstacle {
   readonly effect: string;
 }
 
-function obstacleIn({ store }: ClusterContext, cluster: StoredCluster, search: RecordSearchResult): Obstacle | null {
+function obstacleIn(
+  { store }: ClusterContext,
+  cluster: StoredCluster,
+  search: ClusterRecordSearchResult,
+): Obstacle | null {
   const { newest, found, here, trusted } = search;
   const { record } = newest.signed;
   const isRival =
@@ -75,7 +79,7 @@ function obstacleIn({ store }: ClusterContext, cluster: StoredCluster, search: R
     : { cause: `${formatList(hosts)}, which this console does not know`, effect: 'add the missing hosts' };
 }
 
-function behind({ name }: StoredCluster, { newest }: RecordSearchResult, obstacle: Obstacle): FailureError {
+function behind({ name }: StoredCluster, { newest }: ClusterRecordSearchResult, obstacle: Obstacle): FailureError {
   const { title, who } = newest.signed.record.lastOperation;
   const { host } = newest;
   return new FailureError({

@@ -4,17 +4,17 @@
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { Failure } from '../../../contract/model.ts';
-import type { OtherConsoles } from '../../monitoring/status/observed-cluster.ts';
+import type { OtherConsoleActivity } from '../../monitoring/status/observed-cluster.ts';
 import { abortableSleep } from '../../state/basics/pause.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { knownRecord } from '../../state/store/known-records.ts';
+import { knownClusterRecord } from '../../state/store/known-records.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { ApplyContext } from '../install/host/context.ts';
-import type { AuditCopies } from '../cluster-record/audit-copies.ts';
-import { recordCheckContextOf } from '../cluster-record/read-host-records.ts';
-import { staleRecordFailure } from '../cluster-record/record-view.ts';
+import type { AuditLogReplicator } from '../cluster-record/audit-copies.ts';
+import { clusterRecordCheckContextOf } from '../cluster-record/read-host-records.ts';
+import { staleClusterRecordFailure } from '../cluster-record/record-view.ts';
 import { syncClusterRecord } from './follow-record.ts';
-import { HostReadings, type PendingHostRead } from './host-readings.ts';
+import { HostRecordCache, type PendingHostRecordRead } from './host-readings.ts';
 import { runningOperationOn } from './take-record.ts';
 
 /** A call waits this long for hosts that do not answer. It then answers from the copy. */
@@ -25,7 +25,7 @@ const RETRY_MS = 5000;
 const ignore = () => undefined;
 
 interface Followed {
-  readonly readings: HostReadings;
+  readonly readings: HostRecordCache;
   /** Why the record cannot be imported. */
   behind: Failure | null;
   /** When to judge the readings again, even if they stay the same. */
@@ -35,23 +35,23 @@ interface Followed {
   isRefreshing: boolean;
 }
 
-type RecordSyncerParts = ApplyContext & { readonly auditCopies: Pick<AuditCopies, 'read'> };
+type RecordSyncerDeps = ApplyContext & { readonly auditCopies: Pick<AuditLogReplicator, 'read'> };
 
-export class RecordSyncer {
-  readonly #parts: RecordSyncerParts;
+export class ClusterRecordSyncer {
+  readonly #deps: RecordSyncerDeps;
   readonly #isAsking: () => boolean;
   readonly #followed = new Map<string, Followed>();
   readonly #closed = new AbortController();
   readonly #stops: (() => void)[] = [];
 
   /** `isAsking`: a person is being asked for a password. That time does not count as waiting. */
-  constructor(parts: RecordSyncerParts, isAsking: () => boolean) {
-    this.#parts = parts;
+  constructor(deps: RecordSyncerDeps, isAsking: () => boolean) {
+    this.#deps = deps;
     this.#isAsking = isAsking;
   }
 
   start(): void {
-    const { store, agents, hosts } = this.#parts;
+    const { store, agents, hosts } = this.#deps;
     const clustersOn = (hostId: string) => new Set(store.listMembersOnHost(hostId).map(({ clusterId }) => clusterId));
     this.#stops.push(
       agents.listen({
@@ -78,7 +78,7 @@ export class RecordSyncer {
     await Promise.all([...this.#followed.values()].map(({ judging }) => judging));
   }
 
-  otherConsoles(clusterId: string): OtherConsoles {
+  otherConsoles(clusterId: string): OtherConsoleActivity {
     const { behind, readings } = this.#followed.get(clusterId) ?? {};
     return {
       behind: behind ?? undefined,
@@ -92,11 +92,11 @@ export class RecordSyncer {
    * whose last sample, which may be a second old, showed no change. Never throws.
    */
   async follow(clusterId: string, { isForced = false } = {}): Promise<boolean> {
-    const { store, auditCopies } = this.#parts;
+    const { store, auditCopies } = this.#deps;
     for (;;) {
       const cluster = store.getCluster(clusterId);
-      const known = cluster && knownRecord(store, clusterId);
-      if (cluster === null || this.#closed.signal.aborted || runningOperationOn(this.#parts, cluster)) return true;
+      const known = cluster && knownClusterRecord(store, clusterId);
+      if (cluster === null || this.#closed.signal.aborted || runningOperationOn(this.#deps, cluster)) return true;
       const followed = this.#of(clusterId);
       const { readings } = followed;
       if (isForced && (followed.behind || known?.unread?.length)) followed.dueAtUnixMs = 0;
@@ -105,7 +105,7 @@ export class RecordSyncer {
       followed.judging = followed.judging.then(() => this.#judge(clusterId, followed));
       await followed.judging;
       // A new record may name hosts that have a still newer record.
-      if (this.#closed.signal.aborted || knownRecord(store, clusterId)?.digest === known?.digest)
+      if (this.#closed.signal.aborted || knownClusterRecord(store, clusterId)?.digest === known?.digest)
         return readings.answering().length > 0;
       isForced = false;
     }
@@ -113,7 +113,7 @@ export class RecordSyncer {
 
   #of(clusterId: string): Followed {
     const followed = this.#followed.get(clusterId) ?? {
-      readings: new HostReadings(this.#parts, clusterId, this.#closed.signal),
+      readings: new HostRecordCache(this.#deps, clusterId, this.#closed.signal),
       behind: null,
       dueAtUnixMs: 0,
       judging: Promise.resolve(),
@@ -125,15 +125,15 @@ export class RecordSyncer {
 
   #refreshIfDue(clusterId: string): void {
     const followed = this.#of(clusterId);
-    const isDue = followed.dueAtUnixMs <= this.#parts.clock() || followed.readings.isDue();
+    const isDue = followed.dueAtUnixMs <= this.#deps.clock() || followed.readings.isDue();
     if (!isDue || followed.isRefreshing) return;
     followed.isRefreshing = true;
     void this.follow(clusterId).finally(() => (followed.isRefreshing = false));
   }
 
-  async #wait(readings: HostReadings, reads: readonly PendingHostRead[]): Promise<void> {
+  async #wait(readings: HostRecordCache, reads: readonly PendingHostRecordRead[]): Promise<void> {
     if (reads.length === 0) return;
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const waited = new AbortController();
     const signal = AbortSignal.any([waited.signal, this.#closed.signal]);
     const majority = Promise.withResolvers<void>();
@@ -156,11 +156,11 @@ export class RecordSyncer {
 
   /** Never throws. */
   async #judge(clusterId: string, followed: Followed): Promise<void> {
-    const { store, clock, log } = this.#parts;
+    const { store, clock, log } = this.#deps;
     if (this.#closed.signal.aborted || followed.dueAtUnixMs > clock()) return;
     const cluster = store.getCluster(clusterId);
     if (cluster === null) return void this.#followed.delete(clusterId);
-    if (runningOperationOn(this.#parts, cluster)) return;
+    if (runningOperationOn(this.#deps, cluster)) return;
     followed.dueAtUnixMs = Number.POSITIVE_INFINITY;
     try {
       followed.behind = await this.#take(cluster, followed.readings);
@@ -175,29 +175,29 @@ export class RecordSyncer {
     }
   }
 
-  async #whyBehind({ clusterId }: StoredCluster, readings: HostReadings): Promise<Failure | null> {
-    return staleRecordFailure(
+  async #whyBehind({ clusterId }: StoredCluster, readings: HostRecordCache): Promise<Failure | null> {
+    return staleClusterRecordFailure(
       readings.seen(),
-      await recordCheckContextOf(this.#parts, this.#parts.store.cluster(clusterId)),
+      await clusterRecordCheckContextOf(this.#deps, this.#deps.store.cluster(clusterId)),
     );
   }
 
   /** Returns why this console may not change the cluster. null: it may. */
-  async #take(cluster: StoredCluster, readings: HostReadings): Promise<Failure | null> {
-    const { store } = this.#parts;
-    const judging = await recordCheckContextOf(this.#parts, cluster);
+  async #take(cluster: StoredCluster, readings: HostRecordCache): Promise<Failure | null> {
+    const { store } = this.#deps;
+    const judging = await clusterRecordCheckContextOf(this.#deps, cluster);
     if (judging.authorities.length === 0) return null;
     const hostIds = readings.answering();
     const isChanging = readings.lockOwner() !== undefined;
     const canRead = (nodeId: string) => hostIds.includes(store.getMember(nodeId)?.hostId ?? '');
     const isLeft = judging.known !== null && cluster.lifecycle !== 'destroying' && readings.hasMajorityLeft();
-    const failure = staleRecordFailure(readings.seen(), judging);
+    const failure = staleClusterRecordFailure(readings.seen(), judging);
     if (failure === null && !isLeft && !judging.known?.unread?.some(canRead)) return null;
     const silent = store.listNodes(cluster.clusterId).flatMap(({ hostId }) => (hostIds.includes(hostId) ? [] : hostId));
     // Another console may have moved all nodes to other hosts.
     const asked = isLeft ? store.listHosts().flatMap(({ hostId }) => (silent.includes(hostId) ? [] : hostId)) : hostIds;
     try {
-      await syncClusterRecord(this.#parts, cluster, {
+      await syncClusterRecord(this.#deps, cluster, {
         hostIds: asked,
         silent,
         isChanging,

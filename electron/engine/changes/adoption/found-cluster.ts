@@ -12,11 +12,16 @@ import { type Advice } from '../../state/failures/pure/advice.ts';
 import {
   type ClusterRecord,
   NewerFormatError,
-  type SignedRecord,
-  verifyRecord,
+  type SignedClusterRecord,
+  verifyClusterRecord,
 } from '../cluster-record/cluster-record.ts';
-import { isSuperseded, newerFormatFailure, withAlternative, newAuthorityAdvice } from '../cluster-record/judge.ts';
-import type { FoundNode, HostScanResult } from './found-on-host.ts';
+import {
+  isClusterRecordSuperseded,
+  newerFormatFailure,
+  nextStepWithAlternative,
+  newAuthorityAdvice,
+} from '../cluster-record/judge.ts';
+import type { ScannedNode, HostScanResult } from './found-on-host.ts';
 
 /** The cluster that the hosts know. Throws FailureError `noRecord`, `whichCluster`. */
 export function clusterIdIn(found: readonly HostScanResult[], wanted: string | null): string {
@@ -119,13 +124,13 @@ export function trustedAuthorities(found: readonly HostScanResult[], clusterId: 
   return [...new Set([...longestFirst.flat().filter(isOfMost), signer])];
 }
 
-function certificatesOf(node: FoundNode, clusterId: string): string[] {
+function certificatesOf(node: ScannedNode, clusterId: string): string[] {
   if (node.config?.clusterId !== clusterId) return [];
   return splitPemCertificates(node.tls.get('ca.pem') ?? '');
 }
 
-export interface NewestRecord {
-  readonly signed: SignedRecord;
+export interface NewestClusterRecord {
+  readonly signed: SignedClusterRecord;
   /** The name of a host that has the record. */
   readonly host: string;
   /** One sentence for each host with a different record. */
@@ -138,28 +143,28 @@ export interface NewestRecord {
  * The record with the highest number that is not superseded. If several have that number, the most common record.
  * Throws FailureError `recordNotOurs`, and `behind` for a record from a later release.
  */
-export function newestRecord(
+export function newestClusterRecord(
   found: readonly HostScanResult[],
   clusterId: string,
   authorities: readonly string[],
-): NewestRecord {
-  const valid: { host: string; signed: SignedRecord }[] = [];
+): NewestClusterRecord {
+  const valid: { host: string; signed: SignedClusterRecord }[] = [];
   const bad: string[] = [];
   let remedy: Advice | null = null;
   for (const { host, records } of found) {
     const text = records.get(clusterId);
     if (text === undefined) continue;
     try {
-      valid.push({ host: host.name, signed: verifyRecord(text, authorities) });
+      valid.push({ host: host.name, signed: verifyClusterRecord(text, authorities) });
     } catch (error) {
       if (error instanceof NewerFormatError) throw newerFormatFailure(host.name, nameIn(text) ?? clusterId, error);
       remedy ??= newAuthorityAdvice(host.name, text, authorities);
       bad.push(`The record on ${host.name} cannot be trusted: ${(error as Error).message}.`);
     }
   }
-  const votes = (one: SignedRecord) => valid.filter(({ signed }) => signed.digest === one.digest).length;
+  const votes = (one: SignedClusterRecord) => valid.filter(({ signed }) => signed.digest === one.digest).length;
   const current = valid.filter(
-    ({ signed }) => !valid.some((other) => isSuperseded(signed, other.signed.record.cluster)),
+    ({ signed }) => !valid.some((other) => isClusterRecordSuperseded(signed, other.signed.record.cluster)),
   );
   const [best] = current.toSorted(
     (a, b) =>
@@ -171,7 +176,7 @@ export function newestRecord(
     throw new FailureError({
       kind: 'recordNotOurs',
       message: `No host has a record of ${clusterId} that can be trusted. ${bad.join(' ')} Nothing was adopted.`,
-      ...withAlternative(remedy, 'find out who changed the record, and query other hosts of the cluster.'),
+      ...nextStepWithAlternative(remedy, 'find out who changed the record, and query other hosts of the cluster.'),
     });
   const { sequence } = best.signed.record;
   const others = valid
@@ -188,7 +193,7 @@ export function newestRecord(
 }
 
 /** Differences between the record and what was found on the hosts. */
-export function recordDifferences(record: ClusterRecord, found: readonly HostScanResult[]): string[] {
+export function clusterRecordDifferences(record: ClusterRecord, found: readonly HostScanResult[]): string[] {
   const { cluster, members } = record;
   const differences: string[] = [];
   if (record.lastOperation.result === 'inProgress')
@@ -211,7 +216,7 @@ export function recordDifferences(record: ClusterRecord, found: readonly HostSca
 function differencesOf(
   { cluster }: ClusterRecord,
   member: ClusterRecord['members'][number],
-  { host, node }: { host: string; node: FoundNode },
+  { host, node }: { host: string; node: ScannedNode },
 ): string[] {
   const { config } = node;
   const own = config === null ? undefined : membersInConfig(config).find((one) => one.nodeId === member.nodeId);

@@ -11,15 +11,15 @@ import {
   type InstallMode,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { nodeConfigSchema } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { loginFor } from '../../hosts/port/host-port.ts';
-import { hasFolder } from '../../hosts/port/probes.ts';
-import type { ReadingScript } from '../../hosts/port/script.ts';
+import { loginForInstallMode } from '../../hosts/port/host-port.ts';
+import { hasFolderScript } from '../../hosts/port/probes.ts';
+import type { ReadOnlyShellScript } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { parseJsonAs } from '../../state/basics/attempt.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 
-export interface FoundNode {
+export interface ScannedNode {
   readonly nodeId: string;
   /** null: it cannot be read. */
   readonly config: ReturnType<typeof nodeConfigSchema.parse> | null;
@@ -36,13 +36,13 @@ export interface HostScanResult {
   readonly host: StoredHost;
   /** Keyed by cluster id. */
   readonly records: ReadonlyMap<string, string>;
-  readonly nodes: readonly FoundNode[];
+  readonly nodes: readonly ScannedNode[];
 }
 
 const certificateFiles = ['ca.pem', 'peer.pem', 'client.pem'];
 const keyFiles = ['peer.key', 'client.key'];
 
-export const findClusters: ReadingScript<
+export const findClusters: ReadOnlyShellScript<
   { place: HostPaths; withKeys: boolean },
   Pick<HostScanResult, 'records' | 'nodes'>
 > = {
@@ -52,7 +52,7 @@ export const findClusters: ReadingScript<
   read: parseFound,
 };
 
-export interface HostSearch {
+export interface HostScanOptions {
   readonly withKeys: boolean;
   readonly signal: AbortSignal;
   /** If omitted, both installation modes are scanned. */
@@ -63,20 +63,21 @@ export interface HostSearch {
 export async function scanHost(
   { port }: ClusterContext,
   host: StoredHost,
-  { withKeys, signal, place: only }: HostSearch,
+  { withKeys, signal, place: only }: HostScanOptions,
 ) {
   const { hostId } = host;
   const facts = host.facts ?? (await port.gather(hostId, signal)).facts;
   const found: HostScanResult[] = [];
   const inspect = async (place: HostPaths) => {
-    const login = loginFor({ place: place.name }, host);
+    const login = loginForInstallMode({ place: place.name }, host);
     const one = { host, ...(await port.read(findClusters, { place, withKeys }, { login, signal })) };
     if (one.records.size > 0 || one.nodes.length > 0) found.push(one);
   };
   await inspect(hostPaths(only ?? 'home', facts.home));
   if (only !== undefined) return found;
   const system = hostPaths('system');
-  if (await port.read(hasFolder, system.nodesDir, { login: { hostId, asRoot: false }, signal })) await inspect(system);
+  if (await port.read(hasFolderScript, system.nodesDir, { login: { hostId, asRoot: false }, signal }))
+    await inspect(system);
   return found;
 }
 
@@ -115,7 +116,7 @@ function parseFound(stdout: string): Pick<HostScanResult, 'records' | 'nodes'> {
   const configs = texts('config');
   const links = (key: string) => new Map(of(key).map(([, node = '', target = '']) => [node, nameOf(target)]));
   const [runtimes, releases] = [links('runtime'), links('release')];
-  const nodes = of('node').map(([, nodeId = '']): FoundNode => {
+  const nodes = of('node').map(([, nodeId = '']): ScannedNode => {
     const launch = launchedFrom(launches.get(nodeId));
     return {
       nodeId,

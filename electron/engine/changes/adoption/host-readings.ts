@@ -2,13 +2,13 @@
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { AgentSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { MAX_OBSERVATION_AGE_MS } from '../../monitoring/status/observed-cluster.ts';
-import { lockHolderOf } from '../../state/audit/this-console.ts';
+import { consoleLockHolderId } from '../../state/audit/this-console.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { type LockAndRecord, type MemberHost, readHostRecord } from '../cluster-record/ask-host.ts';
-import { recordDigestOf } from '../cluster-record/cluster-record.ts';
-import type { RecordOnHost } from '../cluster-record/judge.ts';
-import type { LockOwner } from '../cluster-record/lock-file.ts';
+import { type LockAndClusterRecord, type MemberHost, readHostRecord } from '../cluster-record/ask-host.ts';
+import { clusterRecordDigestOf } from '../cluster-record/cluster-record.ts';
+import type { ClusterRecordOnHost } from '../cluster-record/judge.ts';
+import type { OperationLockOwner } from '../cluster-record/lock-file.ts';
 import { hostsToQuery } from '../cluster-record/read-host-records.ts';
 
 /** A host without an agent, or with an agent of 0.5.0 or earlier, is read again after this time. */
@@ -17,7 +17,7 @@ const READ_INTERVAL_MS = 15_000;
 interface Reading {
   readonly host: string;
   /** null: the host did not answer. */
-  readonly kept: LockAndRecord | null;
+  readonly kept: LockAndClusterRecord | null;
   readonly digest: string | null;
   readonly atUnixMs: number;
 }
@@ -28,29 +28,29 @@ interface Sampled {
   readonly atUnixMs: number;
 }
 
-export interface PendingHostRead {
+export interface PendingHostRecordRead {
   /** Never rejects. */
   readonly done: Promise<void>;
   readonly sinceUnixMs: number;
 }
 
-export class HostReadings {
-  readonly #parts: ClusterContext;
+export class HostRecordCache {
+  readonly #deps: ClusterContext;
   readonly #clusterId: string;
   readonly #signal: AbortSignal;
   /** All three are keyed by host id. */
   readonly #readings = new Map<string, Reading>();
   readonly #samples = new Map<string, Sampled>();
-  readonly #inFlight = new Map<string, PendingHostRead>();
+  readonly #inFlight = new Map<string, PendingHostRecordRead>();
 
-  constructor(parts: ClusterContext, clusterId: string, signal: AbortSignal) {
-    this.#parts = parts;
+  constructor(deps: ClusterContext, clusterId: string, signal: AbortSignal) {
+    this.#deps = deps;
     this.#clusterId = clusterId;
     this.#signal = signal;
   }
 
   get #hostIds(): string[] {
-    return [...new Set(this.#parts.store.listNodes(this.#clusterId).map(({ hostId }) => hostId))];
+    return [...new Set(this.#deps.store.listNodes(this.#clusterId).map(({ hostId }) => hostId))];
   }
 
   get hostCount(): number {
@@ -60,7 +60,7 @@ export class HostReadings {
   takeSample(hostId: string, records: AgentSample['records']): void {
     if (records === undefined) return;
     const { digest = null, isLocked = false } = records.find(({ clusterId }) => clusterId === this.#clusterId) ?? {};
-    this.#samples.set(hostId, { digest, isLocked, atUnixMs: this.#parts.clock() });
+    this.#samples.set(hostId, { digest, isLocked, atUnixMs: this.#deps.clock() });
   }
 
   isDue(): boolean {
@@ -70,7 +70,7 @@ export class HostReadings {
   }
 
   #isDue(hostId: string): boolean {
-    const nowUnixMs = this.#parts.clock();
+    const nowUnixMs = this.#deps.clock();
     const [reading, sample] = [this.#readings.get(hostId), this.#samples.get(hostId)];
     if (reading === undefined) return true;
     const ageMs = nowUnixMs - reading.atUnixMs;
@@ -85,33 +85,36 @@ export class HostReadings {
 
   /** False for a host whose login has failed, because waiting for it would delay every call. */
   #mayAnswer(hostId: string): boolean {
-    return this.#parts.hosts.view(hostId).reachability.failure === null;
+    return this.#deps.hosts.view(hostId).reachability.failure === null;
   }
 
   /** Begins to read the hosts that are due. Returns all reads that are under way. `onNews`: a reading differs from the last. */
-  read(cluster: StoredCluster, { isForced, onNews }: { isForced: boolean; onNews: () => void }): PendingHostRead[] {
-    for (const at of hostsToQuery(this.#parts, cluster)) {
+  read(
+    cluster: StoredCluster,
+    { isForced, onNews }: { isForced: boolean; onNews: () => void },
+  ): PendingHostRecordRead[] {
+    for (const at of hostsToQuery(this.#deps, cluster)) {
       const { hostId } = at.host;
       if (this.#inFlight.has(hostId) || !this.#mayAnswer(hostId) || !(isForced || this.#isDue(hostId))) continue;
       const done = this.#readHost(at, onNews).finally(() => this.#inFlight.delete(hostId));
-      this.#inFlight.set(hostId, { done, sinceUnixMs: this.#parts.clock() });
+      this.#inFlight.set(hostId, { done, sinceUnixMs: this.#deps.clock() });
     }
     return [...this.#inFlight.values()];
   }
 
   async #readHost(at: MemberHost, onNews: () => void): Promise<void> {
-    const { store, clock } = this.#parts;
+    const { store, clock } = this.#deps;
     const { hostId, name: host } = at.host;
-    const ask = { holder: lockHolderOf(store), signal: this.#signal, log: null };
+    const ask = { holder: consoleLockHolderId(store), signal: this.#signal, log: null };
     // Ignore the error: the status already says why a host does not answer.
-    const { kept } = await readHostRecord(this.#parts, at, ask).catch(() => ({ kept: null }));
-    const digest = kept?.recordText ? recordDigestOf(kept.recordText) : null;
+    const { kept } = await readHostRecord(this.#deps, at, ask).catch(() => ({ kept: null }));
+    const digest = kept?.recordText ? clusterRecordDigestOf(kept.recordText) : null;
     const before = this.#readings.get(hostId);
     this.#readings.set(hostId, { host, kept, digest, atUnixMs: clock() });
     if (kept !== null && (digest !== before?.digest || kept.lock !== before.kept?.lock)) onNews();
   }
 
-  #answers(): (Reading & { readonly hostId: string; readonly kept: LockAndRecord })[] {
+  #answers(): (Reading & { readonly hostId: string; readonly kept: LockAndClusterRecord })[] {
     return this.#hostIds.flatMap((hostId) => {
       const reading = this.#readings.get(hostId);
       if (!reading?.kept || this.#inFlight.has(hostId) || !this.#mayAnswer(hostId)) return [];
@@ -124,7 +127,7 @@ export class HostReadings {
     return this.#answers().map(({ hostId }) => hostId);
   }
 
-  seen(): RecordOnHost[] {
+  seen(): ClusterRecordOnHost[] {
     return this.#answers();
   }
 
@@ -139,8 +142,8 @@ export class HostReadings {
   }
 
   /** The other console that holds the lock. Most hosts must agree, because a host that was down may keep a stale lock. */
-  lockOwner(): LockOwner | undefined {
-    const nowUnixMs = this.#parts.clock();
+  lockOwner(): OperationLockOwner | undefined {
+    const nowUnixMs = this.#deps.clock();
     const answers = this.#hostIds
       .flatMap((hostId) => this.#readings.get(hostId) ?? [])
       .filter(({ kept }) => kept !== null);

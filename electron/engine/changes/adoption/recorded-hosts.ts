@@ -1,14 +1,14 @@
 /** Matches the hosts that a record names with those of this fleet, which may have other names and logins. */
 import { isDeepStrictEqual } from 'node:util';
-import { hasOwnNetwork, networkFields, nodeAddressesOf } from '../../../contract/host-network.ts';
-import { knownRecord } from '../../state/store/known-records.ts';
+import { hasNetworkOverrides, hostNetworkFields, nodeAddressesOf } from '../../../contract/host-network.ts';
+import { knownClusterRecord } from '../../state/store/known-records.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import type { ClusterRecord } from '../cluster-record/cluster-record.ts';
 import type { HostScanResult } from './found-on-host.ts';
 
-export type RecordedMember = ClusterRecord['members'][number];
+export type ClusterRecordMember = ClusterRecord['members'][number];
 
 /**
  * Prefers the host on which the node was found, then the node's previous host at its current address, then a host with
@@ -17,7 +17,7 @@ export type RecordedMember = ClusterRecord['members'][number];
 export function hostOfMember(
   store: FleetStore,
   found: readonly HostScanResult[],
-  member: RecordedMember,
+  member: ClusterRecordMember,
 ): StoredHost | null {
   const { address, port, user } = member.host;
   const isThere = (host: StoredHost) => host.address === address && host.port === port && host.user === user;
@@ -34,7 +34,11 @@ export function hostOfMember(
  * The only host that matches the node's addresses, although this console reaches it at another SSH port. null if that
  * host has other nodes, because the two ports may then lead to different machines.
  */
-function emptiedHost(store: FleetStore, found: readonly HostScanResult[], member: RecordedMember): StoredHost | null {
+function emptiedHost(
+  store: FleetStore,
+  found: readonly HostScanResult[],
+  member: ClusterRecordMember,
+): StoredHost | null {
   const [only, ...others] = store.listHosts().filter((host) => nodeAddressesOf(host).address === member.address);
   if (only?.address !== member.host.address || only.user !== member.host.user || others.length > 0) return null;
   return found.some(({ host, nodes }) => host.hostId === only.hostId && nodes.length > 0) ? null : only;
@@ -44,7 +48,7 @@ function emptiedHost(store: FleetStore, found: readonly HostScanResult[], member
 export function candidateHostsFor(
   store: FleetStore,
   found: readonly HostScanResult[],
-  member: RecordedMember,
+  member: ClusterRecordMember,
 ): StoredHost[] {
   const host = hostOfMember(store, found, member);
   if (host !== null) return [host];
@@ -53,8 +57,8 @@ export function candidateHostsFor(
 }
 
 /** The record's members, without those that have left the cluster and whose hosts this console has forgotten since. */
-export function remainingMembers(store: FleetStore, { cluster, members }: ClusterRecord): RecordedMember[] {
-  const { nodes = {} } = knownRecord(store, cluster.clusterId) ?? {};
+export function remainingMembers(store: FleetStore, { cluster, members }: ClusterRecord): ClusterRecordMember[] {
+  const { nodes = {} } = knownClusterRecord(store, cluster.clusterId) ?? {};
   return members.filter(
     ({ nodeId, isLeaving }) => !isLeaving || !(nodeId in nodes) || store.getMember(nodeId) !== null,
   );
@@ -64,14 +68,14 @@ export function remainingMembers(store: FleetStore, { cluster, members }: Cluste
 export function movedHost(
   store: FleetStore,
   found: readonly HostScanResult[],
-  member: RecordedMember,
+  member: ClusterRecordMember,
 ): StoredHost | null {
   const before = store.getMember(member.nodeId);
   if (before === null || hostOfNode(found, member.nodeId)) return null;
   const host = store.getHost(before.hostId);
   if (member.host.peerAddress === undefined) return before.address === member.address ? null : host;
   // This console's SSH address may differ from the recorded address, so only a change in the record counts as a move.
-  const recorded = knownRecord(store, before.clusterId)?.nodes?.[member.nodeId]?.address ?? member.host.address;
+  const recorded = knownClusterRecord(store, before.clusterId)?.nodes?.[member.nodeId]?.address ?? member.host.address;
   return recorded === member.host.address || host?.address === member.host.address ? null : host;
 }
 
@@ -84,16 +88,16 @@ export function hostOfNode(found: readonly HostScanResult[], nodeId: string): St
  * in their reachability, and the operator must confirm their host keys.
  */
 export async function resolveMemberHosts(
-  parts: ClusterContext,
+  deps: ClusterContext,
   record: ClusterRecord,
   found: readonly HostScanResult[],
 ): Promise<Map<string, string>> {
-  const { store, hosts } = parts;
+  const { store, hosts } = deps;
   const auth = found[0]?.host.auth ?? { kind: 'default' };
   const hostIds = new Map<string, string>();
   const usesLabels =
     record.cluster.settings?.leaderSite !== undefined || record.members.some(({ host }) => host.labels);
-  const { nodes: before = {} } = knownRecord(store, record.cluster.clusterId) ?? {};
+  const { nodes: before = {} } = knownClusterRecord(store, record.cluster.clusterId) ?? {};
   for (const member of remainingMembers(store, record)) {
     const { nodeId, host } = member;
     const moved = movedHost(store, found, member);
@@ -112,13 +116,13 @@ export async function resolveMemberHosts(
 }
 
 /** Copies the node's addresses to its host. This console's SSH address may differ from the recorded address. */
-async function takeNetwork(hosts: ClusterContext['hosts'], hostId: string, member: RecordedMember): Promise<void> {
+async function takeNetwork(hosts: ClusterContext['hosts'], hostId: string, member: ClusterRecordMember): Promise<void> {
   const host = hosts.get(hostId);
-  if (!hasOwnNetwork(host) && !hasOwnNetwork(member.host)) return;
+  if (!hasNetworkOverrides(host) && !hasNetworkOverrides(member.host)) return;
   const { address, clientAddress, listenPeer, listenClient } = member;
   const peerAddress = address === host.address ? member.host.peerAddress : address;
   const wanted = { ...host, peerAddress, clientAddress, listenPeer, listenClient };
-  if (networkFields.some((field) => wanted[field] !== host[field])) await hosts.move(hostId, wanted);
+  if (hostNetworkFields.some((field) => wanted[field] !== host[field])) await hosts.move(hostId, wanted);
 }
 
 function freeName(store: FleetStore, wanted: string): string {

@@ -39,7 +39,7 @@ function costSchema() {
   };
 }
 
-export interface PortableAuthority {
+export interface ExportedCa {
   readonly clusterId: string;
   readonly name: string;
   readonly pair: KeyPair;
@@ -48,7 +48,7 @@ export interface PortableAuthority {
 }
 
 /** Returns the text of the file. */
-export async function sealAuthority(portable: PortableAuthority, passphrase: string): Promise<string> {
+export async function encryptCaKeyFile(portable: ExportedCa, passphrase: string): Promise<string> {
   const { clusterId, name, pair, issuer } = portable;
   const secret = [pair.key, ...(issuer?.key ? [issuer.key, ...issuer.chain] : [])].join('');
   const salt = randomBytes(16);
@@ -69,7 +69,7 @@ export async function sealAuthority(portable: PortableAuthority, passphrase: str
 }
 
 /** Throws FailureError `badKeyFile`, `wrongPassphrase`. */
-export async function openAuthority(text: string, passphrase: string): Promise<PortableAuthority> {
+export async function decryptCaKeyFile(text: string, passphrase: string): Promise<ExportedCa> {
   const sealed = parseJsonAs(sealedSchema, text);
   if (sealed === null) throw badFile('it is not a key export, or it was exported by a later version');
   const { tag, sealedKey, ...open } = sealed;

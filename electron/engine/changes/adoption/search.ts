@@ -1,33 +1,33 @@
 /** Finds a cluster's newest valid record, on the given hosts and on the other hosts of this fleet that it names. */
 import type { AdoptionRequest } from '../../../contract/adoption.ts';
-import type { LocalAuthority } from '../../state/certificates/cluster-keys.ts';
+import type { LocalCertificateAuthority } from '../../state/certificates/cluster-keys.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import {
   acceptedAuthorities,
   clusterIdIn,
-  type NewestRecord,
-  newestRecord,
+  type NewestClusterRecord,
+  newestClusterRecord,
   trustedAuthorities,
 } from './found-cluster.ts';
-import { type HostScanResult, scanHost, type HostSearch } from './found-on-host.ts';
+import { type HostScanResult, scanHost, type HostScanOptions } from './found-on-host.ts';
 import { candidateHostsFor } from './recorded-hosts.ts';
 
-export interface RecordSearchResult {
-  readonly newest: NewestRecord;
+export interface ClusterRecordSearchResult {
+  readonly newest: NewestClusterRecord;
   readonly found: readonly HostScanResult[];
   /** Ids of the hosts that answered. */
   readonly answered: readonly string[];
   readonly unreached: readonly { readonly host: StoredHost; readonly error: unknown }[];
-  readonly here: LocalAuthority;
+  readonly here: LocalCertificateAuthority;
   /** This console knew the record's CA already, or the operator gave its fingerprint. */
   readonly isAuthorityKnown: boolean;
   /** Certificates of the CAs that the nodes trust, as PEM. */
   readonly trusted: readonly string[];
 }
 
-interface RecordSearchResultOptions extends Pick<HostSearch, 'withKeys' | 'place'> {
+interface RecordSearchResultOptions extends Pick<HostScanOptions, 'withKeys' | 'place'> {
   readonly signal?: AbortSignal;
   /** Ids of the hosts not to wait for. */
   readonly silent?: readonly string[];
@@ -37,18 +37,18 @@ interface RecordSearchResultOptions extends Pick<HostSearch, 'withKeys' | 'place
  * Changes nothing. Throws FailureError `noRecord`, `whichCluster`, `recordNotOurs`, `behind`, `authoritiesDiffer`,
  * `wrongAuthority`, and the first host's error if none answers.
  */
-export async function searchHosts(
-  parts: ClusterContext,
+export async function searchForClusterRecord(
+  deps: ClusterContext,
   request: AdoptionRequest,
   { signal = new AbortController().signal, silent = [], ...options }: RecordSearchResultOptions,
-): Promise<RecordSearchResult> {
+): Promise<ClusterRecordSearchResult> {
   const found: HostScanResult[] = [];
   const answered: string[] = [];
-  const unreached: RecordSearchResult['unreached'][number][] = [];
+  const unreached: ClusterRecordSearchResult['unreached'][number][] = [];
   const asked = new Set<string>();
   const ask = async (hosts: readonly StoredHost[]) => {
     for (const { hostId } of hosts) asked.add(hostId);
-    const ends = await Promise.allSettled(hosts.map((host) => scanHost(parts, host, { ...options, signal })));
+    const ends = await Promise.allSettled(hosts.map((host) => scanHost(deps, host, { ...options, signal })));
     for (const [at, end] of ends.entries()) {
       const host = hosts[at] as StoredHost;
       if (end.status === 'rejected') unreached.push({ host, error: end.reason });
@@ -58,16 +58,16 @@ export async function searchHosts(
       }
     }
   };
-  await ask(request.hostIds.map((hostId) => parts.hosts.get(hostId)));
+  await ask(request.hostIds.map((hostId) => deps.hosts.get(hostId)));
   if (answered.length === 0) throw unreached[0]?.error;
   const clusterId = clusterIdIn(found, request.cluster);
-  const here = await parts.keysOf(clusterId).authorityHere();
+  const here = await deps.keysOf(clusterId).authorityHere();
   for (;;) {
     const belief = { clusterId, here: here.certificates, fingerprint: request.authority };
     const { authorities, isKnown: isAuthorityKnown } = acceptedAuthorities(found, belief);
-    const newest = newestRecord(found, clusterId, authorities);
+    const newest = newestClusterRecord(found, clusterId, authorities);
     const named = new Set(
-      newest.signed.record.members.flatMap((member) => candidateHostsFor(parts.store, found, member)),
+      newest.signed.record.members.flatMap((member) => candidateHostsFor(deps.store, found, member)),
     );
     const more = [...named].filter(({ hostId }) => !asked.has(hostId) && !silent.includes(hostId));
     if (more.length > 0) {

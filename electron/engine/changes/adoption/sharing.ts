@@ -5,33 +5,33 @@ import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
-import { adopt } from './adoption.ts';
-import { openAuthority, sealAuthority } from './sealed-keys.ts';
+import { performAdoption } from './adoption.ts';
+import { decryptCaKeyFile, encryptCaKeyFile } from './sealed-keys.ts';
 
 export function adoptCluster(
-  parts: ApplyContext,
+  deps: ApplyContext,
   request: AdoptionRequest & { digest: string },
 ): Promise<ClusterAdoption> {
-  return parts.audit.act(
+  return deps.audit.act(
     { kind: 'clusterAdopt', title: 'Adopt a cluster from its hosts' },
-    () => adopt(parts, request),
+    () => performAdoption(deps, request),
     ({ name, sequence, authority }) => `${name}, record ${sequence}, CA ${authority}`,
   );
 }
 
-export function exportCaKey(parts: ClusterContext, request: { clusterId: string; passphrase: string }) {
-  const { name: cluster } = parts.store.cluster(request.clusterId);
-  return parts.audit.act(
+export function exportCaKey(deps: ClusterContext, request: { clusterId: string; passphrase: string }) {
+  const { name: cluster } = deps.store.cluster(request.clusterId);
+  return deps.audit.act(
     { kind: 'keysExport', title: `Export the CA key of ${cluster}`, cluster },
-    () => sealKeys(parts, request),
+    () => sealKeys(deps, request),
     ({ authority }) => `CA ${authority}`,
   );
 }
 
-export function importCaKey(parts: ClusterContext, request: { sealed: string; passphrase: string }) {
-  return parts.audit.act(
+export function importCaKey(deps: ClusterContext, request: { sealed: string; passphrase: string }) {
+  return deps.audit.act(
     { kind: 'keysImport', title: "Import a cluster's CA key" },
-    () => keepSealedKeys(parts, request),
+    () => keepSealedKeys(deps, request),
     ({ name, authority }) => `${name}, CA ${authority}`,
   );
 }
@@ -45,16 +45,16 @@ async function sealKeys(
   const { pair } = await keysOf(clusterId).authorityHere();
   if (pair === null) throw noAuthorityKeyError(cluster.name);
   const issuer = await keysOf(clusterId).issuer();
-  const sealed = await sealAuthority({ clusterId, name: cluster.name, pair, issuer }, passphrase);
+  const sealed = await encryptCaKeyFile({ clusterId, name: cluster.name, pair, issuer }, passphrase);
   return { sealed, authority: certificateFingerprint(pair.certificate) };
 }
 
 /** An export of a key that has been replaced since does not count. Throws FailureError `notFound`. */
-export async function noteKeysSaved(
-  parts: ClusterContext,
+export async function recordCaKeyExport(
+  deps: ClusterContext,
   { clusterId, authority }: { clusterId: string; authority: string },
 ): Promise<void> {
-  const keys = parts.keysOf(parts.store.cluster(clusterId).clusterId);
+  const keys = deps.keysOf(deps.store.cluster(clusterId).clusterId);
   const { pair } = await keys.authorityHere();
   if (pair !== null && certificateFingerprint(pair.certificate) === authority) await keys.noteCopied(pair);
 }
@@ -64,7 +64,7 @@ async function keepSealedKeys(
   { keysOf }: ClusterContext,
   { sealed, passphrase }: { sealed: string; passphrase: string },
 ) {
-  const { clusterId, name, pair, issuer } = await openAuthority(sealed, passphrase);
+  const { clusterId, name, pair, issuer } = await decryptCaKeyFile(sealed, passphrase);
   const keys = keysOf(clusterId);
   const here = await keys.authorityHere();
   const authority = certificateFingerprint(pair.certificate);

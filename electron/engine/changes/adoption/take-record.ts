@@ -2,32 +2,36 @@
 import { mkdir } from 'node:fs/promises';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { agentTarget } from '../../hosts/agents/agents.ts';
-import { dropRevokedFiles } from '../../state/certificates/client-files.ts';
+import { deleteRevokedCertificates } from '../../state/certificates/client-files.ts';
 import { loadDuties, saveDutySecrets } from '../../state/certificates/duty-secrets.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { saveKnownRecord, knownRecord, watchKnownRecords } from '../../state/store/known-records.ts';
-import { withOwnSettings } from '../../state/store/pure/pending-settings.ts';
+import {
+  saveKnownClusterRecord,
+  knownClusterRecord,
+  watchKnownClusterRecords,
+} from '../../state/store/known-records.ts';
+import { withLocalPendingSettings } from '../../state/store/pure/pending-settings.ts';
 import type { StoredCluster, UnfinishedChange } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
 import { type ClusterRecord, recordedNodesOf } from '../cluster-record/cluster-record.ts';
-import { conflictOf } from '../runner/conflicts.ts';
+import { findConflictingOperation } from '../runner/conflicts.ts';
 import { saveAuthorities, saveNodeKeys, newestDuties, trustedDuties } from './adopted-keys.ts';
-import type { FoundNode } from './found-on-host.ts';
+import type { ScannedNode } from './found-on-host.ts';
 import { resolveMemberHosts } from './recorded-hosts.ts';
-import type { RecordSearchResult } from './search.ts';
+import type { ClusterRecordSearchResult } from './search.ts';
 
 type Named = Pick<StoredCluster, 'clusterId' | 'name'>;
 
 /** The running operation, if any, that blocks an import. It depends on the copy of the cluster from which it was planned. */
 export function runningOperationOn({ store, operations }: ClusterContext, cluster: Named) {
   const reserves = store.listNodes(cluster.clusterId).map(({ hostId }) => hostId);
-  return conflictOf(operations, { cluster, touches: { reserves } });
+  return findConflictingOperation(operations, { cluster, touches: { reserves } });
 }
 
 /** Throws FailureError `busy`. */
-export function refuseWhileBusy(parts: ClusterContext, cluster: Named): void {
-  const running = runningOperationOn(parts, cluster);
+export function refuseWhileBusy(deps: ClusterContext, cluster: Named): void {
+  const running = runningOperationOn(deps, cluster);
   if (running !== null) throw busy(running.title);
 }
 
@@ -46,38 +50,38 @@ function busy(title: string): FailureError {
  * trusted. Throws FailureError `busy`.
  */
 export async function importClusterRecord(
-  parts: ApplyContext,
-  search: RecordSearchResult,
+  deps: ApplyContext,
+  search: ClusterRecordSearchResult,
   { isChanging = false, isAdoption = false },
 ): Promise<void> {
-  const { store } = parts;
+  const { store } = deps;
   const { signed, rivals } = search.newest;
   const { record, digest } = signed;
   const { clusterId } = record.cluster;
-  const hasChanged = watchKnownRecords(store);
+  const hasChanged = watchKnownClusterRecords(store);
   const before = store.listNodes(clusterId);
-  const known = store.getCluster(clusterId) === null ? null : knownRecord(store, clusterId);
-  const keys = parts.keysOf(clusterId);
+  const known = store.getCluster(clusterId) === null ? null : knownClusterRecord(store, clusterId);
+  const keys = deps.keysOf(clusterId);
   const nodes = nodesIn(search);
   await mkdir(keys.dir, { recursive: true, mode: 0o700 });
   await saveAuthorities(keys, search.trusted, record.issuer);
   await saveNodeKeys(keys.dir, nodes);
-  await dropRevokedFiles(keys.dir, record.cluster.trust?.revoked ?? []);
+  await deleteRevokedCertificates(keys.dir, record.cluster.trust?.revoked ?? []);
   if (record.progress && known?.digest !== digest) await keys.noteLeftOut(record.progress.leftOut);
   if ((await keys.authorityHere()).pair !== null) await keys.ensure();
-  const hostIds = await resolveMemberHosts(parts, record, search.found);
+  const hostIds = await resolveMemberHosts(deps, record, search.found);
   const unread = [...hostIds].flatMap(([nodeId, hostId]) =>
     isChanging || !search.answered.includes(hostId) ? nodeId : [],
   );
   await withDuties(
-    parts,
+    deps,
     { record, theirs: trustedDuties(record, nodes) ?? (isAdoption ? newestDuties(nodes) : null) },
     (duties) => {
-      refuseWhileBusy(parts, record.cluster);
+      refuseWhileBusy(deps, record.cluster);
       if (hasChanged(clusterId)) throw busy('Another reading of the record');
       store.transaction(() => {
         keepCluster(store, record, { hostIds, duties });
-        saveKnownRecord(store, clusterId, {
+        saveKnownClusterRecord(store, clusterId, {
           sequence: record.sequence,
           digest,
           rivals,
@@ -87,42 +91,42 @@ export async function importClusterRecord(
       });
     },
   );
-  for (const { hostId } of before) if (store.listMembersOnHost(hostId).length === 0) void parts.agents.detach(hostId);
-  attachAgents(parts, clusterId, isChanging);
+  for (const { hostId } of before) if (store.listMembersOnHost(hostId).length === 0) void deps.agents.detach(hostId);
+  attachAgents(deps, clusterId, isChanging);
 }
 
 /**
  * For a record that was already imported: reads the files of the nodes that could not be read then. While `isChanging`,
  * the nodes still count as unread. Throws FailureError `busy`.
  */
-export async function importUnreadFiles(
-  parts: ApplyContext,
-  search: RecordSearchResult,
+export async function importUnreadNodeFiles(
+  deps: ApplyContext,
+  search: ClusterRecordSearchResult,
   { isChanging = false },
 ): Promise<void> {
-  const { store } = parts;
+  const { store } = deps;
   const { record, digest } = search.newest.signed;
   const { clusterId } = record.cluster;
-  const keys = parts.keysOf(clusterId);
+  const keys = deps.keysOf(clusterId);
   await saveAuthorities(keys, search.trusted, record.issuer);
   await saveNodeKeys(keys.dir, nodesIn(search), { keepsNewer: true });
   const isUnread = (nodeId: string) => {
     const member = store.getMember(nodeId);
     return member !== null && (isChanging || !search.answered.includes(member.hostId));
   };
-  await withDuties(parts, { record, theirs: trustedDuties(record, nodesIn(search)) }, (duties) => {
-    refuseWhileBusy(parts, record.cluster);
-    const known = knownRecord(store, clusterId);
+  await withDuties(deps, { record, theirs: trustedDuties(record, nodesIn(search)) }, (duties) => {
+    refuseWhileBusy(deps, record.cluster);
+    const known = knownClusterRecord(store, clusterId);
     if (known?.digest !== digest) throw busy('Another reading of the record');
     store.putCluster({ ...store.cluster(clusterId), duties });
-    saveKnownRecord(store, clusterId, { ...known, unread: known.unread?.filter(isUnread) });
+    saveKnownClusterRecord(store, clusterId, { ...known, unread: known.unread?.filter(isUnread) });
   });
-  attachAgents(parts, clusterId, isChanging);
+  attachAgents(deps, clusterId, isChanging);
 }
 
-function nodesIn({ found, newest }: RecordSearchResult): FoundNode[] {
+function nodesIn({ found, newest }: ClusterRecordSearchResult): ScannedNode[] {
   const { cluster, members } = newest.signed.record;
-  const isMember = ({ nodeId }: FoundNode) => members.some((member) => member.nodeId === nodeId);
+  const isMember = ({ nodeId }: ScannedNode) => members.some((member) => member.nodeId === nodeId);
   return found
     .flatMap(({ nodes }) => nodes)
     .filter((node) => node.config?.clusterId === cluster.clusterId && isMember(node));
@@ -130,13 +134,13 @@ function nodesIn({ found, newest }: RecordSearchResult): FoundNode[] {
 
 /** Imports the nodes' duties, unless this console has stored newer duties that have not reached any node. */
 async function withDuties(
-  parts: ApplyContext,
+  deps: ApplyContext,
   { record, theirs }: { record: ClusterRecord; theirs: DutiesFile | null },
   commit: (duties: StoredCluster['duties']) => void,
 ) {
   const { cluster } = record;
-  const { dir } = parts.keysOf(cluster.clusterId);
-  const stored = parts.store.getCluster(cluster.clusterId);
+  const { dir } = deps.keysOf(cluster.clusterId);
+  const stored = deps.store.getCluster(cluster.clusterId);
   // If the local secrets are damaged, the hosts' copy replaces them.
   const own = stored && (await loadDuties(dir, stored).catch(() => null));
   if (!theirs || theirs.duties.revision < (own?.duties.revision ?? 0)) return commit(stored?.duties);
@@ -152,7 +156,7 @@ function keepCluster(
   const before = store.getCluster(clusterId);
   store.putCluster({
     ...record.cluster,
-    ...withOwnSettings(record.cluster, before),
+    ...withLocalPendingSettings(record.cluster, before),
     duties,
     origin: before?.origin ?? 'operator',
     lifecycle: lifecycleAfter(record),

@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { implement } from '@orpc/server';
-import { SEND_TIMEOUT_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
+import { ALERT_SEND_TIMEOUT_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
 import type { NodeDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { type AlertTestResult, alertCalls } from '../../../contract/alerts.ts';
 import { ignoresSomeDuties } from '../../monitoring/status/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import { beginChange } from '../runner/runner.ts';
 import { alertSettingsChange, receiverNamed } from './changes.ts';
 import { alertRules } from './rules.ts';
@@ -15,13 +15,11 @@ const os = implement(alertCalls);
 /** Long enough to outlast a node's timeout for a mail server, which is longer than a user would normally wait. */
 const TEST_WITHIN_MS = 120_000;
 
-export function alertHandlers(parts: ProvisioningParts) {
-  const { store, audit, nodes } = parts;
+export function alertHandlers(deps: ProvisioningDeps) {
+  const { store, audit, nodes } = deps;
   return os.router({
     rules: os.rules.handler(alertRules),
-    change: os.change.handler(({ input: { why, ...order } }) =>
-      beginChange(parts, alertSettingsChange, { order, why }),
-    ),
+    change: os.change.handler(({ input: { why, ...order } }) => beginChange(deps, alertSettingsChange, { order, why })),
     test: os.test.handler(async ({ input: { clusterId, receiver } }) => {
       const { name: cluster, duties } = store.cluster(clusterId);
       const all = duties?.alerts?.receivers ?? [];
@@ -34,9 +32,7 @@ export function alertHandlers(parts: ProvisioningParts) {
         });
       const test = async () => {
         const { members } = nodes.status(clusterId);
-        return (
-          await Promise.all(members.map((member) => testFrom(parts, member, { receiver, names, duties })))
-        ).flat();
+        return (await Promise.all(members.map((member) => testFrom(deps, member, { receiver, names, duties })))).flat();
       };
       const say = (results: AlertTestResult[]) =>
         `${results.filter(({ failure }) => failure === null).length} of ${results.length} messages were accepted`;
@@ -48,7 +44,7 @@ export function alertHandlers(parts: ProvisioningParts) {
 }
 
 async function testFrom(
-  { agents }: Pick<ProvisioningParts, 'agents'>,
+  { agents }: Pick<ProvisioningDeps, 'agents'>,
   { hostId, nodeId, name: node, sample }: MemberStatus,
   { receiver, names, duties }: { receiver: string | null; names: readonly string[]; duties: NodeDuties | undefined },
 ): Promise<AlertTestResult[]> {
@@ -56,9 +52,9 @@ async function testFrom(
   if ((sample !== null && sample.dutiesRevision === undefined) || (duties && ignoresSomeDuties(duties, { sample })))
     return failing('the node runs an earlier release; apply the plan');
   try {
-    const params = { nodeId, receiver, timeoutMs: SEND_TIMEOUT_MS, testId: randomUUID() } as const;
+    const params = { nodeId, receiver, timeoutMs: ALERT_SEND_TIMEOUT_MS, testId: randomUUID() } as const;
     let { results } = await agents.call(hostId, 'testAlerts', params);
-    for (let waitedMs = SEND_TIMEOUT_MS; waitedMs < TEST_WITHIN_MS; waitedMs += SEND_TIMEOUT_MS) {
+    for (let waitedMs = ALERT_SEND_TIMEOUT_MS; waitedMs < TEST_WITHIN_MS; waitedMs += ALERT_SEND_TIMEOUT_MS) {
       if (!results.some(({ cause }) => cause === 'waiting')) break;
       ({ results } = await agents.call(hostId, 'testAlerts', params));
     }

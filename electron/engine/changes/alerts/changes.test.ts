@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { NewReceiver } from '../../../contract/alerts.ts';
+import type { NewAlertReceiver } from '../../../contract/alerts.ts';
 import { ignoresSomeDuties } from '../../monitoring/status/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { receiverOf, describeAlertChange } from './changes.ts';
+import { splitReceiverSecrets, describeAlertChange } from './changes.ts';
 import { withProxy } from './proxy.ts';
 
 const [ofAll, ofHost] = [{ untilUnixMs: 9 }, { untilUnixMs: 9, nodeId: 'n-1' }];
@@ -35,8 +35,8 @@ it.for([
   [{ format: 'discord' }, true],
   [{ url: 'https://a.logic.azure.com' }, true],
 ] as const)('an earlier release ignores a part of the webhook %j: %s', ([own, ignores]) => {
-  const given: NewReceiver = { kind: 'webhook', url: 'https://chat.test', ...own };
-  const duties = { alerts: { receivers: [receiverOf(given).receiver], silences: [] } };
+  const given: NewAlertReceiver = { kind: 'webhook', url: 'https://chat.test', ...own };
+  const duties = { alerts: { receivers: [splitReceiverSecrets(given).receiver], silences: [] } };
   const members = [{ sample: {} }, { sample: { knowsProxy: true } }] as MemberStatus[];
   expect(members.map((member) => ignoresSomeDuties(duties, member))).toEqual([ignores, false]);
 });

@@ -2,16 +2,16 @@
 import { X509Certificate } from 'node:crypto';
 import {
   detectWebhookFormat,
-  MAX_RECEIVERS,
-  type Receiver,
+  MAX_ALERT_RECEIVERS,
+  type AlertReceiver,
   type AlertSilence,
-  secretNameOf,
-  tokenNameOf,
+  receiverSecretNameOf,
+  receiverTokenNameOf,
 } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
-import type { Secrets } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import type { DutySecrets } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { webhookFormatLabels } from '../../../contract/alert-view.ts';
-import { type AlertChange, parseMailServer, type NewReceiver } from '../../../contract/alerts.ts';
+import { type AlertChange, parseMailServer, type NewAlertReceiver } from '../../../contract/alerts.ts';
 import { describeProxy } from '../../../contract/proxy.ts';
 import { ignoresSomeDuties } from '../../monitoring/status/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
@@ -19,7 +19,7 @@ import { tryOrNull } from '../../state/basics/attempt.ts';
 import { splitPemCertificates } from '../../state/certificates/certificates.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type DutiesFacts, observeDuties, planDuties, type WantedDuties } from '../install/cluster/duties.ts';
-import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { Change } from '../runner/change.ts';
 import { proxySettingsOf, withProxy } from './proxy.ts';
 
@@ -45,13 +45,13 @@ interface Facts extends DutiesFacts {
 }
 
 /** Planning it throws the errors of `changed` and `observeDuties`. */
-export const alertSettingsChange: Change<Order, Facts, ProvisioningParts> = {
+export const alertSettingsChange: Change<Order, Facts, ProvisioningDeps> = {
   name: 'alertSettings',
-  observe: async (parts, { clusterId }) => ({
-    ...(await observeDuties(parts, clusterId)),
-    nowUnixMs: parts.clock(),
-    members: parts.nodes.status(clusterId).members,
-    hostNames: new Map(parts.store.listHosts().map(({ hostId, name }) => [hostId, name])),
+  observe: async (deps, { clusterId }) => ({
+    ...(await observeDuties(deps, clusterId)),
+    nowUnixMs: deps.clock(),
+    members: deps.nodes.status(clusterId).members,
+    hostNames: new Map(deps.store.listHosts().map(({ hostId, name }) => [hostId, name])),
   }),
   plan({ changes }, facts) {
     const context: ChangeContext = {
@@ -86,7 +86,7 @@ function changed({ duties, secrets }: WantedDuties, change: AlertChange, context
   const withAlerts = (news: Partial<typeof alerts>) => ({ ...duties, alerts: { ...alerts, ...news } });
   switch (change.kind) {
     case 'add': {
-      const { receiver, secrets: own } = receiverOf(change.receiver);
+      const { receiver, secrets: own } = splitReceiverSecrets(change.receiver);
       refuseAnother(alerts.receivers, receiver, cluster);
       return {
         duties: withAlerts({ receivers: [...alerts.receivers, receiver] }),
@@ -95,7 +95,7 @@ function changed({ duties, secrets }: WantedDuties, change: AlertChange, context
     }
     case 'remove': {
       const removed = receiverNamed(alerts.receivers, change.name, cluster);
-      const { [secretNameOf(removed)]: _secret, [tokenNameOf(removed)]: _token, ...others } = secrets;
+      const { [receiverSecretNameOf(removed)]: _secret, [receiverTokenNameOf(removed)]: _token, ...others } = secrets;
       return { duties: withAlerts({ receivers: alerts.receivers.filter((one) => one !== removed) }), secrets: others };
     }
     case 'silence': {
@@ -146,7 +146,7 @@ export function describeAlertChange(change: AlertChange, context: ChangeContext)
   }
 }
 
-function describeFormat(receiver: NewReceiver): string {
+function describeFormat(receiver: NewAlertReceiver): string {
   if (receiver.kind !== 'webhook') return '';
   const { format = detectWebhookFormat(new URL(receiver.url)) } = receiver;
   return format === 'alertmanager' ? '' : `, in ${webhookFormatLabels[format]} format`;
@@ -171,7 +171,7 @@ function describeEnd(
 }
 
 /** Throws FailureError `notFound`. */
-export function receiverNamed(receivers: readonly Receiver[], name: string, cluster: string): Receiver {
+export function receiverNamed(receivers: readonly AlertReceiver[], name: string, cluster: string): AlertReceiver {
   const found = receivers.find((one) => one.name === name);
   if (found !== undefined) return found;
   throw new FailureError({
@@ -188,7 +188,7 @@ export function receiverNamed(receivers: readonly Receiver[], name: string, clus
 }
 
 /** Separates the receiver from its secrets. Throws FailureError `badInput`. */
-export function receiverOf(given: NewReceiver): { receiver: Receiver; secrets: Secrets } {
+export function splitReceiverSecrets(given: NewAlertReceiver): { receiver: AlertReceiver; secrets: DutySecrets } {
   const common = { name: given.name ?? given.kind, ...(given.ca !== undefined && { ca: authoritiesIn(given.ca) }) };
   if (given.kind !== 'mail') {
     const { kind, url, format, header } = given;
@@ -196,7 +196,7 @@ export function receiverOf(given: NewReceiver): { receiver: Receiver; secrets: S
     const carrier = header === undefined ? { bearer: true } : { header };
     return {
       receiver: { ...common, kind, origin: new URL(url).origin, ...(format && { format }), ...(token && carrier) },
-      secrets: { [secretNameOf(common)]: url, ...(token && { [tokenNameOf(common)]: token }) },
+      secrets: { [receiverSecretNameOf(common)]: url, ...(token && { [receiverTokenNameOf(common)]: token }) },
     };
   }
   const { kind, to, from = to[0] ?? '', user, password } = given;
@@ -204,7 +204,7 @@ export function receiverOf(given: NewReceiver): { receiver: Receiver; secrets: S
   if (server === null) throw new TypeError('the mail server was not parsed');
   return {
     receiver: { ...common, kind, to, from, ...server, ...(user !== undefined && { user }) },
-    secrets: password === undefined ? {} : { [secretNameOf(common)]: password },
+    secrets: password === undefined ? {} : { [receiverSecretNameOf(common)]: password },
   };
 }
 
@@ -220,17 +220,17 @@ function authoritiesIn(text: string): string {
   });
 }
 
-function refuseAnother(receivers: readonly Receiver[], { name }: Receiver, cluster: string): void {
+function refuseAnother(receivers: readonly AlertReceiver[], { name }: AlertReceiver, cluster: string): void {
   if (receivers.some((one) => one.name === name))
     throw new FailureError({
       kind: 'nameTaken',
       message: `${cluster} already has a receiver named ${name}.`,
       nextStep: 'Choose another name, or remove the existing receiver first.',
     });
-  if (receivers.length >= MAX_RECEIVERS)
+  if (receivers.length >= MAX_ALERT_RECEIVERS)
     throw new FailureError({
       kind: 'badInput',
-      message: `${cluster} already has ${MAX_RECEIVERS} receivers, which is the maximum.`,
+      message: `${cluster} already has ${MAX_ALERT_RECEIVERS} receivers, which is the maximum.`,
       nextStep: 'Remove a receiver first.',
     });
 }

@@ -1,6 +1,6 @@
 /** What the plan of a change of alerts would store and say. */
 import { expect, it, vi } from 'vitest';
-import { MAX_RECEIVERS } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
+import { MAX_ALERT_RECEIVERS } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import type { AlertChange } from '../../../contract/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { NO_DUTIES, planDuties, type WantedDuties } from '../install/cluster/duties.ts';
@@ -35,8 +35,8 @@ it('makes all changes in their order, and removes a receiver with its secrets', 
 });
 
 it('refuses a name twice, a receiver too many, and what does not exist', () => {
-  const most = Array.from({ length: MAX_RECEIVERS }, (_, at) => add(`r${at}`));
-  expect(after(most).receivers).toHaveLength(MAX_RECEIVERS);
+  const most = Array.from({ length: MAX_ALERT_RECEIVERS }, (_, at) => add(`r${at}`));
+  expect(after(most).receivers).toHaveLength(MAX_ALERT_RECEIVERS);
   expect(() => after([...most, add('a')])).toThrow('which is the maximum');
   expect(() => after([add('a'), add('a')])).toThrow('a receiver named a');
   expect(() => after([add('a'), { kind: 'remove', name: 'b' }])).toThrow('no receiver with that name');

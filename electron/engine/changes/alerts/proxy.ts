@@ -1,5 +1,5 @@
 /** Sets the proxy in a cluster's duties. Pure. */
-import { PROXY_SECRET, type ProxySettings } from '../../../../cluster-node/shared/contract/services/outbound.ts';
+import { PROXY_SECRET_NAME, type ProxySettings } from '../../../../cluster-node/shared/contract/services/outbound.ts';
 import type { NewProxy } from '../../../contract/proxy.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { WantedDuties } from '../install/cluster/duties.ts';
@@ -13,19 +13,19 @@ export function storedProxyPassword(
   { duties, secrets }: WantedDuties,
   { url, user }: ProxySettings,
 ): string | undefined {
-  return duties.proxy?.url === url && duties.proxy.user === user ? secrets[PROXY_SECRET] : undefined;
+  return duties.proxy?.url === url && duties.proxy.user === user ? secrets[PROXY_SECRET_NAME] : undefined;
 }
 
 /** `given` null: no proxy. Throws FailureError `badInput`. */
 export function withProxy(present: WantedDuties, given: NewProxy | null): WantedDuties {
   const { proxy: _proxy, ...duties } = present.duties;
-  const { [PROXY_SECRET]: _password, ...secrets } = present.secrets;
+  const { [PROXY_SECRET_NAME]: _password, ...secrets } = present.secrets;
   if (given === null) return { duties, secrets };
   const proxy = proxySettingsOf(given);
   if (proxy.user === undefined) return { duties: { ...duties, proxy }, secrets };
   const password = given.password ?? storedProxyPassword(present, proxy);
   if (password !== undefined)
-    return { duties: { ...duties, proxy }, secrets: { ...secrets, [PROXY_SECRET]: password } };
+    return { duties: { ...duties, proxy }, secrets: { ...secrets, [PROXY_SECRET_NAME]: password } };
   throw new FailureError({
     kind: 'badInput',
     message: `The cluster does not have the password of ${proxy.user} at ${proxy.url}.`,

@@ -32,7 +32,7 @@ export interface ByteSink {
 }
 
 /** Appends to the file. No plaintext reaches the disk. */
-export async function encryptingTo(file: FileHandle, recipients: readonly string[]): Promise<ByteSink> {
+export async function createEncryptingSink(file: FileHandle, recipients: readonly string[]): Promise<ByteSink> {
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const encrypted = await (await encrypterFor(recipients)).encrypt(readable);
   let failure: Error | null = null;
@@ -62,7 +62,7 @@ export function secretKeysIn(identity: string): string[] {
   return identity.match(/AGE-SECRET-KEY-[A-Z0-9-]+/g) ?? [];
 }
 
-export function needsIdentityError(name: string): FailureError {
+export function ageIdentityNeededError(name: string): FailureError {
   return new FailureError({
     kind: 'identityNeeded',
     message: `${name} is encrypted with age.`,
@@ -72,7 +72,7 @@ export function needsIdentityError(name: string): FailureError {
 }
 
 /** `identity`: the text of age's file of secret keys. Throws FailureError `identityNeeded`, `badBackup`, `fileNotWritten`. */
-export async function decrypt(
+export async function decryptAgeFile(
   { path, name }: { path: string; name: string },
   { identity, to }: { identity: string; to: string },
 ): Promise<void> {
@@ -86,7 +86,7 @@ export async function decrypt(
     const plain = await open().catch(() => {
       // Discard the library's message, because it may quote the secret key.
       const message = `The specified secret key does not decrypt ${name}, or the beginning of that file is damaged.`;
-      throw new FailureError({ ...needsIdentityError(name).failure, message });
+      throw new FailureError({ ...ageIdentityNeededError(name).failure, message });
     });
     await writeIntoFile(to, (file) => pipeline(plain, file)).catch((cause: Error) => {
       if (cause instanceof FailureError) throw cause;

@@ -6,11 +6,11 @@ import {
   BACKUP_END_MAGIC,
   BACKUP_MAGIC,
   MANIFEST_LENGTH_BYTES,
-  manifestBytes,
+  encodeBackupManifest,
 } from '../../../../cluster-node/shared/formats/backup-format.ts';
 import { type BackupContent, type BackupManifest, backupManifestSchema } from '../../../contract/backup.ts';
 import { reduceFullGcs } from '../../state/computer/garbage.ts';
-import { AGE_MAGIC, needsIdentityError, type ByteSink } from './age.ts';
+import { AGE_MAGIC, ageIdentityNeededError, type ByteSink } from './age.ts';
 import { badBackupError, bytesAt, forEachChunk, type ChunkConsumer } from './file-chunks.ts';
 import { isSavedSnapshot, readSavedSnapshot } from './saved-snapshot.ts';
 
@@ -55,7 +55,7 @@ export class BackupWriter {
   async finish(about: Omit<BackupManifest, 'snapshotBytes' | 'snapshotSha256'>): Promise<BackupManifest> {
     const snapshotSha256 = this.#snapshot.digest('hex');
     const manifest = { ...about, snapshotBytes: this.#snapshotBytes, snapshotSha256 };
-    await this.#write(manifestBytes(manifest));
+    await this.#write(encodeBackupManifest(manifest));
     await this.#sink.write(Buffer.concat([this.#whole.digest(), END]));
     await this.#sink.end();
     await this.#file.sync();
@@ -84,7 +84,7 @@ export async function readBackup(
   const file = await open(path, 'r').catch(cannotBeRead);
   reduceFullGcs();
   try {
-    if ((await bytesAt(file, 0, AGE_MAGIC.length)).equals(AGE_MAGIC)) throw needsIdentityError(path);
+    if ((await bytesAt(file, 0, AGE_MAGIC.length)).equals(AGE_MAGIC)) throw ageIdentityNeededError(path);
     if (await isSavedSnapshot(file)) return await readSavedSnapshot(file, path, onSnapshot);
     const { manifest, snapshotEnd, size } = await manifestOf(file, path);
     const whole = createHash('sha256');

@@ -3,10 +3,10 @@ import { hash } from 'node:crypto';
 import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { BoltReader } from '../../../../cluster-node/shared/formats/bolt-reader.ts';
-import { readChanges, readState } from '../../../../cluster-node/shared/formats/etcd-buckets.ts';
-import { SnapshotKeys } from '../../../../cluster-node/shared/formats/snapshot-keys.ts';
+import { readEtcdChanges, readEtcdMetadata } from '../../../../cluster-node/shared/formats/etcd-buckets.ts';
+import { SnapshotKeyReader } from '../../../../cluster-node/shared/formats/snapshot-keys.ts';
 import type { BackupContent } from '../../../contract/backup.ts';
-import type { KeyChanges } from '../../../contract/restore.ts';
+import type { KeyChangeCounts } from '../../../contract/restore.ts';
 import { BACKUP_MAGIC_BYTES } from './backup-file.ts';
 
 /** The digest of each key's value. Keys are Latin-1 texts, which keep any bytes. */
@@ -22,7 +22,7 @@ export interface RestoredContent {
 
 /** How a restore would affect the cluster's current keys. */
 export interface RestoreImpact {
-  readonly changes: KeyChanges;
+  readonly changes: KeyChangeCounts;
   readonly isAuthEnabled: boolean;
 }
 
@@ -35,7 +35,7 @@ const digestOf = (value: Uint8Array) => hash('sha1', value, 'base64');
 export async function keysOfBackup(path: string, content: BackupContent): Promise<RestoredContent> {
   if ('format' in content && content.format === 'etcd') return keysOfDatabase(path, content.snapshotBytes);
   const keys: KeyDigests = new Map();
-  const reader = new SnapshotKeys((key, value) => keys.set(textOf(key), digestOf(value)));
+  const reader = new SnapshotKeyReader((key, value) => keys.set(textOf(key), digestOf(value)));
   // Read the snapshot without verifying it again: the file has just been verified, and hashing would dominate the cost.
   const start = 'format' in content ? 0 : BACKUP_MAGIC_BYTES.length;
   const chunks = createReadStream(path, { start, end: start + content.snapshotBytes - 1, highWaterMark: 1 << 20 });
@@ -53,12 +53,12 @@ async function keysOfDatabase(path: string, bytes: number): Promise<RestoredCont
   try {
     let changes = 0;
     const bolt = new BoltReader({ bytes, read });
-    for (const { pair } of readChanges(bolt)) {
+    for (const { pair } of readEtcdChanges(bolt)) {
       if (pair.version === 0n) keys.delete(textOf(pair.key));
       else keys.set(textOf(pair.key), digestOf(pair.value));
       if (++changes % CHANGES_AT_ONCE === 0) await nextTurn();
     }
-    return { keys, isAuthEnabled: readState(bolt).auth.isEnabled };
+    return { keys, isAuthEnabled: readEtcdMetadata(bolt).auth.isEnabled };
   } finally {
     closeSync(file);
   }
@@ -70,7 +70,7 @@ export async function restoreImpactOn(
   { keys: wanted }: RestoredContent,
 ): Promise<RestoreImpact> {
   const changes = { changed: 0, removed: 0, unchanged: 0 };
-  const reader = new SnapshotKeys((key, value) => {
+  const reader = new SnapshotKeyReader((key, value) => {
     const digest = wanted.get(textOf(key));
     changes[digest === undefined ? 'removed' : digest === digestOf(value) ? 'unchanged' : 'changed']++;
   });

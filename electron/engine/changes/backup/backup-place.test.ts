@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { writeIntoFile, moveIntoPlace, refuseExistingFile } from './backup-place.ts';
+import { writeIntoFile, moveFileIntoPlace, refuseExistingFile } from './backup-place.ts';
 
 describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
   let folder = '';
@@ -20,15 +20,15 @@ describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
 
   it('is a new name, or with force that of a file', async () => {
     await refuseExistingFile(path, false);
-    await moveIntoPlace(aside, path, false);
+    await moveFileIntoPlace(aside, path, false);
     rmSync(path);
     writeFileSync(path, 'old');
     const refused = {
       failure: { kind: 'fileExists', message: expect.stringContaining('It was not changed') as string },
     };
-    await expect(moveIntoPlace(aside, path, false)).rejects.toMatchObject(refused);
+    await expect(moveFileIntoPlace(aside, path, false)).rejects.toMatchObject(refused);
     expect(readFileSync(path, 'utf8')).toBe('old');
-    await moveIntoPlace(aside, path, true);
+    await moveFileIntoPlace(aside, path, true);
     expect(readFileSync(path, 'utf8')).toBe('new');
   });
 
@@ -46,7 +46,7 @@ describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
     };
     for (const force of [false, true]) {
       await expect(refuseExistingFile(path, force)).rejects.toMatchObject({ failure });
-      await expect(moveIntoPlace(aside, path, force)).rejects.toMatchObject({ failure });
+      await expect(moveFileIntoPlace(aside, path, force)).rejects.toMatchObject({ failure });
     }
     expect(lstatSync(path).ino).toBe(before);
   });

@@ -19,7 +19,7 @@ export async function refuseExistingFile(path: string, force: boolean): Promise<
 /**
  * Moves the finished file to its path and syncs the folder. Refuses like `refuseExistingFile` if something is there by now.
  */
-export async function moveIntoPlace(aside: string, path: string, force: boolean): Promise<void> {
+export async function moveFileIntoPlace(aside: string, path: string, force: boolean): Promise<void> {
   await refuseExistingFile(path, force);
   // Unlike `rename`, `link` never replaces an existing file, even one that was created just now.
   await (force ? rename(aside, path) : link(aside, path)).catch(async (error: NodeJS.ErrnoException) => {

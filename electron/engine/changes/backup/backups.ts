@@ -4,23 +4,23 @@ import { dirname, join } from 'node:path';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type BackupManifest, type ListedBackup, takenBackupSchema } from '../../../contract/backup.ts';
 import type { Operation } from '../../../contract/model.ts';
-import type { LiveContext } from '../../monitoring/live/context.ts';
+import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import { lostQuorumAdvice } from '../../monitoring/status/lost-quorum.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import type { StepReport } from '../../state/operations/operations.ts';
+import type { StepProgressReporter } from '../../state/operations/operations.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { encrypterFor } from './age.ts';
 import { BACKUP_MAGIC_BYTES } from './backup-file.ts';
 import { refuseExistingFile } from './backup-place.ts';
-import { PARTIAL_FILE_PATTERN, type BackupFile, takeBackup } from './take-backup.ts';
+import { PARTIAL_BACKUP_PATTERN, type BackupWriteOptions, takeBackup } from './take-backup.ts';
 
 const TAKEN = { kind: 'backup', schema: takenBackupSchema, limit: 100 };
 const MAX_NAMED = 5;
 
 /** Saves an earlier generation from the hosts' disks. `generation` null: the newest. `node`: only that node's data. */
-export type BackupFromDisks = (
-  request: BackupFile & { cluster: StoredCluster; generation: number | null; node: string | null },
-  at: { signal: AbortSignal; report: StepReport },
+export type SaveOldGeneration = (
+  request: BackupWriteOptions & { cluster: StoredCluster; generation: number | null; node: string | null },
+  at: { signal: AbortSignal; report: StepProgressReporter },
 ) => Promise<Taken>;
 
 interface Taken {
@@ -29,9 +29,9 @@ interface Taken {
   readonly doubts: readonly string[];
 }
 
-export interface BackupParts extends LiveContext {
+export interface BackupDeps extends LiveFleetContext {
   /** `clusters/` implements this. */
-  readonly fromDisks: BackupFromDisks;
+  readonly fromDisks: SaveOldGeneration;
 }
 
 export interface BeginBackupRequest {
@@ -52,9 +52,9 @@ export interface BeginBackupRequest {
  * Starts a backup. It changes nothing on hosts, so it may run beside another operation. Throws FailureError
  * `notFound`, `fileExists`.
  */
-export async function beginBackup(parts: BackupParts, order: BeginBackupRequest): Promise<Operation> {
+export async function beginBackup(deps: BackupDeps, order: BeginBackupRequest): Promise<Operation> {
   const { clusterId, path, force, asKnownBy, generation, recipients, why } = order;
-  const { store, operations, audit } = parts;
+  const { store, operations, audit } = deps;
   const cluster = store.cluster(clusterId);
   // Checked before any data is sent, and again before the file is moved to its path.
   await refuseExistingFile(path, force);
@@ -68,8 +68,8 @@ export async function beginBackup(parts: BackupParts, order: BeginBackupRequest)
     return audit.of(about, async () => {
       let outcome = '';
       await run.step({ hostId: null, host: null, step: 'Back up' }, async (report) => {
-        const { made, doubts } = await take(parts, { ...order, cluster }, { signal: run.signal, report });
-        const unlisted = keepInList(parts, {
+        const { made, doubts } = await take(deps, { ...order, cluster }, { signal: run.signal, report });
+        const unlisted = keepInList(deps, {
           ...made,
           path,
           isKnownOnly: asKnownBy !== null,
@@ -90,16 +90,16 @@ export async function beginBackup(parts: BackupParts, order: BeginBackupRequest)
 }
 
 async function take(
-  parts: BackupParts,
+  deps: BackupDeps,
   order: BeginBackupRequest & { readonly cluster: StoredCluster },
-  at: Parameters<BackupFromDisks>[1],
+  at: Parameters<SaveOldGeneration>[1],
 ): Promise<Taken> {
-  const { store, routes, nodes, clock, fromDisks } = parts;
+  const { store, routes, nodes, clock, fromDisks } = deps;
   const { cluster, clusterId, asKnownBy, generation = null } = order;
   const file = { ...order, nowUnixMs: clock() };
   const node = asKnownBy === null ? null : store.getMember(asKnownBy);
   if (generation !== null || node?.former) return fromDisks({ ...file, generation, node: node?.name ?? null }, at);
-  const members = inOrder(parts, clusterId).filter(({ nodeId }) => asKnownBy === null || nodeId === asKnownBy);
+  const members = inOrder(deps, clusterId).filter(({ nodeId }) => asKnownBy === null || nodeId === asKnownBy);
   const request = {
     routes: await routes.asConsole(cluster, members),
     isKnownOnly: asKnownBy !== null,
@@ -109,8 +109,8 @@ async function take(
 }
 
 /** Newest first. `clusterId` null: of all clusters, also of destroyed ones. */
-export function listTakenBackups(parts: BackupParts, clusterId: string | null): Promise<ListedBackup[]> {
-  const taken = parts.store.findDocuments(TAKEN, (one) => clusterId === null || one.clusterId === clusterId);
+export function listTakenBackups(deps: BackupDeps, clusterId: string | null): Promise<ListedBackup[]> {
+  const taken = deps.store.findDocuments(TAKEN, (one) => clusterId === null || one.clusterId === clusterId);
   return Promise.all(
     taken.map(async (one) => {
       const file = await stat(one.path).catch(() => null);
@@ -124,9 +124,9 @@ export function listTakenBackups(parts: BackupParts, clusterId: string | null): 
  * Adds the backup to the list. A failure is only a warning, because the backup may have filled the disk but is itself
  * complete.
  */
-function keepInList(parts: BackupParts, taken: Omit<ListedBackup, 'isThere'>): string {
+function keepInList(deps: BackupDeps, taken: Omit<ListedBackup, 'isThere'>): string {
   try {
-    parts.store.putDocument(TAKEN.kind, taken.path, takenBackupSchema.parse(taken));
+    deps.store.putDocument(TAKEN.kind, taken.path, takenBackupSchema.parse(taken));
     return '';
   } catch (error) {
     return ` It is missing from the list of backups: ${failureOf(error).message}`;
@@ -134,11 +134,11 @@ function keepInList(parts: BackupParts, taken: Omit<ListedBackup, 'isThere'>): s
 }
 
 /** Working followers come first, to spare the leader. */
-function inOrder(parts: BackupParts, clusterId: string): StoredMember[] {
-  const { working, leader } = parts.nodes.status(clusterId);
+function inOrder(deps: BackupDeps, clusterId: string): StoredMember[] {
+  const { working, leader } = deps.nodes.status(clusterId);
   const rank = ({ memberSlot }: StoredMember) =>
     (working.includes(memberSlot) ? 0 : 2) + (leader?.memberSlot === memberSlot ? 1 : 0);
-  return parts.store.listMembers(clusterId).toSorted((a, b) => rank(a) - rank(b));
+  return deps.store.listMembers(clusterId).toSorted((a, b) => rank(a) - rank(b));
 }
 
 interface PartialBackup {
@@ -155,7 +155,7 @@ interface PartialBackup {
 export async function findPartialBackups(folder: string): Promise<PartialBackup[]> {
   const names = await readdir(folder).catch(() => []);
   const found = await Promise.all(
-    names.filter((name) => PARTIAL_FILE_PATTERN.test(name)).map((name) => leftoverAt(join(folder, name))),
+    names.filter((name) => PARTIAL_BACKUP_PATTERN.test(name)).map((name) => leftoverAt(join(folder, name))),
   );
   return found.flatMap((one) => one ?? []).toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }

@@ -8,30 +8,30 @@ import { mkdir, mkdtemp, open, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import {
-  missingSettingOf,
-  type MissingSetting,
+  missingBackupSettingOf,
+  type MissingBackupSetting,
 } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import {
   type BackupMetadata,
   backupCopyMismatch,
   type ParsedBackupName,
-  readBackupName,
+  parseBackupName,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import type { FetchRequest } from '../../../contract/backup.ts';
+import type { BackupFetchRequest } from '../../../contract/backup.ts';
 import { isLocalPath } from '../../../shared/local-paths.ts';
 import { createPrivateFile } from '../../state/computer/private-files.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { AGE_MAGIC, decrypt, needsIdentityError } from './age.ts';
+import { AGE_MAGIC, decryptAgeFile, ageIdentityNeededError } from './age.ts';
 import { readBackup } from './backup-file.ts';
-import { writeErrorHandler, moveIntoPlace, refuseExistingFile } from './backup-place.ts';
+import { writeErrorHandler, moveFileIntoPlace, refuseExistingFile } from './backup-place.ts';
 import { badBackupError, bytesAt } from './file-chunks.ts';
 import type { BackupLocation } from './places.ts';
 import {
-  listEachLocation,
+  listBackupsPerLocation,
   openBackupLocation,
   backupLocationsOf,
   errorReasonOf,
-  type ScheduledBackupParts,
+  type ScheduledBackupDeps,
 } from './scheduled.ts';
 import { missingSettingAdvice } from './store-advice.ts';
 
@@ -44,11 +44,11 @@ interface Copy {
 }
 
 export class FetchedBackups {
-  readonly #parts: ScheduledBackupParts;
+  readonly #deps: ScheduledBackupDeps;
   readonly #folder: string;
 
-  constructor(parts: ScheduledBackupParts, folder: string) {
-    this.#parts = parts;
+  constructor(deps: ScheduledBackupDeps, folder: string) {
+    this.#deps = deps;
     this.#folder = folder;
     this.clear();
   }
@@ -61,16 +61,16 @@ export class FetchedBackups {
    * Returns the path of an unencrypted file. Throws FailureError `badBackup`, `identityNeeded`, and the errors of
    * `openBackupLocation`.
    */
-  async open({ from, login, identity }: FetchRequest): Promise<string> {
+  async open({ from, login, identity }: BackupFetchRequest): Promise<string> {
     const name = basename(from);
     const isHere = isLocalPath(from);
     const isEncrypted = isHere ? await beginsAsAge(from) : named(from).isEncrypted;
     if (isHere && !isEncrypted) return from;
-    if (isEncrypted && identity === undefined) throw needsIdentityError(name);
+    if (isEncrypted && identity === undefined) throw ageIdentityNeededError(name);
     return this.inFolder(async (folder) => {
       const [path, to] = [isHere ? from : join(folder, name), join(folder, name.replace(/(?<=.)\.age$/, ''))];
       if (!isHere) await this.#download({ from, login }, path);
-      if (isEncrypted) await decrypt({ path, name }, { identity: identity ?? '', to });
+      if (isEncrypted) await decryptAgeFile({ path, name }, { identity: identity ?? '', to });
       if (isEncrypted && !isHere) await rm(path);
       return to;
     });
@@ -92,14 +92,14 @@ export class FetchedBackups {
   }
 
   /** Saves a scheduled backup without decrypting it. Throws FailureError `fileExists`, and the errors of `open`. */
-  async save(request: FetchRequest, to: string): Promise<string> {
+  async save(request: BackupFetchRequest, to: string): Promise<string> {
     await refuseExistingFile(to, false);
     const aside = `${to}.${randomBytes(4).toString('hex')}.part`;
     const file = await createPrivateFile(aside).catch(writeErrorHandler(to));
     try {
       await this.#download(request, aside);
       await file.sync().catch(writeErrorHandler(to));
-      await moveIntoPlace(aside, to, false);
+      await moveFileIntoPlace(aside, to, false);
       return to;
     } finally {
       await file.close();
@@ -108,21 +108,21 @@ export class FetchedBackups {
   }
 
   /** Tries each copy until one is whole. */
-  async #download(request: FetchRequest, path: string): Promise<void> {
+  async #download(request: BackupFetchRequest, path: string): Promise<void> {
     const backup = named(request.from);
     const { copies, reasons } = await this.#copiesOf(backup, request);
-    let lack: MissingSetting | undefined;
+    let lack: MissingBackupSetting | undefined;
     for (const { place, note } of copies) {
       try {
         await place.read(backup.name, path);
         if (note === null && !backup.isEncrypted) await readBackup(path);
-        const flaw = note && (await checkFetchedCopy(path, note));
+        const flaw = note && (await checkFetchedBackup(path, note));
         if (flaw !== null) throw new Error(flaw);
         return;
       } catch (error) {
         const { kind } = failureOf(error);
         if (kind === 'fileNotWritten') throw error;
-        lack ??= missingSettingOf(error);
+        lack ??= missingBackupSettingOf(error);
         reasons.push(
           `${place.location}: ${kind === 'badBackup' ? 'it is truncated or damaged' : errorReasonOf(error)}`,
         );
@@ -138,11 +138,11 @@ export class FetchedBackups {
     });
   }
 
-  async #copiesOf({ name, clusterId }: ParsedBackupName, { from, login }: FetchRequest) {
-    const parts = this.#parts;
+  async #copiesOf({ name, clusterId }: ParsedBackupName, { from, login }: BackupFetchRequest) {
+    const deps = this.#deps;
     const location = from.slice(0, Math.max(0, from.lastIndexOf(name) - 1));
-    const cluster = login === undefined ? parts.store.getCluster(clusterId) : null;
-    const known = cluster === null ? [] : await backupLocationsOf(parts, cluster);
+    const cluster = login === undefined ? deps.store.getCluster(clusterId) : null;
+    const known = cluster === null ? [] : await backupLocationsOf(deps, cluster);
     const isGiven = (place: BackupLocation) => place.location === location;
     if (location === '' && cluster === null)
       throw new FailureError({
@@ -150,8 +150,8 @@ export class FetchedBackups {
         message: `This console does not know the cluster that ${name} belongs to.`,
         nextStep: 'List the backups in their destination, and specify the full location of this backup.',
       });
-    const places = location === '' || known.some(isGiven) ? known : [openBackupLocation(parts, location, login)];
-    const listings = await listEachLocation(places, clusterId);
+    const places = location === '' || known.some(isGiven) ? known : [openBackupLocation(deps, location, login)];
+    const listings = await listBackupsPerLocation(places, clusterId);
     const copies = listings.flatMap(({ place, notes }): Copy[] => {
       const note = notes.find((one) => one.name === name) ?? null;
       return note === null && !isGiven(place) ? [] : [{ place, note }];
@@ -166,13 +166,13 @@ export class FetchedBackups {
 }
 
 function named(from: string): ParsedBackupName {
-  const backup = readBackupName(basename(from));
+  const backup = parseBackupName(basename(from));
   if (backup === null) throw badBackupError(basename(from), 'no scheduled backup has that name');
   return backup;
 }
 
 /** How a downloaded file differs from its metadata. null: they match. */
-export async function checkFetchedCopy(path: string, note: BackupMetadata): Promise<string | null> {
+export async function checkFetchedBackup(path: string, note: BackupMetadata): Promise<string | null> {
   const hash = createHash('sha256');
   await pipeline(createReadStream(path), hash);
   return backupCopyMismatch({ fileBytes: (await stat(path)).size, fileSha256: hash.digest('hex') }, note);

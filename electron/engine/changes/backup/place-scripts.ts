@@ -2,24 +2,24 @@
 import { posix } from 'node:path';
 import {
   type BackupJob,
-  encodeJob,
+  encodeBackupJob,
   type UnreadableBackup,
 } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import {
   type BackupMetadata,
-  METADATA_SUFFIX,
+  BACKUP_METADATA_SUFFIX,
   parseBackupMetadata,
-  readBackupName,
+  parseBackupName,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { segmentFolderOf } from '../../../../cluster-node/shared/contract/services/segments.ts';
+import { archivedSegmentFolderOf } from '../../../../cluster-node/shared/contract/services/segments.ts';
 import { toReceiptPath } from '../../../../cluster-node/shared/formats/receipt-name.ts';
-import { noOutput, type ReadingScript, type Shell } from '../../hosts/port/script.ts';
+import { ignoreScriptOutput, type ReadOnlyShellScript, type ScriptShell } from '../../hosts/port/script.ts';
 import { sh, shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 
-export const LIST_LIMITS = { patienceMs: timeoutsMs.doubtfulDisk };
-export const READ_LIMITS = { patienceMs: timeoutsMs.script };
+export const BACKUP_LIST_LIMITS = { patienceMs: progressTimeoutsMs.doubtfulDisk };
+export const BACKUP_READ_LIMITS = { patienceMs: progressTimeoutsMs.script };
 
 /**
  * Exit code of `timeout`. The timeout runs on the host, because otherwise each listing of a hung mount would leave a
@@ -29,7 +29,7 @@ export const FOLDER_HANGS_EXIT_CODE = 124;
 const HANGS_AFTER_SECONDS = 15;
 const MAX_LISTING_SECONDS = 600;
 
-export const parseMetadataLines = (lines: string): BackupMetadata[] =>
+export const parseBackupMetadataLines = (lines: string): BackupMetadata[] =>
   lines.split('\n').flatMap((line) => parseBackupMetadata(line) ?? []);
 
 interface AtPath {
@@ -41,20 +41,20 @@ interface AtPath {
 }
 
 /** `clusterId` null: of all clusters. */
-export const listBackups: ReadingScript<
+export const listBackups: ReadOnlyShellScript<
   AtPath & { clusterId: string | null; mayBeMissing: boolean },
   (BackupMetadata | UnreadableBackup)[]
 > = {
   name: 'listBackups',
   effect: 'reads',
-  limits: LIST_LIMITS,
+  limits: BACKUP_LIST_LIMITS,
   shell: (at) => {
     const { path, asNode, clusterId, mayBeMissing } = at;
     const script = [
       ...(mayBeMissing ? [`[ -e ${shellQuote(path)} ] || exit 0`] : []),
       ...enter(at),
       'ls > /dev/null || exit 1',
-      `for note in *.${clusterId ?? 'c-*'}.*.backup*${METADATA_SUFFIX}; do name=\${note%${METADATA_SUFFIX}}`,
+      `for note in *.${clusterId ?? 'c-*'}.*.backup*${BACKUP_METADATA_SUFFIX}; do name=\${note%${BACKUP_METADATA_SUFFIX}}`,
       'plain "$note" && plain "$name" || continue',
       '[ -r "$note" ] && [ -r "$name" ] || { echo "$name unreadable"; continue; }',
       'if show "$note" bs=4096 count=1; then echo; echo "$name"; else [ ! -e "$note" ] || exit 1; fi; done',
@@ -62,13 +62,13 @@ export const listBackups: ReadingScript<
     return commandOf(endedIfHanging(script), asNode);
   },
   read: (stdout) => {
-    const notes = parseMetadataLines(stdout);
+    const notes = parseBackupMetadataLines(stdout);
     const unread = stdout.split('\n').flatMap((line) => {
       const [name = '', unreadable] = line.split(' ');
-      if (readBackupName(name) === null || notes.some((note) => note.name === name)) return [];
+      if (parseBackupName(name) === null || notes.some((note) => note.name === name)) return [];
       return {
         unread: name,
-        reason: unreadable ? 'permission denied' : `the metadata file ${name}${METADATA_SUFFIX} is damaged`,
+        reason: unreadable ? 'permission denied' : `the metadata file ${name}${BACKUP_METADATA_SUFFIX} is damaged`,
       };
     });
     return [...notes, ...unread];
@@ -76,25 +76,25 @@ export const listBackups: ReadingScript<
 };
 
 /** Lists the directory of the cluster's segments to `stdoutTo`, as formats/segment-listing.ts says. */
-export const listSegmentFiles: ReadingScript<AtPath & { clusterId: string }, void> = {
+export const listSegmentFiles: ReadOnlyShellScript<AtPath & { clusterId: string }, void> = {
   name: 'listPieces',
   effect: 'reads',
-  limits: LIST_LIMITS,
+  limits: BACKUP_LIST_LIMITS,
   shell: (at) => {
-    const folder = shellQuote(segmentFolderOf(at.clusterId));
+    const folder = shellQuote(archivedSegmentFolderOf(at.clusterId));
     const probe = endedIfHanging([...enter(at), `[ ! -e ${folder} ] || ls -f ${folder} > /dev/null`].join('; '));
     const print = String.raw`\( -readable -printf '%p %s\n' -o -printf '%p %s unreadable\n' \)`;
     // `find` gets a longer time limit than the probe, because on NFS each file's size and permissions cost a round trip.
     const find = `timeout ${MAX_LISTING_SECONDS} find ${folder} -ignore_readdir_race -maxdepth 1 -type f ${print}`;
     // List the receipts after the segments, because a receipt is written before its segment.
-    const receipts = shellQuote(toReceiptPath(segmentFolderOf(at.clusterId)));
+    const receipts = shellQuote(toReceiptPath(archivedSegmentFolderOf(at.clusterId)));
     const links = `[ ! -r ${receipts} ] || exec timeout ${MAX_LISTING_SECONDS} find ${receipts} -ignore_readdir_race -maxdepth 1 -name '*.l*-*.m*'`;
     return commandOf(
       [`(${probe}) || exit`, ...enter(at), `[ -e ${folder} ] || exit 0`, `${find} || exit`, links].join('; '),
       at.asNode,
     );
   },
-  read: noOutput,
+  read: ignoreScriptOutput,
 };
 
 /**
@@ -109,10 +109,10 @@ const SHOW_ALL = [
 ].join('; ');
 
 /** Writes segments to `stdoutTo` as a group of formats/file-stream.ts. Stops at the first unreadable segment. */
-export const streamSegmentFiles: ReadingScript<AtPath & { names: readonly string[] }, void> = {
+export const streamSegmentFiles: ReadOnlyShellScript<AtPath & { names: readonly string[] }, void> = {
   name: 'readPieces',
   effect: 'reads',
-  limits: READ_LIMITS,
+  limits: BACKUP_READ_LIMITS,
   shell: (at) => {
     const lines = [
       ...enter({ ...at, path: posix.join(at.path, posix.dirname(at.names[0] ?? '')) }),
@@ -127,7 +127,7 @@ export const streamSegmentFiles: ReadingScript<AtPath & { names: readonly string
     const stdin = at.names.map((name) => `${posix.basename(name)}\n`).join('');
     return { ...commandOf(lines.join('; '), at.asNode), stdin };
   },
-  read: noOutput,
+  read: ignoreScriptOutput,
 };
 
 function endedIfHanging(script: string): string {
@@ -139,10 +139,10 @@ function endedIfHanging(script: string): string {
 }
 
 /** Writes the file to `stdoutTo`. */
-export const readBackupFile: ReadingScript<AtPath, void> = {
+export const readBackupFile: ReadOnlyShellScript<AtPath, void> = {
   name: 'readBackup',
   effect: 'reads',
-  limits: READ_LIMITS,
+  limits: BACKUP_READ_LIMITS,
   shell: (at) => {
     const name = shellQuote(posix.basename(at.path));
     const lines = [
@@ -152,15 +152,18 @@ export const readBackupFile: ReadingScript<AtPath, void> = {
     ];
     return commandOf(lines.join('; '), at.asNode);
   },
-  read: noOutput,
+  read: ignoreScriptOutput,
 };
 
 /** Runs the node's program on the host to list or read a backup destination. Returns the program's output. */
-export const backupJob: ReadingScript<{ runtime: string; release: string; job: BackupJob }, string> = {
+export const backupJob: ReadOnlyShellScript<{ runtime: string; release: string; job: BackupJob }, string> = {
   name: 'backupJob',
   effect: 'reads',
-  limits: LIST_LIMITS,
-  shell: ({ runtime, release, job }) => ({ command: sh`exec ${runtime} ${release} backup`, stdin: encodeJob(job) }),
+  limits: BACKUP_LIST_LIMITS,
+  shell: ({ runtime, release, job }) => ({
+    command: sh`exec ${runtime} ${release} backup`,
+    stdin: encodeBackupJob(job),
+  }),
   read: (stdout) => stdout,
 };
 
@@ -182,6 +185,6 @@ function enter({ path, isHomePlace }: AtPath): string[] {
   ];
 }
 
-function commandOf(script: string, asNode: boolean): Exclude<Shell, string> {
+function commandOf(script: string, asNode: boolean): Exclude<ScriptShell, string> {
   return { command: asNode ? sh`runuser -u ${SYSTEM_USER} -- sh -c ${script}` : sh`sh -c ${script}` };
 }

@@ -6,8 +6,8 @@ import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import {
   type BackupJob,
-  jobErrorOf,
-  encodeJob,
+  backupJobErrorOf,
+  encodeBackupJob,
   type DestinationWithLogin,
   type UnreadableBackup,
   parseUnreadableBackups,
@@ -17,18 +17,18 @@ import { hostPaths, type InstallMode } from '../../../../cluster-node/shared/con
 import { type ListedSegment, parseSegmentListing } from '../../../../cluster-node/shared/formats/segment-listing.ts';
 import type { ScheduledBackup } from '../../../contract/scheduled-backups.ts';
 import type { HostLogin } from '../../hosts/port/transport.ts';
-import type { LiveContext } from '../../monitoring/live/context.ts';
+import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import type { StoredCluster, StoredHost } from '../../state/store/records.ts';
 import { writeIntoFile } from './backup-place.ts';
 import {
   backupJob,
   FOLDER_HANGS_EXIT_CODE,
-  LIST_LIMITS,
+  BACKUP_LIST_LIMITS,
   listBackups,
   listSegmentFiles,
-  parseMetadataLines,
-  READ_LIMITS,
+  parseBackupMetadataLines,
+  BACKUP_READ_LIMITS,
   readBackupFile,
   streamSegmentFiles,
 } from './place-scripts.ts';
@@ -80,7 +80,11 @@ async function mostReadable<T>(
   });
 }
 
-async function logIn({ port }: Pick<LiveContext, 'port'>, { hostId }: StoredHost, asRoot: boolean): Promise<HostLogin> {
+async function logIn(
+  { port }: Pick<LiveFleetContext, 'port'>,
+  { hostId }: StoredHost,
+  asRoot: boolean,
+): Promise<HostLogin> {
   await port.connect({ hostId, asRoot });
   return { hostId, asRoot };
 }
@@ -94,14 +98,14 @@ interface HostFolder {
 }
 
 /** Works without Synod installed on the host. */
-export function folderOnHost(
-  parts: Pick<LiveContext, 'port'>,
+export function hostBackupLocation(
+  deps: Pick<LiveFleetContext, 'port'>,
   { kind, host, path, place }: HostFolder,
 ): BackupLocation {
   const isHomePlace = place === 'home';
   const asEachUser = <T>(work: (login: HostLogin, asNode: boolean) => Promise<T>) => {
     const as = (who: 'login' | 'root' | 'node') => async () =>
-      work(await logIn(parts, host, who !== 'login'), who === 'node');
+      work(await logIn(deps, host, who !== 'login'), who === 'node');
     const mayBeSystem = place === null ? host.facts?.privilege !== 'none' : place === 'system';
     return [...(place === 'system' ? [] : [as('login')]), ...(mayBeSystem ? [as('node'), as('root')] : [])];
   };
@@ -113,7 +117,7 @@ export function folderOnHost(
     list: (clusterId) =>
       mostReadable(
         asEachUser((login, asNode) =>
-          parts.port.read(
+          deps.port.read(
             listBackups,
             { path, asNode, isHomePlace, clusterId, mayBeMissing: kind === 'host' },
             { login },
@@ -124,11 +128,7 @@ export function folderOnHost(
     read: (name, toPath, signal) =>
       run((login, asNode) =>
         writeIntoFile(toPath, (stdoutTo) =>
-          parts.port.read(
-            readBackupFile,
-            { path: `${path}/${name}`, asNode, isHomePlace },
-            { login, stdoutTo, signal },
-          ),
+          deps.port.read(readBackupFile, { path: `${path}/${name}`, asNode, isHomePlace }, { login, stdoutTo, signal }),
         ),
       ),
     listSegments: (clusterId) =>
@@ -136,7 +136,7 @@ export function folderOnHost(
         asEachUser(async (login, asNode) => {
           const at = { path, asNode, isHomePlace, clusterId };
           return parseSegmentListing(
-            await collected((stdoutTo) => parts.port.read(listSegmentFiles, at, { login, stdoutTo })),
+            await collected((stdoutTo) => deps.port.read(listSegmentFiles, at, { login, stdoutTo })),
           );
         }),
         ({ flaw }) => flaw === 'unreadable',
@@ -144,7 +144,7 @@ export function folderOnHost(
     readSegments: (names, toPath, signal) =>
       run((login, asNode) =>
         writeIntoFile(toPath, (stdoutTo) =>
-          parts.port.read(streamSegmentFiles, { path, asNode, isHomePlace, names }, { login, stdoutTo, signal }),
+          deps.port.read(streamSegmentFiles, { path, asNode, isHomePlace, names }, { login, stdoutTo, signal }),
         ),
       ),
   };
@@ -155,14 +155,14 @@ type RunJob = (job: BackupJob, to?: Writable) => Promise<string>;
 
 /** S3, or a folder on this computer. The hosts of `through` are tried if this computer cannot read it. */
 export function destinationLocation(
-  parts: LiveContext,
+  deps: LiveFleetContext,
   store: DestinationWithLogin,
   through?: { readonly cluster: StoredCluster; readonly hosts: readonly StoredHost[] },
 ): BackupLocation {
   const routes = [
-    here(parts),
-    ...(store.kind === 's3' && store.proxy ? [withoutProxy(here(parts))] : []),
-    ...(through?.hosts ?? []).flatMap((host) => (through ? [onHost(parts, host, through.cluster)] : [])),
+    here(deps),
+    ...(store.kind === 's3' && store.proxy ? [withoutProxy(here(deps))] : []),
+    ...(through?.hosts ?? []).flatMap((host) => (through ? [onHost(deps, host, through.cluster)] : [])),
   ];
   const run = <T>(work: (route: RunJob) => Promise<T>) =>
     firstThatWorks(
@@ -179,7 +179,7 @@ export function destinationLocation(
     list: (clusterId) =>
       run(async (route) => {
         const printed = await route({ kind: 'list', store, clusterId });
-        return [...parseMetadataLines(printed), ...parseUnreadableBackups(printed)];
+        return [...parseBackupMetadataLines(printed), ...parseUnreadableBackups(printed)];
       }),
     read: (name, toPath, signal) =>
       run((route) => writeIntoFile(toPath, (file) => route({ kind: 'read', store, name }, file), signal)),
@@ -215,18 +215,18 @@ function withoutProxy(route: RunJob): RunJob {
 }
 
 /** The job exits if it makes no progress, or when this process exits. */
-function here({ resources }: LiveContext): RunJob {
+function here({ resources }: LiveFleetContext): RunJob {
   return async (job, to) => {
     const child = spawn(resources.nodeExecutable, [resources.nodeBundlePath, 'backup'], { windowsHide: true });
-    child.stdin.on('error', () => undefined).end(encodeJob(job));
+    child.stdin.on('error', () => undefined).end(encodeBackupJob(job));
     const output = to === undefined ? text(child.stdout) : pipeline(child.stdout, to).then(() => '');
     const [[code], printed, said] = await Promise.all([once(child, 'close'), output, text(child.stderr)]);
     if (code === 0) return printed;
-    throw jobErrorOf(said.trim() || `synod-node backup exited with ${code}`, code);
+    throw backupJobErrorOf(said.trim() || `synod-node backup exited with ${code}`, code);
   };
 }
 
-function onHost(parts: LiveContext, host: StoredHost, cluster: StoredCluster): RunJob {
+function onHost(deps: LiveFleetContext, host: StoredHost, cluster: StoredCluster): RunJob {
   return async (job, stdoutTo) => {
     const place = hostPaths(cluster.place, host.facts?.home ?? '');
     const input = {
@@ -234,7 +234,7 @@ function onHost(parts: LiveContext, host: StoredHost, cluster: StoredCluster): R
       release: place.release(cluster.releaseVersion),
       job,
     };
-    const limits = stdoutTo === undefined ? LIST_LIMITS : READ_LIMITS;
-    return parts.port.read(backupJob, input, { login: await logIn(parts, host, false), stdoutTo, limits });
+    const limits = stdoutTo === undefined ? BACKUP_LIST_LIMITS : BACKUP_READ_LIMITS;
+    return deps.port.read(backupJob, input, { login: await logIn(deps, host, false), stdoutTo, limits });
   };
 }

@@ -11,9 +11,13 @@ import {
   snapshotRevisionIn,
   snapshotSlotIn,
 } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
-import { hasBoltHeader, metaOffsets } from '../../../../cluster-node/shared/formats/bolt-format.ts';
+import { hasBoltHeader, boltMetaOffsets } from '../../../../cluster-node/shared/formats/bolt-format.ts';
 import { BoltReader, type ReadableFile } from '../../../../cluster-node/shared/formats/bolt-reader.ts';
-import { IMPORTED_SLOT, readChanges, readState } from '../../../../cluster-node/shared/formats/etcd-buckets.ts';
+import {
+  ETCD_IMPORT_SLOT,
+  readEtcdChanges,
+  readEtcdMetadata,
+} from '../../../../cluster-node/shared/formats/etcd-buckets.ts';
 import type { SavedSnapshot } from '../../../contract/backup.ts';
 import { badBackupError, bytesAt, forEachChunk, type ChunkConsumer } from './file-chunks.ts';
 
@@ -26,7 +30,7 @@ const CHANGES_AT_ONCE = 4096;
 type Content = Omit<SavedSnapshot, 'snapshotSha256'>;
 
 export async function isSavedSnapshot(file: FileHandle): Promise<boolean> {
-  const head = await bytesAt(file, 0, metaOffsets.end);
+  const head = await bytesAt(file, 0, boltMetaOffsets.end);
   return hasBoltHeader(head) || snapshotSlotIn(head) !== null;
 }
 
@@ -69,16 +73,16 @@ async function contentOf(file: ReadableFile): Promise<Content> {
 /** Reads every entry as the nodes will, so that a file that they cannot read is refused before any host is changed. */
 async function databaseContent(file: ReadableFile): Promise<Content> {
   const bolt = new BoltReader(file);
-  const { compactedUpTo, auth } = readState(bolt);
+  const { compactedUpTo, auth } = readEtcdMetadata(bolt);
   let revision = Math.max(1, compactedUpTo);
   let changes = 0;
-  for (const change of readChanges(bolt)) {
+  for (const change of readEtcdChanges(bolt)) {
     revision = Math.max(revision, change.revision);
     if (++changes % CHANGES_AT_ONCE === 0) await nextTurn();
   }
   return {
     format: 'etcd',
-    slot: IMPORTED_SLOT,
+    slot: ETCD_IMPORT_SLOT,
     revision,
     auth: { isEnabled: auth.isEnabled, users: auth.users.length, roles: auth.roles.length },
     snapshotBytes: file.bytes,

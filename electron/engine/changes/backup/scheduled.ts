@@ -1,26 +1,26 @@
 /** Finds the backups that nodes have taken, wherever they are. It asks no node, so it works when none runs. */
 
-import { dataDirOn, hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { dataDirUnder, hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
-  missingSettingOf,
+  missingBackupSettingOf,
   destinationWithLogin,
-  type MissingSetting,
+  type MissingBackupSetting,
   type UnreadableBackup,
 } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import {
   BACKUP_FOLDER,
   type BackupMetadata,
-  s3StoreSchema,
+  s3DestinationSchema,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import {
   discardedHistories,
   withHistoryIds,
-  isDiscardedAt,
+  isSlotDiscarded,
 } from '../../../../cluster-node/shared/contract/services/histories.ts';
 import { restorableRangesOf } from '../../../../cluster-node/shared/contract/services/periods.ts';
-import { segmentFolderOf } from '../../../../cluster-node/shared/contract/services/segments.ts';
-import { bestCopiesOf, type ListedSegment } from '../../../../cluster-node/shared/formats/segment-listing.ts';
+import { archivedSegmentFolderOf } from '../../../../cluster-node/shared/contract/services/segments.ts';
+import { bestSegmentCopies, type ListedSegment } from '../../../../cluster-node/shared/formats/segment-listing.ts';
 import {
   type S3Login,
   type ScheduledBackup,
@@ -28,56 +28,55 @@ import {
   s3LoginSchema,
 } from '../../../contract/scheduled-backups.ts';
 import { isLocalPath } from '../../../shared/local-paths.ts';
-import type { LiveContext } from '../../monitoring/live/context.ts';
+import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { type BackupLocation, folderOnHost, destinationLocation } from './places.ts';
+import { type BackupLocation, hostBackupLocation, destinationLocation } from './places.ts';
 import { missingSettingAdvice } from './store-advice.ts';
 
 /** Only the newest unusable segments are named. The gaps show the effect of all of them. */
 const MAX_NAMED_SEGMENTS = 3;
 
-export interface ScheduledBackupParts extends LiveContext {
+export interface ScheduledBackupDeps extends LiveFleetContext {
   readonly dutiesOf: (clusterId: string) => Promise<DutiesFile | null>;
 }
 
 /** Locations on the cluster's hosts come first. */
-export async function backupLocationsOf(
-  parts: ScheduledBackupParts,
-  cluster: StoredCluster,
-): Promise<BackupLocation[]> {
+export async function backupLocationsOf(deps: ScheduledBackupDeps, cluster: StoredCluster): Promise<BackupLocation[]> {
   const { clusterId, place } = cluster;
-  const members = parts.store.listMembers(clusterId);
+  const members = deps.store.listMembers(clusterId);
   // After a recovery, former members may have the only copies of the last backups taken before it.
-  const formers = parts.store.listLeaving(clusterId).filter(({ former }) => former);
+  const formers = deps.store.listLeaving(clusterId).filter(({ former }) => former);
   const own = [...members, ...formers].map(({ nodeId, dataFolder, hostId }) => {
-    const host = parts.hosts.get(hostId);
+    const host = deps.hosts.get(hostId);
     const usual = hostPaths(place, host.facts?.home ?? '').node(nodeId).dataDir;
-    const path = `${dataFolder === null ? usual : dataDirOn(dataFolder, nodeId)}/${BACKUP_FOLDER}`;
-    return folderOnHost(parts, { kind: 'host', host, path, place });
+    const path = `${dataFolder === null ? usual : dataDirUnder(dataFolder, nodeId)}/${BACKUP_FOLDER}`;
+    return hostBackupLocation(deps, { kind: 'host', host, path, place });
   });
-  const hosts = members.map(({ hostId }) => parts.hosts.get(hostId));
+  const hosts = members.map(({ hostId }) => deps.hosts.get(hostId));
   const store = cluster.duties?.backups?.store;
   if (store === undefined) return own;
   // Read the folder through every host, because it may not be a shared folder.
   if (store.kind === 'folder')
-    return [...own, ...hosts.map((host) => folderOnHost(parts, { kind: 'folder', host, path: store.path, place }))];
-  const reached = destinationWithLogin(store, await parts.dutiesOf(clusterId));
-  const reachable = hosts.filter(({ hostId }) => !parts.hosts.view(hostId).reachability.failure);
-  return [...own, destinationLocation(parts, reached, { cluster, hosts: reachable })];
+    return [
+      ...own,
+      ...hosts.map((host) => hostBackupLocation(deps, { kind: 'folder', host, path: store.path, place })),
+    ];
+  const reached = destinationWithLogin(store, await deps.dutiesOf(clusterId));
+  const reachable = hosts.filter(({ hostId }) => !deps.hosts.view(hostId).reachability.failure);
+  return [...own, destinationLocation(deps, reached, { cluster, hosts: reachable })];
 }
 
 /** `location`: a URL of S3, `HOST:/FOLDER`, or a folder on this computer. Throws FailureError `badInput`, `notFound`. */
 export function openBackupLocation(
-  parts: ScheduledBackupParts,
+  deps: ScheduledBackupDeps,
   location: string,
   login: S3Login | undefined,
 ): BackupLocation {
   const from = location.replace(/(?<=.)\/+$/, '');
-  if (isLocalPath(from)) return destinationLocation(parts, { kind: 'folder', path: from });
-  if (s3StoreSchema.shape.url.safeParse(from).success) {
-    if (login !== undefined)
-      return destinationLocation(parts, { kind: 's3', url: from, ...s3LoginSchema.parse(login) });
+  if (isLocalPath(from)) return destinationLocation(deps, { kind: 'folder', path: from });
+  if (s3DestinationSchema.shape.url.safeParse(from).success) {
+    if (login !== undefined) return destinationLocation(deps, { kind: 's3', url: from, ...s3LoginSchema.parse(login) });
     throw new FailureError({
       kind: 's3LoginNeeded',
       message: `This console has no credentials for ${from}.`,
@@ -85,8 +84,9 @@ export function openBackupLocation(
     });
   }
   const [, name, path] = /^([a-z0-9-]+):(\/(?!\/).*)$/.exec(from) ?? [];
-  const host = parts.store.listHosts().find((one) => one.name === name);
-  if (host !== undefined && path !== undefined) return folderOnHost(parts, { kind: 'folder', host, path, place: null });
+  const host = deps.store.listHosts().find((one) => one.name === name);
+  if (host !== undefined && path !== undefined)
+    return hostBackupLocation(deps, { kind: 'folder', host, path, place: null });
   throw new FailureError({
     kind: name === undefined ? 'badInput' : 'notFound',
     message: name === undefined ? 'That is not a valid backup destination.' : `There is no host ${name}.`,
@@ -100,13 +100,13 @@ export interface BackupListing {
   readonly notes: readonly BackupMetadata[];
   /** Why the location could not be read. */
   readonly reason: string | null;
-  readonly lack?: MissingSetting | undefined;
+  readonly lack?: MissingBackupSetting | undefined;
   readonly unread?: readonly UnreadableBackup[];
-  /** Only after `withSegments`. */
+  /** Only after `withArchivedSegments`. */
   readonly pieces?: readonly ListedSegment[];
 }
 
-export function listEachLocation(
+export function listBackupsPerLocation(
   places: readonly BackupLocation[],
   clusterId: string | null,
 ): Promise<BackupListing[]> {
@@ -119,14 +119,14 @@ export function listEachLocation(
           unread: found.filter((one) => 'unread' in one),
           reason: null,
         }),
-        (error: unknown) => ({ place, notes: [], reason: errorReasonOf(error), lack: missingSettingOf(error) }),
+        (error: unknown) => ({ place, notes: [], reason: errorReasonOf(error), lack: missingBackupSettingOf(error) }),
       ),
     ),
   );
 }
 
 /** Adds the archived segments that may follow each destination's backups. A failed listing counts as unread. */
-export async function withSegments(listings: readonly BackupListing[]): Promise<BackupListing[]> {
+export async function withArchivedSegments(listings: readonly BackupListing[]): Promise<BackupListing[]> {
   const stores = listings.filter(({ place, reason }) => place.kind !== 'host' && reason === null);
   const continued = stores.flatMap(({ notes }) => notes).filter(({ slot }) => slot !== undefined);
   const clusterIds = new Set(continued.map(({ clusterId }) => clusterId));
@@ -168,7 +168,7 @@ async function segmentsOf(place: BackupLocation, clusterIds: Iterable<string>) {
     try {
       segments.push(await place.listSegments(clusterId, { withSizes: true }));
     } catch (error) {
-      failed.push({ unread: segmentFolderOf(clusterId), reason: errorReasonOf(error) });
+      failed.push({ unread: archivedSegmentFolderOf(clusterId), reason: errorReasonOf(error) });
     }
   return { pieces: segments.flat(), failed };
 }
@@ -190,11 +190,13 @@ export function mergeBackupListings(listings: readonly BackupListing[]): Schedul
   const stored = listings.flatMap(({ place, notes }) => (place.kind === 'host' ? [] : notes));
   const discarded = discardedHistories(stored);
   const placed = withHistoryIds({ backups: stored, pieces: [] }).backups;
-  const lost = new Set(placed.filter((note) => isDiscardedAt(note, discarded)).map(({ name }) => name));
+  const lost = new Set(placed.filter((note) => isSlotDiscarded(note, discarded)).map(({ name }) => name));
   const backups = [...byName.values()].map((one) =>
     lost.has(one.name) ? { ...one, isDiscarded: true as const } : one,
   );
-  const segments = bestCopiesOf(listings.flatMap(({ place, pieces = [] }) => pieces.map((one) => ({ ...one, place }))));
+  const segments = bestSegmentCopies(
+    listings.flatMap(({ place, pieces = [] }) => pieces.map((one) => ({ ...one, place }))),
+  );
   const flawed = segments.filter(({ flaw }) => flaw).sort((a, b) => b.untilUnixMs - a.untilUnixMs);
   return {
     backups: backups.sort((a, b) => b.createdAtUnixMs - a.createdAtUnixMs),
@@ -223,13 +225,13 @@ export function failureOfAllListings(
 
 /** Throws FailureError `folderNotRead`, and those of `openBackupLocation`. */
 export async function listBackupsAt(
-  parts: ScheduledBackupParts,
+  deps: ScheduledBackupDeps,
   location: string,
   login?: S3Login,
 ): Promise<ScheduledBackups> {
-  const listings = await listEachLocation([openBackupLocation(parts, location, login)], null);
+  const listings = await listBackupsPerLocation([openBackupLocation(deps, location, login)], null);
   const failed = failureOfAllListings(listings);
-  if (failed === undefined) return mergeBackupListings(await withSegments(listings));
+  if (failed === undefined) return mergeBackupListings(await withArchivedSegments(listings));
   throw new FailureError({
     kind: 'folderNotRead',
     message: `The backups in ${failed.place.location} cannot be listed: ${failed.reason}.`,

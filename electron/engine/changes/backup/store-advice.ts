@@ -1,8 +1,8 @@
 /** Advice for fixing an unusable backup destination. Pure. */
-import type { MissingSetting } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
+import type { MissingBackupSetting } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 
-const remedies: Readonly<Record<MissingSetting, readonly [Remedy['kind'], string]>> = {
+const remedies: Readonly<Record<MissingBackupSetting, readonly [Remedy['kind'], string]>> = {
   ca: ['giveS3Ca', 'Specify the CA of the S3 endpoint, then try again.'],
   login: [
     'giveS3Login',
@@ -19,7 +19,7 @@ const remedies: Readonly<Record<MissingSetting, readonly [Remedy['kind'], string
  * The next step and remedy for a missing setting. `cluster`: the cluster that lacks the setting. If omitted, the
  * request lacks it.
  */
-export function missingSettingAdvice(lack: MissingSetting | undefined, cluster?: string) {
+export function missingSettingAdvice(lack: MissingBackupSetting | undefined, cluster?: string) {
   if (lack === undefined) return undefined;
   const [kind, nextStep] = remedies[lack];
   // Only a cluster has a proxy.

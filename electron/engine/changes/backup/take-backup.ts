@@ -7,18 +7,18 @@ import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { snapshotSizeIn, snapshotSlotIn } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
 import type { BackupManifest } from '../../../contract/backup.ts';
-import { NO_RESPONSE_ADVICE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import { NO_NODE_RESPONSE_ADVICE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { MemberRoute } from '../../hosts/registry/client-routes.ts';
 import { createPrivateFile } from '../../state/computer/private-files.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
-import type { StepReport } from '../../state/operations/operations.ts';
-import { transferReport } from '../../state/operations/transfer.ts';
+import type { StepProgressReporter } from '../../state/operations/operations.ts';
+import { createTransferReporter } from '../../state/operations/transfer.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
-import { encryptingTo } from './age.ts';
+import { createEncryptingSink } from './age.ts';
 import { BackupWriter } from './backup-file.ts';
-import { writeErrorHandler, moveIntoPlace } from './backup-place.ts';
+import { writeErrorHandler, moveFileIntoPlace } from './backup-place.ts';
 
 export interface BackupRequest {
   readonly cluster: Pick<StoredCluster, 'clusterId' | 'name' | 'releaseVersion'>;
@@ -39,13 +39,13 @@ export interface BackupRequest {
 /** The stream ends with the SHA-256 digest of everything before it. */
 const DIGEST_BYTES = 32;
 /** Matches names of unfinished backups: the backup's name and random hex digits. */
-export const PARTIAL_FILE_PATTERN = /\.[0-9a-f]{8}\.part$/;
+export const PARTIAL_BACKUP_PATTERN = /\.[0-9a-f]{8}\.part$/;
 const TIMEOUTS = { callMs: 10_000, connectMs: 5000, isPatient: true };
 
 /** Throws FailureError `fileExists`, `fileNotWritten`, `backupFailed`. */
 export async function takeBackup(
   request: BackupRequest,
-  { signal, report }: { signal: AbortSignal; report: StepReport },
+  { signal, report }: { signal: AbortSignal; report: StepProgressReporter },
 ): Promise<BackupManifest> {
   const failures: string[] = [];
   let isOnlySilence = true;
@@ -66,7 +66,7 @@ export async function takeBackup(
   }
   const check = advice(
     isOnlySilence
-      ? `${NO_RESPONSE_ADVICE} Then run this again.`
+      ? `${NO_NODE_RESPONSE_ADVICE} Then run this again.`
       : 'Check that a majority of the nodes are working and that this computer can reach their client ports or their hosts. Then run this again.',
     { kind: 'showStatus', cluster: request.cluster.name },
   );
@@ -81,7 +81,7 @@ export async function takeBackup(
 async function takeFrom(
   route: MemberRoute,
   request: BackupRequest,
-  at: { signal: AbortSignal; report: StepReport },
+  at: { signal: AbortSignal; report: StepProgressReporter },
 ): Promise<BackupManifest> {
   const client = new EtcdClient(route, TIMEOUTS);
   const stop = () => client.close();
@@ -97,11 +97,11 @@ async function takeFrom(
   }
 }
 
-export type BackupFile = Pick<BackupRequest, 'cluster' | 'path' | 'force' | 'recipients' | 'nowUnixMs'>;
+export type BackupWriteOptions = Pick<BackupRequest, 'cluster' | 'path' | 'force' | 'recipients' | 'nowUnixMs'>;
 
 /** `fill` writes the snapshot and returns its description. The file is created atomically. */
 export async function writeBackup(
-  { cluster, path, force, recipients = [], nowUnixMs }: BackupFile,
+  { cluster, path, force, recipients = [], nowUnixMs }: BackupWriteOptions,
   fill: (
     writer: Pick<BackupWriter, 'add' | 'hashSoFar'>,
   ) => Promise<Pick<BackupManifest, 'nodeName' | 'slot' | 'revision'>>,
@@ -109,7 +109,10 @@ export async function writeBackup(
   const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
   const file = await createPrivateFile(aside).catch(writeErrorHandler(path));
   try {
-    const writer = new BackupWriter(file, recipients.length === 0 ? undefined : await encryptingTo(file, recipients));
+    const writer = new BackupWriter(
+      file,
+      recipients.length === 0 ? undefined : await createEncryptingSink(file, recipients),
+    );
     const { nodeName, slot, revision } = await fill({
       add: (bytes) => writer.add(bytes).catch(writeErrorHandler(path)),
       hashSoFar: () => writer.hashSoFar(),
@@ -127,7 +130,7 @@ export async function writeBackup(
       })
       .catch(writeErrorHandler(path));
     await file.close().catch(writeErrorHandler(path));
-    await moveIntoPlace(aside, path, force);
+    await moveFileIntoPlace(aside, path, force);
     return manifest;
   } finally {
     await file.close().catch(() => undefined);
@@ -139,9 +142,9 @@ export async function writeBackup(
 async function receive(
   client: EtcdClient,
   writer: Pick<BackupWriter, 'add' | 'hashSoFar'>,
-  { request, report }: { request: BackupRequest; report: StepReport },
+  { request, report }: { request: BackupRequest; report: StepProgressReporter },
 ): Promise<Pick<BackupManifest, 'slot' | 'revision'>> {
-  const tell = transferReport(report);
+  const tell = createTransferReporter(report);
   let slot: number | null = null;
   let aboutBytes: number | null = null;
   const beginning: Uint8Array[] = [];

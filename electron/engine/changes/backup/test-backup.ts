@@ -1,12 +1,12 @@
 /** Asks a node to take a scheduled backup now, so that an operator sees whether the settings work. */
-import { locationOf } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { formatBackupDestination } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   MOUNT_SHARE_ADVICE,
   describeLocalDiskRisk,
 } from '../../../../cluster-node/shared/contract/services/verification.ts';
 import type { Operation } from '../../../contract/model.ts';
-import type { LiveContext } from '../../monitoring/live/context.ts';
+import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -58,7 +58,7 @@ export function chooseBackupTester({ cluster, members, working, leader, quorumSi
 }
 
 /** Throws FailureError `notFound`, `backupFailed`. */
-export function testBackup({ store, operations, nodes }: LiveContext, clusterId: string): Operation {
+export function testBackup({ store, operations, nodes }: LiveFleetContext, clusterId: string): Operation {
   const { name, duties } = store.cluster(clusterId);
   const { hostId, nodeId } = chooseBackupTester(nodes.status(clusterId));
   const host = store.getHost(hostId)?.name ?? null;
@@ -81,7 +81,7 @@ export function testBackup({ store, operations, nodes }: LiveContext, clusterId:
           });
         const { note } = answer;
         const where = duties?.backups?.store;
-        const sent = where === undefined ? '' : `, sent to ${locationOf(where)}`;
+        const sent = where === undefined ? '' : `, sent to ${formatBackupDestination(where)}`;
         outcome = `${note.name} was taken by ${note.nodeName} up to revision ${note.revision}${sent} and read back: ${formatBytes(note.snapshotBytes)}.`;
         if (answer.isOnOwnDisk && where?.kind === 'folder')
           outcome = `Warning: ${describeLocalDiskRisk(where.path)} ${MOUNT_SHARE_ADVICE} ${outcome}`;

@@ -9,10 +9,10 @@ import type { EtcdEndpoint } from '../../hosts/etcd/open-session.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import type { ConsoleTls } from '../../state/certificates/cluster-keys.ts';
 import { chainExpiry } from '../../state/certificates/issuer.ts';
-import type { KeysCondition } from '../../state/certificates/next-round.ts';
+import type { KeyRotationFacts } from '../../state/certificates/next-round.ts';
 import { certificateExpiry, certificateFingerprint, isDueForRenewal } from '../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import {
   type Advice,
   advice,
@@ -22,46 +22,46 @@ import {
   seeLogAdvice,
   adviceText,
 } from '../../state/failures/pure/advice.ts';
-import type { StepResult } from '../../state/operations/operations.ts';
+import type { OperationStepResult } from '../../state/operations/operations.ts';
 import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
 import { type NodeOnHost, reachedRecipients, describeSkippedNodes } from '../install/cluster/node-files.ts';
 import { describeIssuer } from '../install/cluster/planned-cas.ts';
 import { type ClusterStep, type ClusterStepContext, CLUSTER_WIDE_STEP } from '../install/cluster/rollout.ts';
-import { stepName } from '../install/host/host-apply.ts';
+import { stepNameOnHost } from '../install/host/host-apply.ts';
 import { memberOf } from '../runner/follow.ts';
 import { waitWhileProgressing } from '../runner/progress-monitor.ts';
-import type { RotationProgress } from './rotation-round.ts';
+import type { CertificateRotationProgress } from './rotation-round.ts';
 
-interface Done extends ClusterStepContext, RotationProgress {
-  readonly before: KeysCondition;
+interface Done extends ClusterStepContext, CertificateRotationProgress {
+  readonly before: KeyRotationFacts;
 }
 
 /** Also excludes the nodes in `hosts.down`, because a sample taken during a failed start still reports "running". */
-function runningNodes({ parts, cluster }: ClusterStepContext, { hosts }: RotationProgress): NodeOnHost[] {
-  const status = parts.nodes.status(cluster.clusterId);
+function runningNodes({ deps, cluster }: ClusterStepContext, { hosts }: CertificateRotationProgress): NodeOnHost[] {
+  const status = deps.nodes.status(cluster.clusterId);
   return reachedRecipients(hosts).filter(
     (one) => !hosts.down.has(one) && memberOf(status, one.member.nodeId).service?.state === 'running',
   );
 }
 
 /** Fails with `notServing`. */
-export const connectAsClient = (progress: RotationProgress): ClusterStep => ({
+export const verifyClientConnectionStep = (progress: CertificateRotationProgress): ClusterStep => ({
   title: 'Connect as a client',
   risk: 'none',
   says: 'connect to each running node as a client',
   async run(work) {
-    const files = work.parts.keysOf(work.cluster.clusterId).access();
+    const files = work.deps.keysOf(work.cluster.clusterId).access();
     const [ca = '', cert = '', key = ''] = await Promise.all(
       [files.ca, files.cert, files.key].map((path) => readFile(path, 'utf8')),
     );
     await mapHostsInParallel(runningNodes(work, progress), async (one) => {
-      await work.run.step(stepName(one.host, 'Connect as a client'), () => connect(work, one, { ca, cert, key }));
+      await work.run.step(stepNameOnHost(one.host, 'Connect as a client'), () => connect(work, one, { ca, cert, key }));
     });
   },
 });
 
 /** The certificates are in place either way, so a missing quorum is reported and is no failure. */
-export const awaitQuorum = (progress: RotationProgress): ClusterStep => ({
+export const quorumAfterRotationStep = (progress: CertificateRotationProgress): ClusterStep => ({
   title: 'Wait for a quorum',
   risk: 'none',
   async run(work) {
@@ -70,7 +70,7 @@ export const awaitQuorum = (progress: RotationProgress): ClusterStep => ({
   },
 });
 
-export async function describeRotation(done: Done): Promise<string> {
+export async function describeCertificateRotation(done: Done): Promise<string> {
   const { cluster, run, hasQuorum } = done;
   const noQuorum = advice(`${cluster.name} does not appear to have a quorum.`, {
     kind: 'showStatus',
@@ -88,11 +88,11 @@ export async function describeRotation(done: Done): Promise<string> {
 
 /** Needs no quorum and no right to write: any answer shows that both sides accept each other's certificates. */
 async function connect(
-  { parts, cluster }: ClusterStepContext,
+  { deps, cluster }: ClusterStepContext,
   { member, host }: NodeOnHost,
   tls: ConsoleTls,
-): Promise<StepResult> {
-  const route = parts.routes.toPort(cluster, member, tls);
+): Promise<OperationStepResult> {
+  const route = deps.routes.toPort(cluster, member, tls);
   const reason = await whyNotConnected(route);
   const where = route.routeTaken() === 'tunnel' ? ', from its host but not from this computer' : '';
   if (reason === null) return { state: 'succeeded', detail: `${route.endpoint}${where}` };
@@ -119,18 +119,21 @@ async function whyNotConnected(route: EtcdEndpoint): Promise<string | null> {
   }
 }
 
-async function seeQuorum(work: ClusterStepContext, progress: RotationProgress): Promise<StepResult> {
-  const { parts, cluster, run } = work;
+async function seeQuorum(
+  work: ClusterStepContext,
+  progress: CertificateRotationProgress,
+): Promise<OperationStepResult> {
+  const { deps, cluster, run } = work;
   const { hosts } = progress;
   const running = runningNodes(work, progress).length;
   const isExpected = isMajority(running, hosts.all.length);
-  const timeoutMs = isExpected ? timeoutsMs.start : timeoutsMs.nextSample;
+  const timeoutMs = isExpected ? progressTimeoutsMs.start : progressTimeoutsMs.nextSample;
   const wait = { clusterId: cluster.clusterId, timeoutMs, signal: run.signal };
   // If no quorum is expected, count only new samples: the last samples of hosts that have just failed still show a quorum.
-  const sinceUnixMs = isExpected ? 0 : parts.nodes.clock();
+  const sinceUnixMs = isExpected ? 0 : deps.nodes.clock();
   const heardOf = ({ members }: ClusterStatus) =>
     members.filter(({ observation }) => (observation?.observedAtUnixMs ?? 0) > sinceUnixMs).length;
-  const status = await waitWhileProgressing(parts.nodes, wait, (now) =>
+  const status = await waitWhileProgressing(deps.nodes, wait, (now) =>
     isServing(now) && heardOf(now) >= now.quorumSize ? now : null,
   );
   if (status === null)
@@ -141,9 +144,9 @@ async function seeQuorum(work: ClusterStepContext, progress: RotationProgress): 
 const dateOf = (certificate: string) => new Date(certificateExpiry(certificate)).toISOString().slice(0, 10);
 
 async function describeEnding(done: Done): Promise<Advice[]> {
-  const { parts, ending, before, renewed } = done;
+  const { deps, ending, before, renewed } = done;
   const { name: cluster, clusterId } = done.cluster;
-  const keys = parts.keysOf(clusterId);
+  const keys = deps.keysOf(clusterId);
   const { ca, cert, key } = keys.access();
   const files = `${ca}, ${cert}, ${key}${renewed.size > 1 ? ", and the users' certificates next to them" : ''}`;
   const pair = await keys.clientsAuthority();
@@ -173,16 +176,16 @@ async function describeEnding(done: Done): Promise<Advice[]> {
     renewed.size === 0
       ? `The clients' files are unchanged; their certificate is valid until ${dateOf(await readFile(cert, 'utf8'))}.`
       : `Clients that use copies need these new certificates, each with the key file next to it: ${[...renewed].join(', ')}.`,
-    ...(isDueForRenewal(authority, parts.clock()) ? [advice(ends, { kind: 'replaceAuthority', cluster })] : []),
+    ...(isDueForRenewal(authority, deps.clock()) ? [advice(ends, { kind: 'replaceAuthority', cluster })] : []),
   ];
 }
 
-async function describeIntermediate({ parts, cluster }: Done): Promise<Advice[]> {
-  const issuer = await parts.keysOf(cluster.clusterId).issuers.last();
+async function describeIntermediate({ deps, cluster }: Done): Promise<Advice[]> {
+  const issuer = await deps.keysOf(cluster.clusterId).issuers.last();
   if (issuer === null) return [];
   const kept = ' Its key is not on this console, so the nodes keep the certificates that it has signed.';
-  const text = `${describeIssuer(issuer, parts.clock())}${issuer.key === null ? kept : ''}`;
-  const isFine = issuer.key !== null && chainExpiry(issuer) - parts.clock() >= RENEW_CERTIFICATES_BEFORE_MS;
+  const text = `${describeIssuer(issuer, deps.clock())}${issuer.key === null ? kept : ''}`;
+  const isFine = issuer.key !== null && chainExpiry(issuer) - deps.clock() >= RENEW_CERTIFICATES_BEFORE_MS;
   return [isFine ? text : advice(text, { kind: 'importCa' }, { kind: 'useCa', cluster: cluster.name })];
 }
 

@@ -1,19 +1,19 @@
 import { expect, it } from 'vitest';
 import type { CaRotation } from '../../state/certificates/key-rotation.ts';
-import type { KeysCondition } from '../../state/certificates/next-round.ts';
-import { certificateHosts } from '../install/cluster/certificate-hosts.ts';
+import type { KeyRotationFacts } from '../../state/certificates/next-round.ts';
+import { certificateRecipientsOf } from '../install/cluster/certificate-hosts.ts';
 import { cluster } from '../install/cluster/nodes-under-test.ts';
 import type { ClusterStepContext } from '../install/cluster/rollout.ts';
-import { type RotationProgress, rotationRound } from './rotation-round.ts';
+import { type CertificateRotationProgress, certificateRotationRound } from './rotation-round.ts';
 
-const healthy: KeysCondition = {
+const healthy: KeyRotationFacts = {
   hasKey: true,
   validAuthority: 'PEM',
   rotation: null,
   former: 'none',
   isExpired: false,
 };
-const begunIn = (phase: CaRotation['phase'], hold = false): Partial<KeysCondition> => ({
+const begunIn = (phase: CaRotation['phase'], hold = false): Partial<KeyRotationFacts> => ({
   rotation: { formatVersion: 1, authority: true, hold, phase, startedAtUnixMs: 0 },
 });
 
@@ -28,10 +28,14 @@ const WORDS = {
 };
 
 /** The plan in short: each phase with the steps that matter, then the ending. */
-function story(keys: Partial<KeysCondition>, { authority = false, hold = false, finish = false } = {}): string {
-  const progress: RotationProgress = { hosts: certificateHosts([]), renewed: new Set(), ending: 'renewed' };
+function story(keys: Partial<KeyRotationFacts>, { authority = false, hold = false, finish = false } = {}): string {
+  const progress: CertificateRotationProgress = {
+    hosts: certificateRecipientsOf([]),
+    renewed: new Set(),
+    ending: 'renewed',
+  };
   const order = { clusterId: cluster.clusterId, authority, hold, wanted: { authority, finish }, progress };
-  const plan = rotationRound.plan(order, { cluster, keys: { ...healthy, ...keys } });
+  const plan = certificateRotationRound.plan(order, { cluster, keys: { ...healthy, ...keys } });
   const words = plan.steps.flatMap(({ title }) =>
     title.startsWith('Enter the phase')
       ? `${title.split(' ').at(-1)}:`
@@ -97,10 +101,14 @@ it('begins an interrupted renewal anew', () => {
 });
 
 it('advises no pause after a failure beside a lost authority, because that round has none', async () => {
-  const progress: RotationProgress = { hosts: certificateHosts([]), renewed: new Set(), ending: 'renewed' };
+  const progress: CertificateRotationProgress = {
+    hosts: certificateRecipientsOf([]),
+    renewed: new Set(),
+    ending: 'renewed',
+  };
   const wanted = { authority: false, finish: false };
   const order = { clusterId: cluster.clusterId, authority: true, hold: true, wanted, progress };
-  const { steps } = rotationRound.plan(order, { cluster, keys: { ...healthy, former: 'shown' } });
+  const { steps } = certificateRotationRound.plan(order, { cluster, keys: { ...healthy, former: 'shown' } });
   const work = { cluster, run: { signal: new AbortController().signal } } as ClusterStepContext;
   await expect(steps.find(({ title }) => title.includes('most nodes'))?.run(work)).rejects.toMatchObject({
     failure: { remedies: [{ kind: 'continueAuthority' }] },

@@ -4,23 +4,23 @@
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { RotationRequest } from '../../../contract/certificates.ts';
+import type { CertificateRotationRequest } from '../../../contract/certificates.ts';
 import { lostHostAdvice } from '../../hosts/registry/host-in-use.ts';
-import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
+import type { ClusterTlsKeys } from '../../state/certificates/cluster-keys.ts';
 import type { IntermediateIssuer } from '../../state/certificates/issuer.ts';
-import { type RotationPhase, rotationPhaseSchema } from '../../state/certificates/key-rotation.ts';
+import { type CaRotationPhase, caRotationPhaseSchema } from '../../state/certificates/key-rotation.ts';
 import {
-  type KeysCondition,
-  nextRotationRound,
-  type RotationRound,
-  type WantedRotation,
+  type KeyRotationFacts,
+  nextKeyRotationRound,
+  type KeyRotationRound,
+  type KeyRotationRequest,
 } from '../../state/certificates/next-round.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { advice, asNextStep, nextStepOf } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { type CertificateHosts, installCertificates } from '../install/cluster/certificate-hosts.ts';
+import { type CertificateRecipients, installCertificates } from '../install/cluster/certificate-hosts.ts';
 import { type NodeOnHost, type FileRecipients, reachedRecipients } from '../install/cluster/node-files.ts';
-import type { ClusterStep, ClusterStepContext, ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { Change } from '../runner/change.ts';
 import { mapStepErrors, withPartialProgress } from '../runner/outcomes.ts';
 
@@ -28,8 +28,8 @@ import { mapStepErrors, withPartialProgress } from '../runner/outcomes.ts';
 type Ending = 'renewed' | 'replaced' | 'paused' | 'keptFormer';
 
 /** What the steps of one replacement have found and done so far. */
-export interface RotationProgress {
-  readonly hosts: CertificateHosts;
+export interface CertificateRotationProgress {
+  readonly hosts: CertificateRecipients;
   /** Paths of the clients' certificates that were replaced. */
   readonly renewed: Set<string>;
   /** The requested intermediate CA. null: none. Omitted: keep the current intermediate. */
@@ -39,28 +39,28 @@ export interface RotationProgress {
   hasQuorum?: boolean;
 }
 
-interface RoundOrder extends Pick<RotationRequest, 'authority' | 'hold' | 'clients'> {
+interface RoundOrder extends Pick<CertificateRotationRequest, 'authority' | 'hold' | 'clients'> {
   readonly clusterId: string;
-  readonly wanted: WantedRotation;
-  readonly progress: RotationProgress;
+  readonly wanted: KeyRotationRequest;
+  readonly progress: CertificateRotationProgress;
 }
 
 interface Facts {
   readonly cluster: StoredCluster;
-  readonly keys: KeysCondition;
+  readonly keys: KeyRotationFacts;
 }
 
-interface Course extends RotationProgress {
+interface Course extends CertificateRotationProgress {
   readonly order: RoundOrder;
-  readonly round: RotationRound;
+  readonly round: KeyRotationRound;
   readonly isExpired: boolean;
   /** The round should end with the rotation paused. */
   readonly hold: boolean;
   /** The phase in which the round resumes an earlier run. */
-  readonly resumedIn: RotationPhase | undefined;
+  readonly resumedIn: CaRotationPhase | undefined;
 }
 
-type HostPhase = Exclude<RotationPhase, 'settle'>;
+type HostPhase = Exclude<CaRotationPhase, 'settle'>;
 
 /** Scripts wait for these step names, so they keep their released words. */
 const stages: Readonly<Record<HostPhase, string>> = {
@@ -78,15 +78,15 @@ const lines: Readonly<Record<HostPhase, string>> = {
   forgetOld: 'make the nodes trust only the new CA',
 };
 
-/** Runs only inside `rotationChange`, which has already checked for conflicts and unfinished changes. */
-export const rotationRound: Change<RoundOrder, Facts, ProvisioningParts> = {
+/** Runs only inside `certificateRotationChange`, which has already checked for conflicts and unfinished changes. */
+export const certificateRotationRound: Change<RoundOrder, Facts, ProvisioningDeps> = {
   name: 'rotationRound',
   observe: async ({ store, keysOf }, { clusterId, progress }) => ({
     cluster: store.cluster(clusterId),
     keys: await keysOf(clusterId).condition(progress.hosts.all.map(({ member }) => member)),
   }),
   plan(order, { cluster, keys }) {
-    const round = nextRotationRound(keys, order.wanted);
+    const round = nextKeyRotationRound(keys, order.wanted);
     const resumed = round === 'continue' ? keys.rotation : null;
     // A pause keeps clients of the old CA working. It renews the nodes' certificates if they have expired.
     const canHold = keys.validAuthority !== null && !order.wanted.finish && round !== 'keepFormer';
@@ -112,7 +112,7 @@ function stepsOf(course: Course): { steps: ClusterStep[]; ending: Ending } {
     const steps = [...install(course, 'trustBoth'), { ...needMajority(course, 'trustBoth'), applies }];
     return { steps: [...steps, renewClients(course, NEW_FILES)], ending: 'keptFormer' };
   }
-  const all: readonly RotationPhase[] = round === 'renew' ? ['renew', 'settle'] : rotationPhaseSchema.options;
+  const all: readonly CaRotationPhase[] = round === 'renew' ? ['renew', 'settle'] : caRotationPhaseSchema.options;
   const left = all.slice(resumedIn === undefined ? 0 : all.indexOf(resumedIn));
   const pauses = hold && left.includes('handOut');
   const phases = pauses ? left.slice(0, left.indexOf('handOut') + 1) : left;
@@ -123,7 +123,7 @@ function stepsOf(course: Course): { steps: ClusterStep[]; ending: Ending } {
   };
 }
 
-function stepsIn(course: Course, phase: RotationPhase): ClusterStep[] {
+function stepsIn(course: Course, phase: CaRotationPhase): ClusterStep[] {
   const { round, hold, isExpired, resumedIn } = course;
   switch (phase) {
     case 'trustBoth': {
@@ -150,8 +150,8 @@ function stepsIn(course: Course, phase: RotationPhase): ClusterStep[] {
 }
 
 /** A step that changes the keys on this computer. They determine the hosts' files, so the step needs the lock too. */
-function onKeys(title: string, run: (keys: ClusterKeys, work: ClusterStepContext) => Promise<unknown>): ClusterStep {
-  return { title, risk: 'changesHost', run: (work) => run(work.parts.keysOf(work.cluster.clusterId), work) };
+function onKeys(title: string, run: (keys: ClusterTlsKeys, work: ClusterStepContext) => Promise<unknown>): ClusterStep {
+  return { title, risk: 'changesHost', run: (work) => run(work.deps.keysOf(work.cluster.clusterId), work) };
 }
 
 function begin({ round, order, issuer }: Course): ClusterStep {
@@ -162,7 +162,7 @@ function begin({ round, order, issuer }: Course): ClusterStep {
   );
 }
 
-function enter(phase: RotationPhase): ClusterStep {
+function enter(phase: CaRotationPhase): ClusterStep {
   return onKeys(`Enter the phase ${phase}`, async ({ rotation, issuers }) => {
     const stored = await rotation.current();
     const entered = stored === null || stored.phase === phase ? stored : await rotation.advance(stored);
@@ -232,8 +232,8 @@ function needMajority(course: Course, phase: keyof typeof ifTooFew): ClusterStep
 }
 
 /** The nodes that are left out but still work with the others, each with its error. */
-function workingLeftOut({ parts, cluster }: ClusterStepContext, { leftOut }: FileRecipients): [NodeOnHost, unknown][] {
-  const peers = parts.nodes.status(cluster.clusterId).members.flatMap(({ sample }) => sample?.peers ?? []);
+function workingLeftOut({ deps, cluster }: ClusterStepContext, { leftOut }: FileRecipients): [NodeOnHost, unknown][] {
+  const peers = deps.nodes.status(cluster.clusterId).members.flatMap(({ sample }) => sample?.peers ?? []);
   return [...leftOut].filter(([{ member }]) =>
     peers.some(({ memberSlot, connected }) => connected && memberSlot === member.memberSlot),
   );

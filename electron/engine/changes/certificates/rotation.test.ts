@@ -1,15 +1,15 @@
 import { expect, it } from 'vitest';
-import type { RotationRequest } from '../../../contract/certificates.ts';
+import type { CertificateRotationRequest } from '../../../contract/certificates.ts';
 import type { CaRotation } from '../../state/certificates/key-rotation.ts';
-import type { KeysCondition } from '../../state/certificates/next-round.ts';
+import type { KeyRotationFacts } from '../../state/certificates/next-round.ts';
 import { cluster } from '../install/cluster/nodes-under-test.ts';
 import { previewStepsOf } from '../runner/admission.ts';
 import { callFailure } from '../runner/fleet-under-test.ts';
-import { type RotationFacts, rotationChange } from './rotation.ts';
+import { type CertificateRotationFacts, certificateRotationChange } from './rotation.ts';
 
-type Given = Partial<KeysCondition> & Partial<Omit<RotationFacts, 'keys'>>;
+type Given = Partial<KeyRotationFacts> & Partial<Omit<CertificateRotationFacts, 'keys'>>;
 
-const healthy: KeysCondition = {
+const healthy: KeyRotationFacts = {
   hasKey: true,
   validAuthority: 'PEM',
   rotation: null,
@@ -21,15 +21,15 @@ const orderedIn = (phase: CaRotation['phase']): Given => ({
   rotation: { formatVersion: 1, authority: true, isOrdered: true, phase, startedAtUnixMs: 0 },
 });
 
-function planOf(order: Partial<RotationRequest>, given: Given = {}) {
+function planOf(order: Partial<CertificateRotationRequest>, given: Given = {}) {
   const facts = { cluster, nodes: [], hasCertificates: true, isSuperseded: false, needsRepair: false, ...given };
   const whole = { clusterId: cluster.clusterId, authority: false, hold: false, confirmName: 'orders', ...order };
-  return rotationChange.plan(whole, { ...facts, keys: { ...healthy, ...given } });
+  return certificateRotationChange.plan(whole, { ...facts, keys: { ...healthy, ...given } });
 }
 
 const titlesOf = (...asked: Parameters<typeof planOf>) => planOf(...asked).steps.map(({ title }) => title);
 
-it.for<[string | null, Partial<RotationRequest>, Given]>([
+it.for<[string | null, Partial<CertificateRotationRequest>, Given]>([
   ['pendingChanges', { authority: true }, { ...lost, hasCertificates: false }],
   ['rotationUnderWay', { finish: true }, { ...lost, isSuperseded: true }],
   ['noAuthorityKey', {}, lost],

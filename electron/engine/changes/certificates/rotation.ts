@@ -5,38 +5,51 @@
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { RotationRequest } from '../../../contract/certificates.ts';
+import type { CertificateRotationRequest } from '../../../contract/certificates.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
-import { EMPTY_TRUST } from '../../state/certificates/client-trust.ts';
+import { EMPTY_CLIENT_TRUST } from '../../state/certificates/client-trust.ts';
 import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
-import { checkGoCompatibility } from '../../state/certificates/go-rules.ts';
-import { chainExpiry, type IntermediateIssuer, isSameRoot, whyCannotSign } from '../../state/certificates/issuer.ts';
-import { namesForClients, activeTlsSans } from '../../state/certificates/names.ts';
-import { type KeysCondition, nextRotationRound, type RotationRound } from '../../state/certificates/next-round.ts';
+import { checkChainGoCompatibility } from '../../state/certificates/go-rules.ts';
+import { chainExpiry, type IntermediateIssuer, hasSameRootCa, whyCannotSign } from '../../state/certificates/issuer.ts';
+import { clientFacingHostNames, activeTlsSans } from '../../state/certificates/names.ts';
+import {
+  type KeyRotationFacts,
+  nextKeyRotationRound,
+  type KeyRotationRound,
+} from '../../state/certificates/next-round.ts';
 import { supersededCaAdvice } from '../../state/certificates/pure/keys-state.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { advice, asNextStep, objectionFields } from '../../state/failures/pure/advice.ts';
+import { advice, asNextStep, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { saveNodeKeys } from '../adoption/adopted-keys.ts';
 import { scanHost } from '../adoption/found-on-host.ts';
-import { certificateHosts, checkClocks } from '../install/cluster/certificate-hosts.ts';
-import { type NodeFacts, observeNodes, type FileRecipients, reachedRecipients } from '../install/cluster/node-files.ts';
-import { readRecordStep } from '../install/cluster/phases.ts';
-import type { ClusterStep, ClusterStepContext, ProvisioningParts } from '../install/cluster/rollout.ts';
+import { certificateRecipientsOf, checkClocks } from '../install/cluster/certificate-hosts.ts';
+import {
+  type ClusterNodesFacts,
+  observeNodes,
+  type FileRecipients,
+  reachedRecipients,
+} from '../install/cluster/node-files.ts';
+import { readClusterRecordStep } from '../install/cluster/phases.ts';
+import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { catchRefusal, refusalError, previewStepsOf } from '../runner/admission.ts';
 import type { Change } from '../runner/change.ts';
 import { unfinishedChangeError } from '../runner/conflicts.ts';
-import { runNested } from '../runner/runner.ts';
-import { awaitQuorum, connectAsClient, describeRotation } from './rotation-outcome.ts';
-import { type RotationProgress, rotationRound } from './rotation-round.ts';
+import { runNestedChange } from '../runner/runner.ts';
+import {
+  quorumAfterRotationStep,
+  verifyClientConnectionStep,
+  describeCertificateRotation,
+} from './rotation-outcome.ts';
+import { type CertificateRotationProgress, certificateRotationRound } from './rotation-round.ts';
 import { oldReleaseRefusals } from './trust-change.ts';
 
 /** The reason and the consent come with the request. */
-type Order = Omit<RotationRequest, 'why'> & { readonly clusterId: string };
+type Order = Omit<CertificateRotationRequest, 'why'> & { readonly clusterId: string };
 
-export interface RotationFacts extends NodeFacts {
-  readonly keys: KeysCondition;
+export interface CertificateRotationFacts extends ClusterNodesFacts {
+  readonly keys: KeyRotationFacts;
   readonly hasCertificates: boolean;
   /** Another console has brought in a newer authority. */
   readonly isSuperseded: boolean;
@@ -52,36 +65,40 @@ export interface RotationFacts extends NodeFacts {
  * These refusals end the operation, before any change: `noAuthorityKey`, `rotationUnderWay`, `notConfirmed`,
  * `refused`, `caCannotSign`, `wrongClock`, `noMajority`.
  */
-export const rotationChange: Change<Order, RotationFacts, ProvisioningParts> = {
+export const certificateRotationChange: Change<Order, CertificateRotationFacts, ProvisioningDeps> = {
   name: 'rotation',
   planLater: {
     // Report an outdated console before any other refusal, because the other checks would use outdated keys.
-    outline: async (parts, order) => ({
-      ...rotationChange.plan(order, await rotationChange.observe(parts, order)),
+    outline: async (deps, order) => ({
+      ...certificateRotationChange.plan(order, await certificateRotationChange.observe(deps, order)),
       refusals: [],
-      steps: [readRecordStep],
+      steps: [readClusterRecordStep],
     }),
   },
-  async observe(parts, order) {
+  async observe(deps, order) {
     const { clusterId } = order;
-    const { dates, clock, keysOf } = parts;
-    const { cluster, nodes } = observeNodes(parts, clusterId);
+    const { dates, clock, keysOf } = deps;
+    const { cluster, nodes } = observeNodes(deps, clusterId);
     const { certificates, isSuperseded } = await keysOf(clusterId).authorityHere();
     const keys = await keysOf(clusterId).condition(nodes.map(({ member }) => member));
     const hasExpired = (dates.expireAtUnixMs(clusterId) ?? Number.POSITIVE_INFINITY) < clock();
     const needsRepair = hasExpired || dates.keysState(clusterId)?.authorityKey === 'missing';
-    const earlier = parts.nodes
+    const earlier = deps.nodes
       .status(clusterId)
       .members.flatMap(({ name, sample }) => (sample !== null && sample.certificates === undefined ? name : []));
     const hasCertificates = certificates.length > 0;
-    const issuer = nextIssuer({ parts, cluster }, { order, round: roundOf(order, keys), hasKey: keys.hasKey });
+    const issuer = nextIssuer({ deps, cluster }, { order, round: roundOf(order, keys), hasKey: keys.hasKey });
     const next = (await catchRefusal(issuer)) ?? (await issuer);
     return { cluster, nodes, keys, earlier, hasCertificates, isSuperseded, needsRepair, next };
   },
   plan(order, facts) {
     const { cluster, nodes, keys, needsRepair } = facts;
     const { name } = cluster;
-    const progress: RotationProgress = { hosts: certificateHosts(nodes), renewed: new Set(), ending: 'renewed' };
+    const progress: CertificateRotationProgress = {
+      hosts: certificateRecipientsOf(nodes),
+      renewed: new Set(),
+      ending: 'renewed',
+    };
     const isFinished = order.finish && keys.former === 'none' && keys.rotation === null && order.ca === undefined;
     const isLost = order.authority && !keys.hasKey;
     const { next = null } = facts;
@@ -102,7 +119,7 @@ export const rotationChange: Change<Order, RotationFacts, ProvisioningParts> = {
       outcome: (work) =>
         isFinished
           ? `Nothing to finish: the nodes of ${name} trust only one CA.`
-          : describeRotation({ ...work, ...progress, before: keys }),
+          : describeCertificateRotation({ ...work, ...progress, before: keys }),
     };
   },
 };
@@ -112,7 +129,10 @@ function remedyKindOf({ authority, hold, finish }: Order): Remedy['kind'] {
   return finish ? 'finishAuthority' : authority ? 'continueAuthority' : 'rotateCertificates';
 }
 
-function refusalOf(order: Order, { cluster, keys, hasCertificates, isSuperseded }: RotationFacts): FailureError | null {
+function refusalOf(
+  order: Order,
+  { cluster, keys, hasCertificates, isSuperseded }: CertificateRotationFacts,
+): FailureError | null {
   const { hasKey, rotation: begun, isExpired } = keys;
   const { name } = cluster;
   if (!hasCertificates)
@@ -151,10 +171,10 @@ function refusalOf(order: Order, { cluster, keys, hasCertificates, isSuperseded 
   });
 }
 
-const roundOf = ({ authority, finish = false }: Order, keys: KeysCondition) =>
-  nextRotationRound(keys, { authority, finish });
+const roundOf = ({ authority, finish = false }: Order, keys: KeyRotationFacts) =>
+  nextKeyRotationRound(keys, { authority, finish });
 
-function preparation(order: Order, keys: KeysCondition, progress: RotationProgress): ClusterStep[] {
+function preparation(order: Order, keys: KeyRotationFacts, progress: CertificateRotationProgress): ClusterStep[] {
   const { hosts } = progress;
   const { hasKey, validAuthority, former } = keys;
   const round = roundOf(order, keys);
@@ -176,8 +196,8 @@ function preparation(order: Order, keys: KeysCondition, progress: RotationProgre
 
 function rounds(
   order: Order,
-  { cluster, keys, earlier = [] }: RotationFacts,
-  progress: RotationProgress,
+  { cluster, keys, earlier = [] }: CertificateRotationFacts,
+  progress: CertificateRotationProgress,
 ): ClusterStep[] {
   const { hasKey } = keys;
   // When a lost CA key is being replaced, this console's CA is already the new CA.
@@ -187,20 +207,25 @@ function rounds(
     title: 'Replace the certificates',
     risk: 'changesHost',
     says: [
-      ...(hasKey ? previewStepsOf(rotationRound.plan(round, { cluster, keys })) : afterLostKey(order)),
+      ...(hasKey ? previewStepsOf(certificateRotationRound.plan(round, { cluster, keys })) : afterLostKey(order)),
       ...(earlier.length === 0
         ? []
         : [`at each of these stages, restart the nodes that run an earlier release: ${formatList(earlier)}`]),
     ],
-    run: (work) => runNested(work, rotationRound, { order: round, consent: work.consent }),
+    run: (work) => runNestedChange(work, certificateRotationRound, { order: round, consent: work.consent }),
   };
   const second = {
     ...first,
     title: 'Replace the CA after a renewal',
-    says: nextRotationRound(keys, wanted) === 'renew' ? 'replace the CA' : [],
+    says: nextKeyRotationRound(keys, wanted) === 'renew' ? 'replace the CA' : [],
     applies: () => progress.ending === 'renewed',
   };
-  return [first, ...(wanted.authority ? [second] : []), connectAsClient(progress), awaitQuorum(progress)];
+  return [
+    first,
+    ...(wanted.authority ? [second] : []),
+    verifyClientConnectionStep(progress),
+    quorumAfterRotationStep(progress),
+  ];
 }
 
 /** The round cannot be planned yet, because it depends on the certificates that the steps before it fetch. */
@@ -240,11 +265,11 @@ const refuseMinority = (hosts: FileRecipients): ClusterStep => ({
 const fetchNodeKeys = (hosts: FileRecipients): ClusterStep => ({
   title: "Fetch the nodes' certificates",
   risk: 'changesHost',
-  async run({ parts, cluster, run }) {
-    const keys = parts.keysOf(cluster.clusterId);
+  async run({ deps, cluster, run }) {
+    const keys = deps.keysOf(cluster.clusterId);
     for (const { member, host } of reachedRecipients(hosts)) {
       if ((await keys.known(member, activeTlsSans(cluster))) !== null) continue;
-      const found = await scanHost(parts, host, { withKeys: true, signal: run.signal });
+      const found = await scanHost(deps, host, { withKeys: true, signal: run.signal });
       const nodes = found.flatMap((one) => one.nodes).filter(({ nodeId }) => nodeId === member.nodeId);
       await saveNodeKeys(keys.dir, nodes);
     }
@@ -255,16 +280,16 @@ const addOwnAuthority = ({ all }: FileRecipients): ClusterStep => ({
   title: 'Create a CA to replace the lost CA',
   risk: 'changesHost',
   says: 'create a CA on this computer',
-  async run({ parts, cluster }) {
-    const keys = parts.keysOf(cluster.clusterId);
+  async run({ deps, cluster }) {
+    const keys = deps.keysOf(cluster.clusterId);
     await keys.noteLeftOut(all.map(({ member }) => member.nodeId));
     await keys.addOwnAuthority();
   },
 });
 
 interface Asked {
-  readonly order: Pick<RotationRequest, 'authority' | 'ca'>;
-  readonly round: RotationRound;
+  readonly order: Pick<CertificateRotationRequest, 'authority' | 'ca'>;
+  readonly round: KeyRotationRound;
   readonly hasKey: boolean;
 }
 
@@ -273,29 +298,29 @@ interface Asked {
  * cluster's own CA. Changes nothing. Throws FailureError `notFound`, `badCa`, `caCannotSign`, `refused`.
  */
 async function nextIssuer(
-  { parts, cluster }: { parts: ClusterContext; cluster: StoredCluster },
+  { deps, cluster }: { deps: ClusterContext; cluster: StoredCluster },
   asked: Asked,
 ): Promise<IntermediateIssuer | null> {
   const { ca } = asked.order;
-  const keys = parts.keysOf(cluster.clusterId);
-  const nowUnixMs = parts.clock();
+  const keys = deps.keysOf(cluster.clusterId);
+  const nowUnixMs = deps.clock();
   const present = await keys.issuers.last();
-  const wanted = ca === undefined ? present : ca === null ? null : parts.cas.get(ca);
+  const wanted = ca === undefined ? present : ca === null ? null : deps.cas.get(ca);
   const hasExpired = present !== null && chainExpiry(present) <= nowUnixMs;
-  if (!isSameRoot(present, wanted)) refuseOtherRoot(cluster.name, { ...asked, hasExpired });
+  if (!hasSameRootCa(present, wanted)) refuseOtherRoot(cluster.name, { ...asked, hasExpired });
   if (wanted === null) return null;
   // An earlier release may have imported the intermediate. If it is already in use, renewals must still work.
-  if (wanted.chain.join() !== present?.chain.join()) checkGoCompatibility(wanted.chain);
+  if (wanted.chain.join() !== present?.chain.join()) checkChainGoCompatibility(wanted.chain);
   // Replacing the cluster's own CA does not need the intermediate's key. The nodes then keep the certificates that the
   // intermediate has signed.
   const isKept = wanted.key === null && !hasExpired && (asked.round !== 'renew' || asked.order.authority);
-  const hosts = parts.store
+  const hosts = deps.store
     .listMembers(cluster.clusterId)
-    .flatMap((member) => namesForClients(member, activeTlsSans(cluster)));
+    .flatMap((member) => clientFacingHostNames(member, activeTlsSans(cluster)));
   const failure = isKept ? null : await whyCannotSign(wanted, { hosts, cluster: cluster.name, nowUnixMs });
   if (failure !== null) throw failure;
-  const earlier = await oldReleaseRefusals(parts, cluster);
-  if (earlier.length > 0) throw refusalError(objectionFields(earlier, []));
+  const earlier = await oldReleaseRefusals(deps, cluster);
+  if (earlier.length > 0) throw refusalError(refusalAndWarningFields(earlier, []));
   return wanted;
 }
 
@@ -319,9 +344,9 @@ function refuseOtherRoot(cluster: string, { order, round, hasKey, hasExpired }: 
  * The new intermediate signs immediately if the previous one has the same root or has expired. Otherwise it takes
  * effect together with the new CA.
  */
-async function installIssuer({ parts, cluster }: ClusterStepContext, issuer: IntermediateIssuer | null): Promise<void> {
-  const { store, keysOf, clock } = parts;
+async function installIssuer({ deps, cluster }: ClusterStepContext, issuer: IntermediateIssuer | null): Promise<void> {
+  const { store, keysOf, clock } = deps;
   const stored = store.cluster(cluster.clusterId);
-  if (issuer !== null && stored.trust === undefined) store.putCluster({ ...stored, trust: EMPTY_TRUST });
+  if (issuer !== null && stored.trust === undefined) store.putCluster({ ...stored, trust: EMPTY_CLIENT_TRUST });
   await keysOf(cluster.clusterId).issuers.replace(issuer, (present) => chainExpiry(present) <= clock());
 }

@@ -1,11 +1,16 @@
 import { expect, it } from 'vitest';
 import type { TrustChange } from '../../../contract/cas.ts';
-import { EMPTY_TRUST } from '../../state/certificates/client-trust.ts';
+import { EMPTY_CLIENT_TRUST } from '../../state/certificates/client-trust.ts';
 import { cluster } from '../install/cluster/nodes-under-test.ts';
 import { previewOfPlan } from '../runner/admission.ts';
 import { trustChange } from './trust-change.ts';
 
-const meaning = { title: 'Revoke', runs: ['Refuse it.', 'Delete it.'], warnings: ['For good.'], after: EMPTY_TRUST };
+const meaning = {
+  title: 'Revoke',
+  runs: ['Refuse it.', 'Delete it.'],
+  warnings: ['For good.'],
+  after: EMPTY_CLIENT_TRUST,
+};
 const revocation: TrustChange = { kind: 'revokeSerial', serial: 'AB' };
 
 function planOf(change: TrustChange, given: Partial<Parameters<typeof trustChange.plan>[1]> = {}) {

@@ -6,10 +6,14 @@
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { TrustChange, TrustChangeRequest } from '../../../contract/cas.ts';
 import type { ChangePreview } from '../../../contract/preview.ts';
-import { dropRevokedFiles, issuedClients } from '../../state/certificates/client-files.ts';
-import { EMPTY_TRUST, planTrust, type TrustPlan } from '../../state/certificates/client-trust.ts';
+import { deleteRevokedCertificates, listClientCertificates } from '../../state/certificates/client-files.ts';
+import {
+  EMPTY_CLIENT_TRUST,
+  planClientTrustChange,
+  type ClientTrustPlan,
+} from '../../state/certificates/client-trust.ts';
 import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
-import { readKeyMetadata } from '../../state/certificates/key-notes.ts';
+import { readTlsKeyMetadata } from '../../state/certificates/key-notes.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import {
   type Advice,
@@ -21,48 +25,48 @@ import {
   adviceText,
 } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { certificateHosts, installCertificates } from '../install/cluster/certificate-hosts.ts';
+import { certificateRecipientsOf, installCertificates } from '../install/cluster/certificate-hosts.ts';
 import {
-  type NodeFacts,
+  type ClusterNodesFacts,
   observeNodes,
   type FileRecipients,
   describeSkippedNodes,
 } from '../install/cluster/node-files.ts';
-import type { ClusterStep, ClusterStepContext, ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { planChange, previewOfPlan } from '../runner/admission.ts';
-import type { Change, ReadOnlyContext } from '../runner/change.ts';
-import { awaitReports } from '../runner/follow.ts';
+import type { Change, ReadOnlyChangeContext } from '../runner/change.ts';
+import { awaitHostReports } from '../runner/follow.ts';
 import { mapStepErrors } from '../runner/outcomes.ts';
 
 const BRING = 'The nodes apply the change without a restart.';
 
-interface Facts extends NodeFacts {
-  readonly meaning: TrustPlan;
+interface Facts extends ClusterNodesFacts {
+  readonly meaning: ClientTrustPlan;
   readonly authority: 'here' | 'withoutKey' | 'none';
   /** See `oldReleaseRefusals`. */
   readonly earlier: readonly Advice[];
 }
 
 /** `observe` throws FailureError `badCa`, `notFound`. */
-export const trustChange: Change<TrustChangeRequest, Facts, ProvisioningParts> = {
+export const trustChange: Change<TrustChangeRequest, Facts, ProvisioningDeps> = {
   name: 'trust',
-  async observe(parts, { clusterId, change }) {
-    const { cluster, nodes } = observeNodes(parts, clusterId);
-    const meaning = await meaningOf(parts, cluster, change);
-    const { pair, certificates } = await parts.keysOf(clusterId).authorityHere();
+  async observe(deps, { clusterId, change }) {
+    const { cluster, nodes } = observeNodes(deps, clusterId);
+    const meaning = await meaningOf(deps, cluster, change);
+    const { pair, certificates } = await deps.keysOf(clusterId).authorityHere();
     const authority = pair !== null ? 'here' : certificates.length > 0 ? 'withoutKey' : 'none';
     return {
       cluster,
       nodes,
       meaning,
       authority,
-      earlier: pair === null ? [] : await oldReleaseRefusals(parts, cluster),
+      earlier: pair === null ? [] : await oldReleaseRefusals(deps, cluster),
     };
   },
   plan({ change }, facts) {
     const { cluster, nodes, meaning } = facts;
-    const hosts = certificateHosts(nodes);
+    const hosts = certificateRecipientsOf(nodes);
     const isRevocation = change.kind === 'revokeFile' || change.kind === 'revokeSerial';
     const apply = { kind: 'applyPlan', cluster: cluster.name } as const;
     const notTaken = (error: unknown) => {
@@ -107,11 +111,11 @@ export const trustChange: Change<TrustChangeRequest, Facts, ProvisioningParts> =
   },
 };
 
-export async function previewTrust(
-  parts: ReadOnlyContext<ProvisioningParts>,
+export async function previewTrustChange(
+  deps: ReadOnlyChangeContext<ProvisioningDeps>,
   order: TrustChangeRequest,
 ): Promise<ChangePreview> {
-  return previewOfPlan((await planChange(parts, trustChange, { order })).plan);
+  return previewOfPlan((await planChange(deps, trustChange, { order })).plan);
 }
 
 function refusalsOf({ cluster: { name }, authority, earlier }: Facts): readonly Advice[] {
@@ -121,11 +125,11 @@ function refusalsOf({ cluster: { name }, authority, earlier }: Facts): readonly 
 }
 
 /** Nodes of earlier releases would ignore the file, and go on admitting a revoked certificate. */
-export async function oldReleaseRefusals(parts: ClusterContext, cluster: StoredCluster): Promise<Advice[]> {
+export async function oldReleaseRefusals(deps: ClusterContext, cluster: StoredCluster): Promise<Advice[]> {
   const { name, releaseVersion, lifecycle, trust } = cluster;
   if (trust !== undefined) return [];
-  if (lifecycle === 'provisioned' && releaseVersion === parts.resources.nodeBundleVersion) return [];
-  const { members } = await awaitReports(parts.nodes, cluster, (now) => now.members.every(({ sample }) => sample));
+  if (lifecycle === 'provisioned' && releaseVersion === deps.resources.nodeBundleVersion) return [];
+  const { members } = await awaitHostReports(deps.nodes, cluster, (now) => now.members.every(({ sample }) => sample));
   const isEarlier = ({ sample }: (typeof members)[number]) =>
     sample === null ? lifecycle !== 'provisioned' : sample.certificates?.revoked === undefined;
   const earlier = members.every(({ sample }) => sample === null) ? members : members.filter(isEarlier);
@@ -134,34 +138,34 @@ export async function oldReleaseRefusals(parts: ClusterContext, cluster: StoredC
   return [advice(text, { kind: 'applyPlan', cluster: name })];
 }
 
-async function meaningOf(parts: ClusterContext, cluster: StoredCluster, change: TrustChange): Promise<TrustPlan> {
-  const keys = parts.keysOf(cluster.clusterId);
+async function meaningOf(deps: ClusterContext, cluster: StoredCluster, change: TrustChange): Promise<ClientTrustPlan> {
+  const keys = deps.keysOf(cluster.clusterId);
   const { certificates: authorities } = await keys.authorityHere();
-  const [before, nowUnixMs] = [cluster.trust ?? EMPTY_TRUST, parts.clock()];
-  const issued = await issuedClients(keys.dir, { authorities, revoked: before.revoked, nowUnixMs });
-  const needsUpgrade = cluster.releaseVersion !== parts.resources.nodeBundleVersion;
-  return planTrust(change, { cluster: cluster.name, needsUpgrade, before, authorities, issued, nowUnixMs });
+  const [before, nowUnixMs] = [cluster.trust ?? EMPTY_CLIENT_TRUST, deps.clock()];
+  const issued = await listClientCertificates(keys.dir, { authorities, revoked: before.revoked, nowUnixMs });
+  const needsUpgrade = cluster.releaseVersion !== deps.resources.nodeBundleVersion;
+  return planClientTrustChange(change, { cluster: cluster.name, needsUpgrade, before, authorities, issued, nowUnixMs });
 }
 
 /** Rereads the store, because an adoption since the plan may have added revocations that must be kept. */
 async function storeTrust(
-  { parts, cluster: { clusterId }, claim }: ClusterStepContext,
+  { deps, cluster: { clusterId }, claim }: ClusterStepContext,
   change: TrustChange,
 ): Promise<void> {
-  const keys = parts.keysOf(clusterId);
-  const cluster = parts.store.cluster(clusterId);
-  const { after } = await meaningOf(parts, cluster, change);
-  parts.store.putCluster({ ...cluster, trust: after });
+  const keys = deps.keysOf(clusterId);
+  const cluster = deps.store.cluster(clusterId);
+  const { after } = await meaningOf(deps, cluster, change);
+  deps.store.putCluster({ ...cluster, trust: after });
   await claim.recordProgress();
-  await dropRevokedFiles(keys.dir, after.revoked);
+  await deleteRevokedCertificates(keys.dir, after.revoked);
   await keys.ensure();
 }
 
 function noteLeftOut({ leftOut }: FileRecipients): ClusterStep {
-  const run = ({ parts, cluster }: ClusterStepContext) => {
-    const keys = parts.keysOf(cluster.clusterId);
+  const run = ({ deps, cluster }: ClusterStepContext) => {
+    const keys = deps.keysOf(cluster.clusterId);
     const nodeIds = [...leftOut.keys()].map(({ member }) => member.nodeId);
-    return keys.noteLeftOut([...new Set([...readKeyMetadata(keys.dir).leftOut, ...nodeIds])]);
+    return keys.noteLeftOut([...new Set([...readTlsKeyMetadata(keys.dir).leftOut, ...nodeIds])]);
   };
   return { title: 'Note the nodes that were left out', risk: 'none', run };
 }

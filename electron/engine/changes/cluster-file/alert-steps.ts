@@ -1,47 +1,54 @@
 /** The `alerts` section of a cluster file: plans the step that applies it, and exports it from a cluster. */
 import type * as z from 'zod';
 import {
-  type Receiver,
-  secretNameOf,
-  tokenNameOf,
+  type AlertReceiver,
+  receiverSecretNameOf,
+  receiverTokenNameOf,
 } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { DEFAULT_ALERT_AFTER_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { receiverKinds } from '../../../contract/alert-view.ts';
+import { alertReceiverKinds } from '../../../contract/alert-view.ts';
 import {
   type AlertChange,
   parseMailServer,
   mailServerText,
-  type NewReceiver,
-  newReceiverSchema,
+  type NewAlertReceiver,
+  newAlertReceiverSchema,
 } from '../../../contract/alerts.ts';
-import { type alertEntries, REDACTED_URL_PATH, type ReceiverEntry } from '../../../contract/cluster-file-alerts.ts';
+import {
+  type clusterFileAlertsSchema,
+  REDACTED_URL_PATH,
+  type ClusterFileReceiver,
+} from '../../../contract/cluster-file-alerts.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { alertSettingsChange, receiverOf } from '../alerts/changes.ts';
+import { alertSettingsChange, splitReceiverSecrets } from '../alerts/changes.ts';
 import { storedDuties } from '../install/cluster/duties.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
 import type { ReferencedFiles } from './named-files.ts';
 import {
   beginSubChange,
   clusterIdOf,
-  type FilePlanContext,
-  type FileApplyContext,
-  type FilePlanStep,
+  type ClusterFilePlanContext,
+  type ClusterFileApplyContext,
+  type ClusterFilePlanStep,
 } from './parts.ts';
 import type { YamlPath, ParsedClusterFile } from './read-file.ts';
 
-export interface FileSectionInput {
+export interface ClusterFileSectionInput {
   readonly read: ParsedClusterFile;
   readonly files: ReferencedFiles;
   readonly cluster: StoredCluster | null;
 }
 
 /** A file without the section leaves the alerts as they are. Throws FailureError `badClusterFile`. */
-export async function alertSteps(parts: FilePlanContext, given: FileSectionInput): Promise<FilePlanStep[]> {
+export async function planAlertSteps(
+  deps: ClusterFilePlanContext,
+  given: ClusterFileSectionInput,
+): Promise<ClusterFilePlanStep[]> {
   const { file, refuse } = given.read;
   if (file.alerts === undefined) return [];
-  const now = given.cluster && (await storedDuties(parts, given.cluster.clusterId));
+  const now = given.cluster && (await storedDuties(deps, given.cluster.clusterId));
   const { receivers: present = [], afterMs = DEFAULT_ALERT_AFTER_MS, consoleUrl } = now?.duties.alerts ?? {};
   // Accidentally deleted lines must not disable alerts.
   if (file.alerts.receivers === undefined && present.length > 0)
@@ -49,15 +56,15 @@ export async function alertSteps(parts: FilePlanContext, given: FileSectionInput
       ['alerts'],
       `${file.name} has receivers, but "receivers" is missing. To remove them, write "receivers: []".`,
     );
-  const wanted: NewReceiver[] = [];
+  const wanted: NewAlertReceiver[] = [];
   for (const [at, entry] of (file.alerts.receivers ?? []).entries()) {
     const one = await receiverIn({ ...given, now, entry, at });
     if (wanted.some(({ name }) => name === one.name))
       refuse(['alerts', 'receivers', at], `two receivers are named ${one.name}.`);
     wanted.push(one);
   }
-  const isSame = (receiver: Receiver, one: NewReceiver) => {
-    const other = receiverOf(one);
+  const isSame = (receiver: AlertReceiver, one: NewAlertReceiver) => {
+    const other = splitReceiverSecrets(one);
     return (
       canonicalJson(receiver) === canonicalJson(other.receiver) &&
       Object.entries(other.secrets).every(([name, secret]) => now?.secrets[name] === secret)
@@ -78,13 +85,13 @@ export async function alertSteps(parts: FilePlanContext, given: FileSectionInput
     ...added.map(({ name = '' }) => `${removed.includes(name) ? 'change' : 'add'} ${name}`),
     ...(isConfigured ? ['change the settings'] : []),
   ];
-  const begin = (work: FileApplyContext) =>
+  const begin = (work: ClusterFileApplyContext) =>
     beginSubChange(work, alertSettingsChange, { order: { clusterId: clusterIdOf(work, file.name), changes } });
   return [{ title: `Alerts: ${formatList(said)}`, isDuty: true, begin }];
 }
 
 /** Identifies a receiver's server and login. A stored secret is reused only for the same destination. */
-function destinationOf(entry: ReceiverEntry): string {
+function destinationOf(entry: ClusterFileReceiver): string {
   const { smtp = '', user, alertmanager, webhook, heartbeat } = entry;
   const server = parseMailServer(smtp);
   if (server !== null) return `${mailServerText(server).toLowerCase()} as ${user}`;
@@ -97,10 +104,14 @@ async function receiverIn({
   now,
   entry,
   at,
-}: FileSectionInput & { now: DutiesFile | null; entry: ReceiverEntry; at: number }): Promise<NewReceiver> {
+}: ClusterFileSectionInput & {
+  now: DutiesFile | null;
+  entry: ClusterFileReceiver;
+  at: number;
+}): Promise<NewAlertReceiver> {
   const path = ['alerts', 'receivers', at];
   const refuse = (message: string, ...field: string[]) => read.refuse([...path, ...field], message);
-  const kind = receiverKinds.find((one) => entry[one] !== undefined) ?? 'mail';
+  const kind = alertReceiverKinds.find((one) => entry[one] !== undefined) ?? 'mail';
   const { name = kind, mail: to, smtp, from, user, format, header } = entry;
   const destination = destinationOf(entry);
   const before = now?.duties.alerts?.receivers.find((one) => one.name === name && one.kind === kind);
@@ -108,7 +119,7 @@ async function receiverIn({
   const inFile = await files.secret([...path, 'secret-file'], entry['secret-file'], destination);
   const secret = () =>
     inFile ??
-    kept?.[secretNameOf({ name })] ??
+    kept?.[receiverSecretNameOf({ name })] ??
     refuse(
       `the cluster does not have the ${kind === 'mail' ? 'password' : 'full URL'} of ${name} for ${destination}: specify "secret-file".`,
     );
@@ -120,17 +131,17 @@ async function receiverIn({
     refuse(`the secret URL of ${name} is for another host: specify "secret-file" with the full URL.`, kind);
   const token = await tokenIn(
     { read, files, entry, path },
-    kept?.[secretNameOf({ name })] === url ? kept[tokenNameOf({ name })] : undefined,
+    kept?.[receiverSecretNameOf({ name })] === url ? kept[receiverTokenNameOf({ name })] : undefined,
   );
   const own =
     kind === 'mail'
       ? { to, smtp, from, user, password: user === undefined ? undefined : secret() }
       : { url, format, header, token };
   const ca = await files.certificates([...path, 'ca'], entry.ca);
-  const parsed = newReceiverSchema.safeParse({ kind, name, ca, ...own });
+  const parsed = newAlertReceiverSchema.safeParse({ kind, name, ca, ...own });
   if (!parsed.success) return refuse(`${name}: ${parsed.error.issues[0]?.message}.`);
   try {
-    receiverOf(parsed.data);
+    splitReceiverSecrets(parsed.data);
   } catch {
     refuse('"ca" is not a certificate in PEM format.', 'ca');
   }
@@ -139,7 +150,12 @@ async function receiverIn({
 
 /** `kept`: the cluster's stored token for exactly this URL. Another path on the same host may belong to somebody else. */
 async function tokenIn(
-  { read, files, entry, path }: Pick<FileSectionInput, 'read' | 'files'> & { entry: ReceiverEntry; path: YamlPath },
+  {
+    read,
+    files,
+    entry,
+    path,
+  }: Pick<ClusterFileSectionInput, 'read' | 'files'> & { entry: ClusterFileReceiver; path: YamlPath },
   kept: string | undefined,
 ): Promise<string | undefined> {
   if (!entry.bearer && entry.header === undefined) return undefined;
@@ -148,22 +164,22 @@ async function tokenIn(
 }
 
 /** The field `alerts`, if the cluster has receivers. */
-export async function alertEntriesOf(
-  parts: FilePlanContext,
+export async function clusterFileAlertsOf(
+  deps: ClusterFilePlanContext,
   clusterId: string,
-): Promise<{ alerts?: z.input<typeof alertEntries> }> {
-  const now = await storedDuties(parts, clusterId);
+): Promise<{ alerts?: z.input<typeof clusterFileAlertsSchema> }> {
+  const now = await storedDuties(deps, clusterId);
   const { receivers = [], afterMs = DEFAULT_ALERT_AFTER_MS, consoleUrl } = now?.duties.alerts ?? {};
   if (receivers.length === 0) return {};
   const entries = receivers.map((receiver) => entryOf(receiver, now));
   return { alerts: { after: `${afterMs / 1000}s`, 'console-url': consoleUrl, receivers: entries } };
 }
 
-function entryOf(receiver: Receiver, now: DutiesFile | null): ReceiverEntry {
+function entryOf(receiver: AlertReceiver, now: DutiesFile | null): ClusterFileReceiver {
   const { name, ca } = receiver;
   if (receiver.kind === 'mail')
     return { name, mail: receiver.to, smtp: mailServerText(receiver), from: receiver.from, user: receiver.user, ca };
-  const url = now?.secrets[secretNameOf(receiver)];
+  const url = now?.secrets[receiverSecretNameOf(receiver)];
   const isBare = url === receiver.origin || url === `${receiver.origin}/`;
   const { format, bearer, header } = receiver;
   return { name, [receiver.kind]: isBare ? url : `${receiver.origin}${REDACTED_URL_PATH}`, format, bearer, header, ca };

@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import type { ApplyFileRequest } from '../../../contract/cluster-files.ts';
+import type { ApplyClusterFileRequest } from '../../../contract/cluster-files.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { callFailure, fleetContext } from '../runner/fleet-under-test.ts';
 import { beginChange } from '../runner/runner.ts';
-import { applyFile } from './apply-file.ts';
-import type { ClusterFileParts, FilePlanStep } from './parts.ts';
-import { type ClusterFileFacts, showPlan } from './plan-file.ts';
+import { applyClusterFileChange } from './apply-file.ts';
+import type { ClusterFileDeps, ClusterFilePlanStep } from './parts.ts';
+import { type ClusterFileFacts, clusterFilePlanOf } from './plan-file.ts';
 import { readClusterFile } from './read-file.ts';
 
 const { file } = readClusterFile('name: orders\nhosts: [db1]', 'orders.yaml');
 
-function factsOf(steps: FilePlanStep[], more: Partial<ClusterFileFacts> = {}): ClusterFileFacts {
+function factsOf(steps: ClusterFilePlanStep[], more: Partial<ClusterFileFacts> = {}): ClusterFileFacts {
   return {
     file,
     clientCas: [],
@@ -24,15 +24,19 @@ function factsOf(steps: FilePlanStep[], more: Partial<ClusterFileFacts> = {}): C
   };
 }
 
-function orderFor(facts: ClusterFileFacts): ApplyFileRequest {
-  const plan = showPlan(facts).hash ?? '';
+function orderFor(facts: ClusterFileFacts): ApplyClusterFileRequest {
+  const plan = clusterFilePlanOf(facts).hash ?? '';
   return { text: '', source: 'orders.yaml', plan, confirmNames: [], acceptOutage: false, why: null };
 }
 
 describe('the plan of a file is not carried out', () => {
-  const step = (more: Partial<FilePlanStep>): FilePlanStep => ({ title: 'Change', begin: async () => [], ...more });
-  const obstacle = (facts: ClusterFileFacts, given: Partial<ApplyFileRequest> = {}) =>
-    callFailure(applyFile.plan({ ...orderFor(facts), ...given }, facts));
+  const step = (more: Partial<ClusterFilePlanStep>): ClusterFilePlanStep => ({
+    title: 'Change',
+    begin: async () => [],
+    ...more,
+  });
+  const obstacle = (facts: ClusterFileFacts, given: Partial<ApplyClusterFileRequest> = {}) =>
+    callFailure(applyClusterFileChange.plan({ ...orderFor(facts), ...given }, facts));
 
   it('until each node that it deletes is named', () => {
     const facts = factsOf([step({ deletes: 'node-1' }), step({}), step({ deletes: 'node-3' })]);
@@ -53,7 +57,7 @@ describe('the plan of a file is not carried out', () => {
     expect(obstacle(facts, { acceptOutage: true })).toBeUndefined();
   });
 
-  it.each<Partial<FilePlanStep>>([{ title: 'Other' }, { deletes: 'node-1' }, { stopsWrites: true }])(
+  it.each<Partial<ClusterFilePlanStep>>([{ title: 'Other' }, { deletes: 'node-1' }, { stopsWrites: true }])(
     'if a step has become %o since it was shown',
     (more) => {
       const { plan } = orderFor(factsOf([step({})]));
@@ -76,8 +80,12 @@ describe('the plan of a file is not carried out', () => {
   });
 });
 
-function apply(facts: ClusterFileFacts, parts: object) {
-  return beginChange(parts as ClusterFileParts, { ...applyFile, observe: () => facts }, { order: orderFor(facts) });
+function apply(facts: ClusterFileFacts, deps: object) {
+  return beginChange(
+    deps as ClusterFileDeps,
+    { ...applyClusterFileChange, observe: () => facts },
+    { order: orderFor(facts) },
+  );
 }
 
 it.for([
@@ -88,7 +96,7 @@ it.for([
   async ([lifecycle, end]) => {
     const context = fleetContext();
     const { operations } = context;
-    const step = (title: string, body: () => Promise<string>): FilePlanStep => ({
+    const step = (title: string, body: () => Promise<string>): ClusterFilePlanStep => ({
       title,
       begin: async () => [operations.begin({ kind: 'clusterCreate', title, clusterId: 'c-aaaaaaaa' }, body)],
     });

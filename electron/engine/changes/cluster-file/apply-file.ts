@@ -3,7 +3,7 @@
  * stored here: the next plan starts from the state that was reached.
  */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ApplyFileRequest, ClusterFilePlan } from '../../../contract/cluster-files.ts';
+import type { ApplyClusterFileRequest, ClusterFilePlan } from '../../../contract/cluster-files.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -11,17 +11,17 @@ import { advice } from '../../state/failures/pure/advice.ts';
 import { CLUSTER_WIDE_STEP } from '../install/cluster/rollout.ts';
 import { awaitSubOperation } from '../runner/await-part.ts';
 import { type Change, type ChangePlan } from '../runner/change.ts';
-import type { ClusterFileParts, FileApplyContext, FilePlanStep } from './parts.ts';
-import { type ClusterFileFacts, observeFile, showPlan } from './plan-file.ts';
+import type { ClusterFileDeps, ClusterFileApplyContext, ClusterFilePlanStep } from './parts.ts';
+import { type ClusterFileFacts, observeClusterFile, clusterFilePlanOf } from './plan-file.ts';
 
 /** The call fails with `badClusterFile`, `refused`, `stalePlan`, `notConfirmed` or `notAgreed`, before any change. */
-export const applyFile: Change<ApplyFileRequest, ClusterFileFacts, ClusterFileParts, null> = {
+export const applyClusterFileChange: Change<ApplyClusterFileRequest, ClusterFileFacts, ClusterFileDeps, null> = {
   name: 'clusterFile',
   conflictsAsRefused: true,
-  observe: observeFile,
+  observe: observeClusterFile,
   plan(order, facts) {
     const { cluster, steps } = facts;
-    const shown = showPlan(facts);
+    const shown = clusterFilePlanOf(facts);
     const [first, ...more] = shown.refusals;
     const notAgreed = [whyNotAgreed(shown, order) ?? []].flat();
     const done: Operation[] = [];
@@ -37,15 +37,15 @@ export const applyFile: Change<ApplyFileRequest, ClusterFileFacts, ClusterFilePa
         const isLast = steps.slice(at + 1).every(({ isDuty }) => isDuty);
         return rowOf(step, { number: at + 1, isLast, done });
       }),
-      outcome({ parts }) {
-        failIfHostsAreLeft(parts, done);
+      outcome({ deps }) {
+        failIfHostsAreLeft(deps, done);
         return `${shown.name} matches the file.`;
       },
     };
   },
 };
 
-function whyNotAgreed(plan: ClusterFilePlan, order: ApplyFileRequest): FailureError | null {
+function whyNotAgreed(plan: ClusterFilePlan, order: ApplyClusterFileRequest): FailureError | null {
   const failure = (kind: FailureKind, message: string, nextStep: string) =>
     new FailureError({ kind, message: `${message} Nothing was changed.`, nextStep });
   const missing = plan.newHosts.map(({ name }) => name);
@@ -73,9 +73,9 @@ function whyNotAgreed(plan: ClusterFilePlan, order: ApplyFileRequest): FailureEr
 
 /** Adds the step's operations to `done`. `isLast`: no later step finishes hosts that this step skips. */
 function rowOf(
-  step: FilePlanStep,
+  step: ClusterFilePlanStep,
   { number, isLast, done }: { number: number; isLast: boolean; done: Operation[] },
-): ChangePlan<ClusterFileParts, null>['steps'][number] {
+): ChangePlan<ClusterFileDeps, null>['steps'][number] {
   const row = { ...CLUSTER_WIDE_STEP, step: `${number}. ${step.title}` };
   return {
     title: 'Apply a change from the file',
@@ -92,11 +92,11 @@ function rowOf(
 }
 
 function failUnlessDone(
-  { parts, run }: FileApplyContext,
+  { deps, run }: ClusterFileApplyContext,
   { state, failure, title, remedies }: Operation,
   isLast: boolean,
 ) {
-  if (state === 'succeeded' || isDone(parts, { failure, isLast }))
+  if (state === 'succeeded' || isDone(deps, { failure, isLast }))
     return run.recommend(remedies ?? (failure?.kind === 'notCleaned' ? failure.remedies : undefined));
   run.signal.throwIfAborted();
   const message = `The outcome of "${title}" is unknown.`;
@@ -107,7 +107,7 @@ function failUnlessDone(
  * Fails if a cluster still has skipped hosts. A step may leave hosts to a later step, but only an apply to the same
  * cluster completes them.
  */
-function failIfHostsAreLeft({ store }: ClusterFileParts, done: readonly Operation[]): void {
+function failIfHostsAreLeft({ store }: ClusterFileDeps, done: readonly Operation[]): void {
   for (const { clusterId, failure } of done.toReversed()) {
     const isUnfinished = clusterId !== null && store.getCluster(clusterId)?.lifecycle === 'incomplete';
     if (failure?.kind === 'hostsLeft' && isUnfinished) throw new FailureError(failure);
@@ -119,7 +119,7 @@ function failIfHostsAreLeft({ store }: ClusterFileParts, done: readonly Operatio
  * host only keeps the files of a removed node.
  */
 function isDone(
-  { store, hosts }: ClusterFileParts,
+  { store, hosts }: ClusterFileDeps,
   { failure, isLast }: Pick<Operation, 'failure'> & { isLast: boolean },
 ) {
   if (failure?.kind === 'hostsLeft') return !isLast;

@@ -4,29 +4,29 @@ import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import { certificateSubjectOf } from '../../state/certificates/ca-files.ts';
 import { clientCasIn } from '../../state/certificates/client-trust.ts';
-import { checkGoCompatibility } from '../../state/certificates/go-rules.ts';
-import { isSameRoot } from '../../state/certificates/issuer.ts';
+import { checkChainGoCompatibility } from '../../state/certificates/go-rules.ts';
+import { hasSameRootCa } from '../../state/certificates/issuer.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { advice, objectionFields } from '../../state/failures/pure/advice.ts';
+import { advice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { rotationChange } from '../certificates/rotation.ts';
+import { certificateRotationChange } from '../certificates/rotation.ts';
 import { trustChange } from '../certificates/trust-change.ts';
 import { signingRefusals } from '../install/cluster/planned-cas.ts';
-import type { FileHost } from './file-hosts.ts';
+import type { ClusterFileHost } from './file-hosts.ts';
 import type { ReferencedFiles } from './named-files.ts';
 import {
   beginSubChange,
-  type FilePlanContext,
-  type FileApplyContext,
+  type ClusterFilePlanContext,
+  type ClusterFileApplyContext,
   type PlanObjections,
-  type FilePlanStep,
+  type ClusterFilePlanStep,
 } from './parts.ts';
 import type { ParsedClusterFile } from './read-file.ts';
 
 /** The certificates that `client-cas` gives or names, as PEM. Throws FailureError `badClusterFile`. */
 export async function clientCasOf(
-  parts: FilePlanContext,
+  deps: ClusterFilePlanContext,
   { file, refuse }: ParsedClusterFile,
   { files, cluster }: { files: ReferencedFiles; cluster: StoredCluster | null },
 ): Promise<string[]> {
@@ -35,7 +35,7 @@ export async function clientCasOf(
     const present = cluster?.trust?.clientCas.find((one) => one.trim() === written);
     if (present !== undefined) return [present];
     const text = (await files.certificates(['client-cas', at], written)) ?? '';
-    return clientCasIn([text], parts.clock()).catch((error: unknown) =>
+    return clientCasIn([text], deps.clock()).catch((error: unknown) =>
       refuse(['client-cas', at], `"client-cas": ${failureOf(error).message}`),
     );
   });
@@ -44,16 +44,16 @@ export async function clientCasOf(
 
 interface Request {
   readonly file: ClusterFile;
-  readonly hosts: readonly FileHost[];
+  readonly hosts: readonly ClusterFileHost[];
   readonly cluster: StoredCluster | null;
   readonly clientCas: readonly string[];
 }
 
 /** A new cluster needs no steps, but an unknown intermediate CA is still refused. Throws FailureError `badCa`. */
-export async function caSteps(
-  { calls, keysOf, cas, clock }: FilePlanContext,
+export async function planCaSteps(
+  { calls, keysOf, cas, clock }: ClusterFilePlanContext,
   { file, hosts, cluster, clientCas }: Request,
-): Promise<{ steps: FilePlanStep[] } & PlanObjections> {
+): Promise<{ steps: ClusterFilePlanStep[] } & PlanObjections> {
   const wanted = (await calls.cas.list()).find(({ name }) => name === file.ca)?.signed ?? null;
   if (file.ca !== undefined && wanted === null)
     return {
@@ -64,7 +64,7 @@ export async function caSteps(
   if (cluster === null) return { steps: [] };
   const { clusterId, name } = cluster;
   const present = await calls.cas.ofCluster({ clusterId });
-  const trustStep = async (title: string, change: TrustChange): Promise<FilePlanStep> => ({
+  const trustStep = async (title: string, change: TrustChange): Promise<ClusterFilePlanStep> => ({
     ...(await calls.cas.preview({ clusterId, change })),
     title,
     begin: (work) => beginSubChange(work, trustChange, { order: { clusterId, change } }),
@@ -86,27 +86,29 @@ export async function caSteps(
   if (wanted === null ? !present.ca?.name : wanted.fingerprint === present.ca?.fingerprint) return { steps };
   const keys = keysOf(clusterId);
   const issuer = file.ca === undefined ? null : cas.get(file.ca);
-  if (!isSameRoot(await keys.issuers.last(), issuer)) {
+  if (!hasSameRootCa(await keys.issuers.last(), issuer)) {
     const text = `"ca" cannot change this way: the clients of ${name} would have to trust another root. Introduce the new root together with a new CA, in stages.`;
     const remedy = advice(text, { kind: wanted === null ? 'useOwnCa' : 'replaceRoot', cluster: name, ca: file.ca });
-    return { steps: [], ...objectionFields([remedy], []) };
+    return { steps: [], ...refusalAndWarningFields([remedy], []) };
   }
   // A renewal would end the pause, and shut out the clients that have not moved yet.
   if ((await keys.rotation.current())?.authority) {
     const text = `"ca" cannot change while the CA of ${name} is being replaced. Finish the replacement first.`;
-    return { steps: [], ...objectionFields([advice(text, { kind: 'finishAuthority', cluster: name })], []) };
+    return { steps: [], ...refusalAndWarningFields([advice(text, { kind: 'finishAuthority', cluster: name })], []) };
   }
   // This step runs last, so check the intermediate now, before other steps change anything.
-  if (issuer !== null) checkGoCompatibility(issuer.chain);
+  if (issuer !== null) checkChainGoCompatibility(issuer.chain);
   const members = hosts.map(({ login }) => nodeAddressesOf(login));
   const refusals = await signingRefusals(issuer, {
     members,
     tlsSans: file.settings.settings.tlsSans,
     nowUnixMs: clock(),
   });
-  if (refusals.length > 0) return { steps: [], ...objectionFields(refusals, []) };
-  const begin = (work: FileApplyContext) =>
-    beginSubChange(work, rotationChange, { order: { clusterId, authority: false, hold: false, ca: file.ca } });
+  if (refusals.length > 0) return { steps: [], ...refusalAndWarningFields(refusals, []) };
+  const begin = (work: ClusterFileApplyContext) =>
+    beginSubChange(work, certificateRotationChange, {
+      order: { clusterId, authority: false, hold: false, ca: file.ca },
+    });
   return {
     steps: [...steps, { title: `Have the intermediate CA ${file.ca} sign new certificates for the nodes`, begin }],
   };

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { alertSteps } from './alert-steps.ts';
-import { backupSteps } from './backup-steps.ts';
+import { planAlertSteps } from './alert-steps.ts';
+import { planBackupSettingsSteps } from './backup-steps.ts';
 import { referencedFiles } from './named-files.ts';
-import type { ClusterFileParts } from './parts.ts';
-import { proxySteps } from './proxy-steps.ts';
+import type { ClusterFileDeps } from './parts.ts';
+import { planProxySteps } from './proxy-steps.ts';
 import { readClusterFile } from './read-file.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'synod-duty-steps-'));
@@ -43,13 +43,13 @@ const duties = {
 const cluster = { duties } as unknown as StoredCluster;
 
 async function plan(sections: string, stored = cluster) {
-  const parts = { store: { cluster: () => stored }, keysOf: () => ({ dir }), world: {} } as unknown as ClusterFileParts;
+  const deps = { store: { cluster: () => stored }, keysOf: () => ({ dir }), world: {} } as unknown as ClusterFileDeps;
   const read = readClusterFile(`name: orders\nhosts: db1\n${sections}`, 'f.yaml');
-  const given = { read, cluster: stored, files: referencedFiles(parts, read, dir) };
+  const given = { read, cluster: stored, files: referencedFiles(deps, read, dir) };
   const steps = [
-    ...(await proxySteps(parts, given)),
-    ...(await alertSteps(parts, given)),
-    ...(await backupSteps(parts, given)),
+    ...(await planProxySteps(deps, given)),
+    ...(await planAlertSteps(deps, given)),
+    ...(await planBackupSettingsSteps(deps, given)),
   ];
   return { titles: steps.map(({ title }) => title), secretFiles: given.files.secretFiles };
 }

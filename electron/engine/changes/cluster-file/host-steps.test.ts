@@ -6,9 +6,9 @@ import { ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { nodes as members } from '../install/cluster/nodes-under-test.ts';
 import { currentConsent } from '../runner/consent.ts';
 import { fleetContext, storedExample } from '../runner/fleet-under-test.ts';
-import type { FileHost } from './file-hosts.ts';
-import { hostSteps } from './host-steps.ts';
-import type { ClusterFileParts, FileApplyContext } from './parts.ts';
+import type { ClusterFileHost } from './file-hosts.ts';
+import { planFleetHostSteps } from './host-steps.ts';
+import type { ClusterFileDeps, ClusterFileApplyContext } from './parts.ts';
 
 vi.mock(import('../runner/runner.ts'), async (original) => {
   const real = await original();
@@ -37,7 +37,7 @@ async function move(generation: number) {
   store.putCluster(storedExample);
   store.putMember(member);
   const nodes = new ScriptedCluster({ voters: 3 });
-  const parts = {
+  const deps = {
     ...context,
     store,
     nodes,
@@ -52,10 +52,10 @@ async function move(generation: number) {
       tryOut: () => ({ facts: { home: '/home/ops' } }),
       move: (_id: string, _wanted: unknown, { also }: { also: () => void }) => also(),
     },
-  } as unknown as ClusterFileParts;
-  const wanted = { entry: {}, stored, login: { ...stored, address: '192.0.2.99' } } as unknown as FileHost;
-  const [step] = await hostSteps(parts, [wanted], clusterId);
-  await step?.begin({ parts, asPart: {} } as FileApplyContext);
+  } as unknown as ClusterFileDeps;
+  const wanted = { entry: {}, stored, login: { ...stored, address: '192.0.2.99' } } as unknown as ClusterFileHost;
+  const [step] = await planFleetHostSteps(deps, [wanted], clusterId);
+  await step?.begin({ deps, asPart: {} } as ClusterFileApplyContext);
   return store.cluster(clusterId);
 }
 

@@ -2,46 +2,49 @@
 import type { HostChange } from '../../../contract/host-change.ts';
 import { formatLabels } from '../../../contract/labels.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { failureAsAdvice, objectionFields } from '../../state/failures/pure/advice.ts';
+import { failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { beginHostChange } from '../host-address/host-change.ts';
-import { loginDifferences, type FileHost, hasOtherLogin } from './file-hosts.ts';
-import type { FilePlanContext, FileApplyContext, PlanObjections, FilePlanStep } from './parts.ts';
+import { loginDifferences, type ClusterFileHost, loginsDiffer } from './file-hosts.ts';
+import type { ClusterFilePlanContext, ClusterFileApplyContext, PlanObjections, ClusterFilePlanStep } from './parts.ts';
 
 /** Contacts the hosts whose login stays, so that their reachability is known. Refuses a key that is not the file's. */
-export async function contactHosts({ hosts }: FilePlanContext, wanted: readonly FileHost[]): Promise<PlanObjections[]> {
-  const meet = async ({ entry, login, stored }: FileHost): Promise<PlanObjections> => {
-    if (stored === null || hasOtherLogin(stored, login)) return {};
+export async function contactHosts(
+  { hosts }: ClusterFilePlanContext,
+  wanted: readonly ClusterFileHost[],
+): Promise<PlanObjections[]> {
+  const meet = async ({ entry, login, stored }: ClusterFileHost): Promise<PlanObjections> => {
+    if (stored === null || loginsDiffer(stored, login)) return {};
     // A failure appears in the host's reachability.
     await hosts.gather(stored.hostId, undefined, { again: true }).catch(() => null);
     if (entry.fingerprint === undefined || !hosts.isReachable(stored.hostId)) return {};
     // For a reachable host, `trustKey` only compares the fingerprint with the known key.
     return hosts.trustKey(stored.hostId, entry.fingerprint).then(
       () => ({}),
-      (error: unknown) => objectionFields([failureAsAdvice(failureOf(error))], []),
+      (error: unknown) => refusalAndWarningFields([failureAsAdvice(failureOf(error))], []),
     );
   };
   return Promise.all(wanted.map(meet));
 }
 
 /** `clusterId`: the file's cluster. Other clusters on a changed host are updated under their own locks. */
-export async function hostSteps(
-  parts: FilePlanContext,
-  wanted: readonly FileHost[],
+export async function planFleetHostSteps(
+  deps: ClusterFilePlanContext,
+  wanted: readonly ClusterFileHost[],
   clusterId?: string,
-): Promise<FilePlanStep[]> {
-  const steps = wanted.flatMap((host) => labelSteps(parts, host));
+): Promise<ClusterFilePlanStep[]> {
+  const steps = wanted.flatMap((host) => labelSteps(deps, host));
   // One by one, because the preview of a new address listens on the ports of the host's peers.
-  for (const host of wanted) steps.push(...(await changeSteps(parts, host, clusterId)));
+  for (const host of wanted) steps.push(...(await changeSteps(deps, host, clusterId)));
   return steps;
 }
 
-export function hasOtherLabels({ stored, login }: FileHost): boolean {
+export function hostLabelsDiffer({ stored, login }: ClusterFileHost): boolean {
   return stored !== null && formatLabels(stored).join() !== formatLabels(login).join();
 }
 
-function labelSteps({ calls }: FilePlanContext, host: FileHost): FilePlanStep[] {
+function labelSteps({ calls }: ClusterFilePlanContext, host: ClusterFileHost): ClusterFilePlanStep[] {
   const { stored, login } = host;
-  if (stored === null || !hasOtherLabels(host)) return [];
+  if (stored === null || !hostLabelsDiffer(host)) return [];
   const [was, is] = [stored, login].map((one) => formatLabels(one).join(' ') || 'none');
   const dropped = Object.fromEntries(Object.keys(stored.labels ?? {}).map((key) => [key, null]));
   const begin = async () => {
@@ -52,10 +55,10 @@ function labelSteps({ calls }: FilePlanContext, host: FileHost): FilePlanStep[] 
 }
 
 async function changeSteps(
-  { calls }: FilePlanContext,
-  { entry, login, stored }: FileHost,
+  { calls }: ClusterFilePlanContext,
+  { entry, login, stored }: ClusterFileHost,
   clusterId?: string,
-): Promise<FilePlanStep[]> {
+): Promise<ClusterFilePlanStep[]> {
   const fields = stored === null ? [] : loginDifferences(stored, login);
   if (stored === null || fields.length === 0) return [];
   const change: HostChange = {
@@ -64,7 +67,7 @@ async function changeSteps(
     ...Object.fromEntries(fields.map((field) => [field, login[field] ?? null])),
   };
   const preview = await calls.hosts.previewChange(change);
-  const begin = async ({ parts, asPart }: FileApplyContext) =>
-    (await beginHostChange(parts, { ...change, consents: preview.consents }, { clusterId, asPart })).operations;
+  const begin = async ({ deps, asPart }: ClusterFileApplyContext) =>
+    (await beginHostChange(deps, { ...change, consents: preview.consents }, { clusterId, asPart })).operations;
   return [{ ...preview, begin }];
 }

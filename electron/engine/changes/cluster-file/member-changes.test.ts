@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { memberChanges, type PresentNode, type WantedNode } from './member-changes.ts';
+import { diffMembers, type PresentNode, type WantedNode } from './member-changes.ts';
 
 type Node = string | (Partial<PresentNode> & { host: string });
 
@@ -21,7 +21,7 @@ function plan(present: readonly Node[], wanted: readonly Node[]): string[] {
     }),
   );
   const any = { peerPort: null, clientPort: null, dataFolder: null };
-  const { changes, left } = memberChanges(
+  const { changes, left } = diffMembers(
     nodes,
     wanted.map((node): WantedNode => ({ ...any, ...given(node) })),
   );

@@ -28,7 +28,7 @@ export type NodeChange =
  * `present`: oldest first. Nodes that do not work leave first and working ones last, so that the cluster tolerates as
  * many failures as possible throughout. `left`: nodes outside the cluster whose files stay on their hosts.
  */
-export function memberChanges(
+export function diffMembers(
   present: readonly PresentNode[],
   wanted: readonly WantedNode[],
 ): { changes: NodeChange[]; left: PresentNode[] } {

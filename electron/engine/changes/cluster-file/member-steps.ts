@@ -1,23 +1,23 @@
 /** The steps that bring a cluster's nodes to the file's hosts, ports and folders, each with its usual preview. */
 import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
-import type { MembersChange } from '../../../contract/members.ts';
+import type { MembershipChange } from '../../../contract/members.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
-import { advice, objectionFields } from '../../state/failures/pure/advice.ts';
+import { advice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import type { AssumedQuorum } from '../members/facts.ts';
-import { membersChanges, previewMembers } from '../members/members.ts';
-import { type FileHost, isHostReady } from './file-hosts.ts';
-import { memberChanges, type NodeChange, type PresentNode, type WantedNode } from './member-changes.ts';
-import { beginSubChange, type FilePlanContext, type PlanObjections, type FilePlanStep } from './parts.ts';
+import { membershipChangesByKind, previewMembershipChange } from '../members/members.ts';
+import { type ClusterFileHost, isHostReady } from './file-hosts.ts';
+import { diffMembers, type NodeChange, type PresentNode, type WantedNode } from './member-changes.ts';
+import { beginSubChange, type ClusterFilePlanContext, type PlanObjections, type ClusterFilePlanStep } from './parts.ts';
 
 interface DesiredMembers {
   readonly file: ClusterFile;
-  readonly hosts: readonly FileHost[];
+  readonly hosts: readonly ClusterFileHost[];
   readonly status: ClusterStatus;
   /** The quorum before the first change. */
   readonly quorum: AssumedQuorum;
 }
 
-export function wantedNode(file: ClusterFile, { entry }: FileHost): WantedNode {
+export function wantedNode(file: ClusterFile, { entry }: ClusterFileHost): WantedNode {
   return {
     host: entry.name,
     peerPort: entry['peer-port'] ?? file['peer-port'] ?? null,
@@ -26,33 +26,33 @@ export function wantedNode(file: ClusterFile, { entry }: FileHost): WantedNode {
   };
 }
 
-export async function memberSteps(
-  parts: FilePlanContext,
+export async function planMembershipSteps(
+  deps: ClusterFilePlanContext,
   desired: DesiredMembers,
-): Promise<{ steps: FilePlanStep[] } & PlanObjections> {
+): Promise<{ steps: ClusterFilePlanStep[] } & PlanObjections> {
   const { file, hosts, status } = desired;
   const cluster = status.cluster.name;
   const wanted = hosts.map((host) => wantedNode(file, host));
-  const { changes, left } = memberChanges(presentNodes(parts, desired), wanted);
+  const { changes, left } = diffMembers(presentNodes(deps, desired), wanted);
   let { quorum } = desired;
   const steps = changes.map((change, at) => {
     const assumed = quorum;
     quorum = after(quorum, change, -1 - at);
     // A preview sees the hosts only as they are now, so it cannot check a host that an earlier step changes.
     const isTouched = (host: string) => changes.slice(0, at).some((earlier) => hostsIn(earlier).includes(host));
-    const isOpen = (name: string) => hosts.some((host) => host.entry.name === name && !isHostReady(parts, host));
+    const isOpen = (name: string) => hosts.some((host) => host.entry.name === name && !isHostReady(deps, host));
     const isKnown = !hostsIn(change).some((name) => isTouched(name) || isOpen(name));
-    return stepOf(parts, { change, status, assumed, isKnown });
+    return stepOf(deps, { change, status, assumed, isKnown });
   });
   const stays = ({ name: node, host, standing }: PresentNode) =>
     standing === 'former'
       ? advice(`The former member ${node} stays on ${host} with its data.`, { kind: 'removeNode', cluster, node })
       : advice(`${host} does not respond, so the files of ${node} stay there.`, { kind: 'forgetHost', host });
-  return { steps: await Promise.all(steps), ...objectionFields([], left.map(stays)) };
+  return { steps: await Promise.all(steps), ...refusalAndWarningFields([], left.map(stays)) };
 }
 
 function presentNodes(
-  { store, hosts }: FilePlanContext,
+  { store, hosts }: ClusterFilePlanContext,
   { hosts: wanted, status, quorum }: DesiredMembers,
 ): PresentNode[] {
   const { clusterId } = status.cluster;
@@ -83,19 +83,19 @@ function after({ voters, working }: AssumedQuorum, change: NodeChange, slot: num
 }
 
 async function stepOf(
-  parts: FilePlanContext,
+  deps: ClusterFilePlanContext,
   at: { change: NodeChange; status: ClusterStatus; assumed: AssumedQuorum; isKnown: boolean },
-): Promise<FilePlanStep> {
+): Promise<ClusterFilePlanStep> {
   const { change, status, assumed, isKnown } = at;
-  const { store } = parts;
+  const { store } = deps;
   const deletes = change.kind === 'remove' || change.kind === 'replace' ? change.node.name : null;
-  const asked = (): MembersChange => {
+  const asked = (): MembershipChange => {
     const coming = 'coming' in change ? change.coming.host : null;
     const named = store.listHosts().find(({ name }) => name === coming);
     return membersChangeOf(change, status.cluster.clusterId, named?.hostId ?? '');
   };
   const isNamed = !('coming' in change) || store.listHosts().some(({ name }) => name === change.coming.host);
-  const preview = isKnown && isNamed ? await previewMembers(parts, { ...asked(), assumed }) : null;
+  const preview = isKnown && isNamed ? await previewMembershipChange(deps, { ...asked(), assumed }) : null;
   const stopsWrites = preview?.stopsWrites ?? (change.kind === 'move' && assumed.voters.length < 3);
   return {
     ...preview,
@@ -103,7 +103,7 @@ async function stepOf(
     stopsWrites,
     ...(deletes !== null && { deletes }),
     begin: (work) =>
-      beginSubChange(work, membersChanges[change.kind], {
+      beginSubChange(work, membershipChangesByKind[change.kind], {
         order: asked(),
         confirmName: deletes,
         acceptOutage: stopsWrites,
@@ -111,7 +111,7 @@ async function stepOf(
   };
 }
 
-function membersChangeOf(change: NodeChange, clusterId: string, hostId: string): MembersChange {
+function membersChangeOf(change: NodeChange, clusterId: string, hostId: string): MembershipChange {
   if (change.kind === 'remove') return { kind: 'remove', clusterId, nodeId: change.node.nodeId };
   if (change.kind === 'move')
     return { kind: 'move', clusterId, nodeId: change.node.nodeId, dataFolder: change.dataFolder };

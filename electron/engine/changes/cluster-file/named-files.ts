@@ -1,12 +1,12 @@
 /** Reads the files that a cluster file names, and notes for the plan where each secret goes. */
-import { CERTIFICATE_FILE_BYTES, certificateFileText } from '../../../contract/cas.ts';
-import type { SecretFile } from '../../../contract/cluster-files.ts';
-import { decodeText, SECRET_FILE_BYTES } from '../../../contract/text-file.ts';
+import { MAX_CERTIFICATE_FILE_BYTES, certificateFileText } from '../../../contract/cas.ts';
+import type { ReferencedSecretFile } from '../../../contract/cluster-files.ts';
+import { decodeText, MAX_SECRET_FILE_BYTES } from '../../../contract/text-file.ts';
 import { readCertificates } from '../../state/certificates/ca-files.ts';
 import { readSmallFile } from '../../state/computer/small-file.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { resolveFilePath } from './file-hosts.ts';
-import type { ClusterFileParts } from './parts.ts';
+import type { ClusterFileDeps } from './parts.ts';
 import { formatYamlPath, type YamlPath, type ParsedClusterFile } from './read-file.ts';
 
 /** `at`: the entry. `written`: its value; without one, the result is undefined. Throws FailureError `badClusterFile`. */
@@ -16,19 +16,19 @@ export interface ReferencedFiles {
   /** As PEM. `written` is a path, or PEM itself. */
   certificates(at: YamlPath, written: string | undefined): Promise<string | undefined>;
   /** The files that `secret` has read so far. */
-  readonly secretFiles: SecretFile[];
+  readonly secretFiles: ReferencedSecretFile[];
 }
 
 /** `folder`: where relative paths start. Without it, they are refused. */
 export function referencedFiles(
-  parts: Pick<ClusterFileParts, 'world'>,
+  deps: Pick<ClusterFileDeps, 'world'>,
   { refuse }: ParsedClusterFile,
   folder?: string,
 ): ReferencedFiles {
-  const secretFiles: SecretFile[] = [];
+  const secretFiles: ReferencedSecretFile[] = [];
   const read = async (at: YamlPath, written: string, maxBytes: number) => {
     const path =
-      resolveFilePath(parts, written, folder) ??
+      resolveFilePath(deps, written, folder) ??
       refuse(at, `${formatYamlPath(at)}: specify a path that begins with / or ~.`);
     const bytes = await readSmallFile(path, maxBytes).catch(({ message }: Error) =>
       refuse(at, `the file for ${formatYamlPath(at)} cannot be read: ${message}.`),
@@ -39,7 +39,7 @@ export function referencedFiles(
     secretFiles,
     async secret(at, written, goesTo) {
       if (written === undefined) return undefined;
-      const { path, bytes } = await read(at, written, SECRET_FILE_BYTES);
+      const { path, bytes } = await read(at, written, MAX_SECRET_FILE_BYTES);
       secretFiles.push({ path, goesTo });
       return (
         decodeText(bytes).split('\n')[0] || refuse(at, `the first line in the file for ${formatYamlPath(at)} is empty.`)
@@ -47,7 +47,7 @@ export function referencedFiles(
     },
     async certificates(at, written) {
       if (written === undefined || written.includes('-----BEGIN')) return written;
-      const { bytes } = await read(at, written, CERTIFICATE_FILE_BYTES);
+      const { bytes } = await read(at, written, MAX_CERTIFICATE_FILE_BYTES);
       const found = await readCertificates([certificateFileText(bytes)]).catch((error: unknown) => {
         const { message, nextStep } = failureOf(error);
         return refuse(at, `${formatYamlPath(at)}: ${message} ${nextStep}`);

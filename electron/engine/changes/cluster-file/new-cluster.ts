@@ -2,23 +2,28 @@
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
 import { settingsChangeTo } from '../../../contract/settings.ts';
-import { type Advice, advice, objectionFields } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { createClusterChange } from '../clusters/new-cluster.ts';
-import type { ParsedClusterRequest } from '../install/cluster/planning.ts';
-import type { FileHost } from './file-hosts.ts';
+import type { ParsedNewClusterRequest } from '../install/cluster/planning.ts';
+import type { ClusterFileHost } from './file-hosts.ts';
 import { wantedNode } from './member-steps.ts';
-import { beginSubChange, type FilePlanContext, type FileApplyContext, type FilePlanSteps } from './parts.ts';
+import {
+  beginSubChange,
+  type ClusterFilePlanContext,
+  type ClusterFileApplyContext,
+  type ClusterFilePlanDraft,
+} from './parts.ts';
 
 /** `isKnown`: the fleet has all hosts as the file describes them, so they can be examined. */
-export async function creationSteps(
-  { calls, store, hosts: known }: FilePlanContext,
+export async function planClusterCreationSteps(
+  { calls, store, hosts: known }: ClusterFilePlanContext,
   {
     file,
     hosts,
     clientCas,
     isKnown,
-  }: { file: ClusterFile; hosts: readonly FileHost[]; clientCas: string[]; isKnown: boolean },
-): Promise<FilePlanSteps> {
+  }: { file: ClusterFile; hosts: readonly ClusterFileHost[]; clientCas: string[]; isKnown: boolean },
+): Promise<ClusterFilePlanDraft> {
   const request = () => {
     const fleet = new Map(store.listHosts().map(({ name, hostId }) => [name, hostId]));
     const nodes = hosts.map((host) => ({
@@ -40,10 +45,10 @@ export async function creationSteps(
       clientCas,
       timeouts,
       settings: settingsChangeTo(settings),
-    } satisfies ParsedClusterRequest;
+    } satisfies ParsedNewClusterRequest;
   };
   const onHosts = isKnown ? await calls.clusters.plan(request()) : null;
-  const begin = (work: FileApplyContext) => beginSubChange(work, createClusterChange, { order: request() });
+  const begin = (work: ClusterFileApplyContext) => beginSubChange(work, createClusterChange, { order: request() });
   const title = `Create ${file.name} on ${formatList(hosts.map(({ entry }) => entry.name))}`;
   const seen = (onHosts?.refusals.length ? onHosts.members : []).map((member) => ({
     ...member,
@@ -59,7 +64,7 @@ export async function creationSteps(
       },
     ],
     onHosts,
-    objections: onHosts === null ? [] : [objectionFields(alreadyRunningAdvice(file.name, seen), []), onHosts],
+    objections: onHosts === null ? [] : [refusalAndWarningFields(alreadyRunningAdvice(file.name, seen), []), onHosts],
   };
 }
 

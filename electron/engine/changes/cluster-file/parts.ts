@@ -7,13 +7,13 @@ import type { Downgrade } from '../../../contract/downgrade.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import type { SshConfigEnvironment } from '../../hosts/ssh/config/world.ts';
-import type { HostChangeParts } from '../host-address/host-change.ts';
-import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { HostChangeDeps } from '../host-address/host-change.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { ChangeRequest } from '../runner/admission.ts';
-import { type Change, type ReadOnlyContext, type StepContext } from '../runner/change.ts';
+import { type Change, type ReadOnlyChangeContext, type ChangeStepContext } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
 
-export interface ClusterFileParts extends HostChangeParts {
+export interface ClusterFileDeps extends HostChangeDeps {
   /** The calls that begin no operation. They also check their input. */
   readonly calls: ContractRouterClient<{
     hosts: Pick<Contract['hosts'], 'add' | 'remove' | 'trustKey' | 'label' | 'previewChange'>;
@@ -24,21 +24,21 @@ export interface ClusterFileParts extends HostChangeParts {
   readonly world: SshConfigEnvironment;
 }
 
-export type FilePlanContext = ReadOnlyContext<ClusterFileParts>;
-export type FileApplyContext = StepContext<ClusterFileParts, null>;
+export type ClusterFilePlanContext = ReadOnlyChangeContext<ClusterFileDeps>;
+export type ClusterFileApplyContext = ChangeStepContext<ClusterFileDeps, null>;
 
 /** Begins the same change as the corresponding command, with the same checks, but under the lock of the file's apply. */
 export async function beginSubChange<Order, Facts>(
-  { parts, asPart }: FileApplyContext,
-  change: Change<Order, Facts, ProvisioningParts>,
+  { deps, asPart }: ClusterFileApplyContext,
+  change: Change<Order, Facts, ProvisioningDeps>,
   request: ChangeRequest<Order>,
 ): Promise<Operation[]> {
-  return [await beginChange(parts, change, { ...request, ...asPart })];
+  return [await beginChange(deps, change, { ...request, ...asPart })];
 }
 
 /** An earlier step may have created the cluster, after the plan was made. "": there is none. */
-export function clusterIdOf({ parts }: FileApplyContext, name: string): string {
-  return parts.store.listClusters().find((cluster) => cluster.name === name)?.clusterId ?? '';
+export function clusterIdOf({ deps }: ClusterFileApplyContext, name: string): string {
+  return deps.store.listClusters().find((cluster) => cluster.name === name)?.clusterId ?? '';
 }
 
 export interface PlanObjections {
@@ -49,7 +49,7 @@ export interface PlanObjections {
 }
 
 /** One of the changes that bring a cluster to the file's state. */
-export interface FilePlanStep extends Partial<ClusterFileStep>, PlanObjections {
+export interface ClusterFilePlanStep extends Partial<ClusterFileStep>, PlanObjections {
   readonly title: string;
   /** Name of the node that the step deletes. */
   readonly deletes?: string;
@@ -57,11 +57,11 @@ export interface FilePlanStep extends Partial<ClusterFileStep>, PlanObjections {
   /** The step changes only duties, so it does not complete hosts that an earlier step skipped. */
   readonly isDuty?: boolean;
   /** Makes the change, and returns the operations that it has started. */
-  readonly begin: (work: FileApplyContext) => Promise<readonly Operation[]>;
+  readonly begin: (work: ClusterFileApplyContext) => Promise<readonly Operation[]>;
 }
 
-export interface FilePlanSteps {
-  readonly steps: readonly FilePlanStep[];
+export interface ClusterFilePlanDraft {
+  readonly steps: readonly ClusterFilePlanStep[];
   /** null: the hosts were not examined, or need no change. */
   readonly onHosts: ClusterPlan | null;
   /** Objections in addition to the steps' own objections. */

@@ -1,28 +1,28 @@
 /** Plans the steps from any current state to the state that a cluster file describes. Changes nothing. */
 
-import { type ClusterFile, entryOfSetting } from '../../../contract/cluster-file-format.ts';
+import { type ClusterFile, clusterFileKeyOfSetting } from '../../../contract/cluster-file-format.ts';
 import type { ClusterFilePlan, ClusterFileInput } from '../../../contract/cluster-files.ts';
-import { changedSettings } from '../../../contract/settings.ts';
-import { emptySiteWarning } from '../../monitoring/status/leader-site.ts';
+import { applySettingsChange } from '../../../contract/settings.ts';
+import { emptyLeaderSiteWarning } from '../../monitoring/status/leader-site.ts';
 import { plannedDomainTolerance, domainLossWarnings } from '../../monitoring/status/survival.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { sha256 } from '../install/host/inspect-host.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
-import { alertSteps } from './alert-steps.ts';
-import { backupSteps } from './backup-steps.ts';
-import { caSteps, clientCasOf } from './ca-steps.ts';
-import { hasOtherLogin, hostsOfFile, isKeyUnknown, isHostReady } from './file-hosts.ts';
-import { hasOtherLabels, hostSteps, contactHosts } from './host-steps.ts';
+import { planAlertSteps } from './alert-steps.ts';
+import { planBackupSettingsSteps } from './backup-steps.ts';
+import { planCaSteps, clientCasOf } from './ca-steps.ts';
+import { loginsDiffer, resolveClusterFileHosts, isHostKeyUnknown, isHostReady } from './file-hosts.ts';
+import { hostLabelsDiffer, planFleetHostSteps, contactHosts } from './host-steps.ts';
 import { referencedFiles } from './named-files.ts';
-import { creationSteps } from './new-cluster.ts';
-import type { FilePlanContext, PlanObjections, FilePlanSteps } from './parts.ts';
-import { existingClusterSteps } from './present-cluster.ts';
-import { proxySteps } from './proxy-steps.ts';
+import { planClusterCreationSteps } from './new-cluster.ts';
+import type { ClusterFilePlanContext, PlanObjections, ClusterFilePlanDraft } from './parts.ts';
+import { planExistingClusterSteps } from './present-cluster.ts';
+import { planProxySteps } from './proxy-steps.ts';
 import { type ParsedClusterFile, readClusterFile } from './read-file.ts';
 
 export interface ClusterFileFacts
-  extends FilePlanSteps,
+  extends ClusterFilePlanDraft,
     Pick<ClusterFilePlan, 'newHosts' | 'survival' | 'secretFiles'> {
   readonly file: ClusterFile;
   readonly clientCas: readonly string[];
@@ -31,35 +31,38 @@ export interface ClusterFileFacts
 }
 
 /** Previews the change of each step. Throws FailureError `badClusterFile`. */
-export async function observeFile(parts: FilePlanContext, given: ClusterFileInput): Promise<ClusterFileFacts> {
+export async function observeClusterFile(
+  deps: ClusterFilePlanContext,
+  given: ClusterFileInput,
+): Promise<ClusterFileFacts> {
   const read = readClusterFile(given.text, given.source);
-  await parts.calls.fleet.get({ follow: read.file.name });
-  const hosts = await hostsOfFile(parts, read, given.folder);
-  const cluster = parts.store.listClusters().find(({ name }) => name === read.file.name) ?? null;
+  await deps.calls.fleet.get({ follow: read.file.name });
+  const hosts = await resolveClusterFileHosts(deps, read, given.folder);
+  const cluster = deps.store.listClusters().find(({ name }) => name === read.file.name) ?? null;
   const file = withPresentRecording(read, cluster);
-  const files = referencedFiles(parts, read, given.folder);
-  const clientCas = await clientCasOf(parts, read, { files, cluster });
-  const met = await contactHosts(parts, hosts);
-  const ofHosts = await hostSteps(parts, hosts, cluster?.clusterId);
+  const files = referencedFiles(deps, read, given.folder);
+  const clientCas = await clientCasOf(deps, read, { files, cluster });
+  const met = await contactHosts(deps, hosts);
+  const ofHosts = await planFleetHostSteps(deps, hosts, cluster?.clusterId);
   const missing = hosts.filter(
-    ({ stored, login }) => stored === null || (isKeyUnknown(parts, stored) && !hasOtherLogin(stored, login)),
+    ({ stored, login }) => stored === null || (isHostKeyUnknown(deps, stored) && !loginsDiffer(stored, login)),
   );
   const ofCluster = await (cluster === null
-    ? creationSteps(parts, {
+    ? planClusterCreationSteps(deps, {
         file,
         hosts,
         clientCas,
-        isKnown: hosts.every((host) => isHostReady(parts, host) && !hasOtherLabels(host)),
+        isKnown: hosts.every((host) => isHostReady(deps, host) && !hostLabelsDiffer(host)),
       })
-    : existingClusterSteps(parts, { file, hosts, cluster }));
-  const ofCas = await caSteps(parts, { file, hosts, cluster, clientCas });
-  const ofProxy = await proxySteps(parts, { read, files, cluster });
-  const ofAlerts = await alertSteps(parts, { read, files, cluster });
-  const ofBackups = await backupSteps(parts, { read, files, cluster });
+    : planExistingClusterSteps(deps, { file, hosts, cluster }));
+  const ofCas = await planCaSteps(deps, { file, hosts, cluster, clientCas });
+  const ofProxy = await planProxySteps(deps, { read, files, cluster });
+  const ofAlerts = await planAlertSteps(deps, { read, files, cluster });
+  const ofBackups = await planBackupSettingsSteps(deps, { read, files, cluster });
   const steps = [...ofHosts, ...ofCluster.steps, ...ofCas.steps, ...ofProxy, ...ofAlerts, ...ofBackups];
   const logins = hosts.map(({ login }) => login);
   const survival = plannedDomainTolerance(logins);
-  const noSite = emptySiteWarning(file.settings.settings.leaderSite, logins);
+  const noSite = emptyLeaderSiteWarning(file.settings.settings.leaderSite, logins);
   const placing = cluster === null ? { refusals: noSite } : { warnings: noSite };
   const objections: PlanObjections[] = [
     ...met,
@@ -80,13 +83,15 @@ export async function observeFile(parts: FilePlanContext, given: ClusterFileInpu
 
 /** Recording changes prevents a downgrade, so a file that omits the setting must not enable it. */
 function withPresentRecording({ file, has }: ParsedClusterFile, cluster: StoredCluster | null): ClusterFile {
-  if (cluster === null || has(['settings', entryOfSetting('recordChanges')])) return file;
-  const settings = changedSettings(file.settings.settings, { recordChanges: cluster.settings?.recordChanges ?? null });
+  if (cluster === null || has(['settings', clusterFileKeyOfSetting('recordChanges')])) return file;
+  const settings = applySettingsChange(file.settings.settings, {
+    recordChanges: cluster.settings?.recordChanges ?? null,
+  });
   return { ...file, settings: { ...file.settings, settings } };
 }
 
 /** Pure. */
-export function showPlan(facts: ClusterFileFacts): ClusterFilePlan {
+export function clusterFilePlanOf(facts: ClusterFileFacts): ClusterFilePlan {
   const { file, clientCas, cluster, newHosts, steps, onHosts, survival, objections } = facts;
   const refusals = [...new Set(objections.flatMap((one) => one.refusals ?? []))];
   const downgrade = steps.find((step) => step.downgrade)?.downgrade;

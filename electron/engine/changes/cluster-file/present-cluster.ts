@@ -1,5 +1,5 @@
 /** The steps that bring an existing cluster to its file: changes of members, and an apply for everything else. */
-import { type ClusterFile, settingEntriesOf } from '../../../contract/cluster-file-format.ts';
+import { type ClusterFile, clusterFileSettingsOf } from '../../../contract/cluster-file-format.ts';
 import type { ClusterFileStep } from '../../../contract/cluster-files.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { describeDowngrade } from '../../../contract/downgrade.ts';
@@ -9,28 +9,28 @@ import { settingsChangeTo } from '../../../contract/settings.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import { lacksItsData } from '../../monitoring/status/lost-quorum.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { blockingOrderAdvice } from '../../monitoring/status/unfinished.ts';
-import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
+import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
+import { unfinishedGenerationAdvice } from '../../monitoring/status/unfinished-order.ts';
 import { hasUnrecordedMembers, describeUnmanagedMembers } from '../../monitoring/status/unmanaged.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
-import { type Advice, advice, failureAsAdvice, objectionFields } from '../../state/failures/pure/advice.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
+import { type Advice, advice, failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { withPendingSettings } from '../../state/store/pure/pending-settings.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { configureCluster } from '../clusters/cluster-acts.ts';
-import { applyChange, readApplyFacts, planApply, previewApply } from '../clusters/provisioning.ts';
+import { clusterApplyChange, readClusterApplyFacts, planApply, previewApply } from '../clusters/provisioning.ts';
 import { settingLossWarnings, settingRefusals } from '../install/cluster/new-settings.ts';
 import { previewStepsOf } from '../runner/admission.ts';
 import { conflictRefusals } from '../runner/conflicts.ts';
 import { waitForStatus, hasReportsSince } from '../runner/follow.ts';
-import { type FileHost, isHostReady } from './file-hosts.ts';
-import { hasOtherLabels } from './host-steps.ts';
-import { memberSteps, wantedNode } from './member-steps.ts';
+import { type ClusterFileHost, isHostReady } from './file-hosts.ts';
+import { hostLabelsDiffer } from './host-steps.ts';
+import { planMembershipSteps, wantedNode } from './member-steps.ts';
 import {
   beginSubChange,
-  type FilePlanContext,
+  type ClusterFilePlanContext,
   type PlanObjections,
-  type FilePlanStep,
-  type FilePlanSteps,
+  type ClusterFilePlanStep,
+  type ClusterFilePlanDraft,
 } from './parts.ts';
 
 /** An engine that has just started needs this long for the first samples of a slow host. */
@@ -38,34 +38,37 @@ const HEARD_WITHIN_MS = 15_000;
 
 interface DesiredCluster {
   readonly file: ClusterFile;
-  readonly hosts: readonly FileHost[];
+  readonly hosts: readonly ClusterFileHost[];
   readonly cluster: StoredCluster;
 }
 
 /** A member with its host in the file. `answers`: the host answers now, or is expected to after it has been changed. */
-type Placed = MemberStatus & { readonly host: FileHost | undefined; readonly answers: boolean };
+type Placed = MemberStatus & { readonly host: ClusterFileHost | undefined; readonly answers: boolean };
 
-export async function existingClusterSteps(parts: FilePlanContext, desired: DesiredCluster): Promise<FilePlanSteps> {
+export async function planExistingClusterSteps(
+  deps: ClusterFilePlanContext,
+  desired: DesiredCluster,
+): Promise<ClusterFilePlanDraft> {
   const { file, hosts, cluster } = desired;
-  const refusals = unchangeable(parts, desired);
-  if (refusals.length > 0) return { steps: [], onHosts: null, objections: [objectionFields(refusals, [])] };
-  const status = await heard(parts, cluster);
+  const refusals = unchangeable(deps, desired);
+  if (refusals.length > 0) return { steps: [], onHosts: null, objections: [refusalAndWarningFields(refusals, [])] };
+  const status = await heard(deps, cluster);
   const placed = status.members.map((member): Placed => {
     const host = hosts.find(({ stored }) => stored?.hostId === member.hostId);
-    const answers = parts.hosts.isReachable(member.hostId) || (host !== undefined && !isHostReady(parts, host));
+    const answers = deps.hosts.isReachable(member.hostId) || (host !== undefined && !isHostReady(deps, host));
     return { ...member, host, answers };
   });
   // Changing members needs a quorum. An apply starts the nodes, and finishes an unfinished creation or restore.
-  const needsStart = isServing(status) !== true || unfinishedGeneration(cluster) !== null;
+  const needsStart = isServing(status) !== true || unfinishedGenerationAdvice(cluster) !== null;
   const started = placed.filter((one) => one.standing === 'voter' && one.answers && !lacksItsData(status, one));
   const working = needsStart ? started.map(({ memberSlot }) => memberSlot) : status.working;
-  const members = await memberSteps(parts, { file, hosts, status, quorum: { voters: status.voters, working } });
-  const inspected = await inspectHosts(parts, desired, { placed, needsStart });
+  const members = await planMembershipSteps(deps, { file, hosts, status, quorum: { voters: status.voters, working } });
+  const inspected = await inspectHosts(deps, desired, { placed, needsStart });
 
   const differences = settingDifferences(cluster, file);
   const isOwed = differences.length > 0 || isUnfinished(status);
   const away = placed.filter(({ host, answers }) => host !== undefined && !answers);
-  const isRelabelled = placed.some(({ host }) => host !== undefined && hasOtherLabels(host));
+  const isRelabelled = placed.some(({ host }) => host !== undefined && hostLabelsDiffer(host));
   const isNeeded =
     isOwed || (inspected?.changes ?? 0) > 0 || ((inspected === null || isRelabelled) && away.length === 0);
   // The apply cannot be predicted if both members and settings change, because a new node joins with the current settings.
@@ -73,7 +76,7 @@ export async function existingClusterSteps(parts: FilePlanContext, desired: Desi
     inspected !== null &&
     (differences.length === 0 || members.steps.length === 0) &&
     !placed.some(({ host }) => changesLeaderSite(file, host));
-  const planned = planApply({}, readApplyFacts(parts, cluster.clusterId));
+  const planned = planApply({}, readClusterApplyFacts(deps, cluster.clusterId));
   const runs = (isForeseen && inspected.runs) || previewStepsOf(planned);
   const downgrade = inspected?.downgrade ?? planned.downgrade;
   const needsAll = (!isForeseen || hasRestarts(inspected)) && !needsStart && hosts.length < 3;
@@ -90,9 +93,9 @@ export async function existingClusterSteps(parts: FilePlanContext, desired: Desi
   const wanted = withPendingSettings(cluster, file.settings);
   const others: PlanObjections[] = [
     members,
-    inspected === null ? objectionFields(settingRefusals(status, wanted), settingLossWarnings(wanted)) : {},
-    objectionFields(
-      inspected === null && isOwed ? away.flatMap((one) => whyAway(parts, one)) : [],
+    inspected === null ? refusalAndWarningFields(settingRefusals(status, wanted), settingLossWarnings(wanted)) : {},
+    refusalAndWarningFields(
+      inspected === null && isOwed ? away.flatMap((one) => whyAway(deps, one)) : [],
       describeUnmanagedMembers(status),
     ),
     mayWait && inspected?.refusals.length
@@ -104,13 +107,13 @@ export async function existingClusterSteps(parts: FilePlanContext, desired: Desi
 }
 
 function unchangeable(
-  { operations, store, nodes }: FilePlanContext,
+  { operations, store, nodes }: ClusterFilePlanContext,
   { file, hosts, cluster }: DesiredCluster,
 ): Advice[] {
   const { name, clusterId, place } = cluster;
   const conflicts = conflictRefusals(operations, { cluster });
   if (conflicts.length > 0) return conflicts;
-  const unfinished = blockingOrderAdvice(nodes.status(clusterId), 'clusterCreate');
+  const unfinished = blockingChangeAdvice(nodes.status(clusterId), 'clusterCreate');
   if (unfinished !== null) return [unfinished];
   const otherPlace = `"place" cannot change: ${name} has ${place}, but the file says ${file.place}. Restore a backup as a new cluster instead.`;
   const refusals = file.place === place ? [] : [advice(otherPlace, { kind: 'restoreBackup' })];
@@ -133,7 +136,7 @@ function unchangeable(
 }
 
 /** The status after the hosts that answer have reported their nodes. */
-async function heard({ nodes, hosts, store }: FilePlanContext, cluster: StoredCluster): Promise<ClusterStatus> {
+async function heard({ nodes, hosts, store }: ClusterFilePlanContext, cluster: StoredCluster): Promise<ClusterStatus> {
   const { clusterId, lifecycle } = cluster;
   const unasked = store
     .listNodes(clusterId)
@@ -141,7 +144,7 @@ async function heard({ nodes, hosts, store }: FilePlanContext, cluster: StoredCl
   await Promise.allSettled(unasked.map(({ hostId }) => hosts.gather(hostId, undefined, { again: true })));
   const { nowUnixMs } = nodes.status(clusterId);
   // Nodes that were never installed do not report.
-  const timeoutMs = lifecycle === 'provisioned' ? HEARD_WITHIN_MS : timeoutsMs.reports;
+  const timeoutMs = lifecycle === 'provisioned' ? HEARD_WITHIN_MS : progressTimeoutsMs.reports;
   await waitForStatus(nodes, { clusterId, timeoutMs, signal: new AbortController().signal }, (now) => {
     const members = now.members.filter(({ hostId, standing }) => hosts.isReachable(hostId) && standing === 'voter');
     return hasReportsSince({ ...now, members }, nowUnixMs) || null;
@@ -151,16 +154,16 @@ async function heard({ nodes, hosts, store }: FilePlanContext, cluster: StoredCl
 
 /** The hosts' plan with the file's settings. null: the plan would object to problems that earlier steps resolve. */
 async function inspectHosts(
-  parts: FilePlanContext,
+  deps: ClusterFilePlanContext,
   { file, hosts: wanted, cluster }: DesiredCluster,
   { placed, needsStart }: { placed: readonly Placed[]; needsStart: boolean },
 ): Promise<ClusterPlan | null> {
-  const isChanging = ({ host }: Placed) => host !== undefined && !isHostReady(parts, host);
+  const isChanging = ({ host }: Placed) => host !== undefined && !isHostReady(deps, host);
   const isBlocking = ({ standing, moving, host, answers }: Placed) =>
     standing !== 'voter' || moving || !(host || answers);
   if (placed.some(isChanging) || (!needsStart && placed.some(isBlocking))) return null;
   const plan = await previewApply(
-    parts,
+    deps,
     withPendingSettings(cluster, file.settings),
     wanted.map(({ login }) => login),
   );
@@ -169,7 +172,7 @@ async function inspectHosts(
   const hosts = plan.hosts.filter(staying);
   const changes = hosts.flatMap(({ steps }) => steps).length;
   // Count abandoned nodes too. They are not members, and while their hosts do not answer, only an apply removes them.
-  const abandoned = parts.store.listLeaving(cluster.clusterId).filter(({ isAbandoned }) => isAbandoned).length;
+  const abandoned = deps.store.listLeaving(cluster.clusterId).filter(({ isAbandoned }) => isAbandoned).length;
   return {
     ...plan,
     hosts,
@@ -184,14 +187,14 @@ function isUnfinished(status: ClusterStatus): boolean {
 }
 
 /** Whether the file moves the host into or out of the leader's site, which changes its node's configuration. */
-function changesLeaderSite({ settings: { settings } }: ClusterFile, host: FileHost | undefined): boolean {
+function changesLeaderSite({ settings: { settings } }: ClusterFile, host: ClusterFileHost | undefined): boolean {
   if (settings.leaderSite === undefined || !host?.stored) return false;
   return (
     (labelOf(host.stored, 'site') === settings.leaderSite) !== (labelOf(host.login, 'site') === settings.leaderSite)
   );
 }
 
-function whyAway({ hosts }: FilePlanContext, { hostId }: Placed): Advice[] {
+function whyAway({ hosts }: ClusterFilePlanContext, { hostId }: Placed): Advice[] {
   const { name, reachability } = hosts.view(hostId);
   const why = reachability.failure === null ? [] : [failureAsAdvice(reachability.failure)];
   return [
@@ -202,13 +205,13 @@ function whyAway({ hosts }: FilePlanContext, { hostId }: Placed): Advice[] {
 
 function startOver({ name }: StoredCluster): PlanObjections {
   const text = `If ${name} has never served clients, destroy it and apply the file again.`;
-  return objectionFields([advice(text, { kind: 'destroyCluster', cluster: name })], []);
+  return refusalAndWarningFields([advice(text, { kind: 'destroyCluster', cluster: name })], []);
 }
 
 /** Such as "quota from auto to 2GiB". */
 function settingDifferences(cluster: StoredCluster, file: ClusterFile): string[] {
-  const now = settingEntriesOf(cluster);
-  return [...settingEntriesOf(file.settings)].flatMap(([name, value]) =>
+  const now = clusterFileSettingsOf(cluster);
+  return [...clusterFileSettingsOf(file.settings)].flatMap(([name, value]) =>
     now.get(name) === value ? [] : [`${name} from ${now.get(name)} to ${value}`],
   );
 }
@@ -216,8 +219,8 @@ function settingDifferences(cluster: StoredCluster, file: ClusterFile): string[]
 /** The step that stores a file's settings and applies the cluster's plan to its hosts. */
 function applyStep(
   { file, cluster }: { file: ClusterFile; cluster: StoredCluster },
-  { title, runs, stopsWrites, downgrade }: Omit<ClusterFileStep, 'quorums'> & Pick<FilePlanStep, 'downgrade'>,
-): FilePlanStep {
+  { title, runs, stopsWrites, downgrade }: Omit<ClusterFileStep, 'quorums'> & Pick<ClusterFilePlanStep, 'downgrade'>,
+): ClusterFilePlanStep {
   const { clusterId, name } = cluster;
   return {
     title,
@@ -229,11 +232,11 @@ function applyStep(
       ...(stopsWrites ? [`Writes stop while nodes restart, because ${name} has no node to spare for its quorum.`] : []),
     ],
     async begin(work) {
-      const { parts, run, acceptDowngrade } = work;
+      const { deps, run, acceptDowngrade } = work;
       const settings = settingsChangeTo(file.settings.settings);
-      if (settingDifferences(parts.store.cluster(clusterId), file).length > 0)
-        await configureCluster(parts, { clusterId, ...file.settings, settings }, run.operationId);
-      return beginSubChange(work, applyChange, {
+      if (settingDifferences(deps.store.cluster(clusterId), file).length > 0)
+        await configureCluster(deps, { clusterId, ...file.settings, settings }, run.operationId);
+      return beginSubChange(work, clusterApplyChange, {
         order: { clusterId },
         acceptDowngrade,
         ...(stopsWrites && { acceptOutage: true }),

@@ -4,30 +4,33 @@ import { alertSettingsChange } from '../alerts/changes.ts';
 import { storedProxyPassword, proxySettingsOf, withProxy } from '../alerts/proxy.ts';
 import { NO_DUTIES, storedDuties, type WantedDuties } from '../install/cluster/duties.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
-import type { FileSectionInput } from './alert-steps.ts';
+import type { ClusterFileSectionInput } from './alert-steps.ts';
 import {
   beginSubChange,
   clusterIdOf,
-  type FilePlanContext,
-  type FileApplyContext,
-  type FilePlanStep,
+  type ClusterFilePlanContext,
+  type ClusterFileApplyContext,
+  type ClusterFilePlanStep,
 } from './parts.ts';
 
 /** A file without the entry leaves the proxy as it is. Throws FailureError `badClusterFile`. */
-export async function proxySteps(parts: FilePlanContext, given: FileSectionInput): Promise<FilePlanStep[]> {
+export async function planProxySteps(
+  deps: ClusterFilePlanContext,
+  given: ClusterFileSectionInput,
+): Promise<ClusterFilePlanStep[]> {
   const { file } = given.read;
   if (file.proxy === undefined) return [];
-  const now = (given.cluster && (await storedDuties(parts, given.cluster.clusterId))) ?? NO_DUTIES;
+  const now = (given.cluster && (await storedDuties(deps, given.cluster.clusterId))) ?? NO_DUTIES;
   const proxy = await proxyIn(given, now);
   if (canonicalJson(withProxy(now, proxy)) === canonicalJson(now)) return [];
   const changes = [{ kind: 'proxy', proxy } as const];
-  const begin = (work: FileApplyContext) =>
+  const begin = (work: ClusterFileApplyContext) =>
     beginSubChange(work, alertSettingsChange, { order: { clusterId: clusterIdOf(work, file.name), changes } });
   return [{ title: `Proxy: ${proxy === null ? 'none' : describeProxy(proxy)}`, isDuty: true, begin }];
 }
 
 async function proxyIn(
-  { read: { file, refuse }, files }: FileSectionInput,
+  { read: { file, refuse }, files }: ClusterFileSectionInput,
   now: WantedDuties,
 ): Promise<NewProxy | null> {
   const { proxy: entry = 'off' } = file;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { clusterFileJsonSchema, settingEntriesOf } from '../../../contract/cluster-file-format.ts';
+import { clusterFileJsonSchema, clusterFileSettingsOf } from '../../../contract/cluster-file-format.ts';
 import { newClusterSettings, settingNames } from '../../../contract/settings.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { readClusterFile } from './read-file.ts';
@@ -54,7 +54,7 @@ settings:
 
 it('reads every setting as it is written, and the JSON schema has each', () => {
   const { settings } = read('name: a\nhosts: a\nsettings: {quota: 100MB, listen-metrics: "[::]:2381", heartbeat: 70}');
-  const entries = Object.fromEntries(settingEntriesOf(settings));
+  const entries = Object.fromEntries(clusterFileSettingsOf(settings));
   expect(Object.keys(entries)).toHaveLength(settingNames.length + 2);
   expect(read(JSON.stringify({ name: 'a', hosts: ['a'], settings: entries })).settings).toEqual(settings);
   const properties = Object.fromEntries(

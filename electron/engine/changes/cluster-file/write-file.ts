@@ -4,40 +4,40 @@ import { Document } from 'yaml';
 import type * as z from 'zod';
 import {
   type clusterFileSchema,
-  type HostEntry,
-  networkEntries,
-  entryOfSetting,
-  settingEntriesOf,
+  type ClusterFileHostEntry,
+  clusterFileNetworkKeys,
+  clusterFileKeyOfSetting,
+  clusterFileSettingsOf,
 } from '../../../contract/cluster-file-format.ts';
-import { networkFields } from '../../../contract/host-network.ts';
+import { hostNetworkFields } from '../../../contract/host-network.ts';
 import { hostKeyFingerprint, type KnownHostLine } from '../../hosts/ssh/basics/known-hosts.ts';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';
-import { alertEntriesOf } from './alert-steps.ts';
-import { backupEntriesOf } from './backup-steps.ts';
+import { clusterFileAlertsOf } from './alert-steps.ts';
+import { clusterFileBackupsOf } from './backup-steps.ts';
 import { withNodeAddress } from './file-hosts.ts';
-import type { FilePlanContext } from './parts.ts';
+import type { ClusterFilePlanContext } from './parts.ts';
 
-type NodeEntries = Pick<HostEntry, 'peer-port' | 'client-port' | 'data-dir'>;
+type NodeEntries = Pick<ClusterFileHostEntry, 'peer-port' | 'client-port' | 'data-dir'>;
 
 /** Throws FailureError `notFound`. */
-export async function exportClusterFile(parts: FilePlanContext, clusterId: string): Promise<string> {
-  const cluster = parts.store.cluster(clusterId);
+export async function exportClusterFile(deps: ClusterFilePlanContext, clusterId: string): Promise<string> {
+  const cluster = deps.store.cluster(clusterId);
   // While a node is replaced on its own host, the newer node counts.
-  const members = [...new Map(parts.store.listMembers(clusterId).map((member) => [member.hostId, member])).values()];
+  const members = [...new Map(deps.store.listMembers(clusterId).map((member) => [member.hostId, member])).values()];
   const nodes = members.map(nodeEntries);
   const isShared = ([key, value]: [string, unknown]) =>
     nodes.every((node) => Object.entries(node).some((entry) => entry[0] === key && entry[1] === value));
   const those = (node: NodeEntries, shared: boolean): NodeEntries =>
     Object.fromEntries(Object.entries(node).filter((entry) => isShared(entry) === shared));
   const hosts = members.map(async (member) => ({
-    ...(await hostEntry(parts, withNodeAddress(parts, parts.hosts.get(member.hostId)))),
+    ...(await hostEntry(deps, withNodeAddress(deps, deps.hosts.get(member.hostId)))),
     ...those(nodeEntries(member), false),
   }));
-  const entries = settingEntriesOf(cluster);
+  const entries = clusterFileSettingsOf(cluster);
   // A cluster that does not record changes may be downgraded to 0.3.0, which would reject this entry.
-  if (!cluster.settings?.recordChanges) entries.delete(entryOfSetting('recordChanges'));
+  if (!cluster.settings?.recordChanges) entries.delete(clusterFileKeyOfSetting('recordChanges'));
   const settings = [...entries].map(([name, text]) => [name, /^\d+$/.test(text) ? Number(text) : text]);
-  const { ca, clientCas } = await parts.calls.cas.ofCluster({ clusterId });
+  const { ca, clientCas } = await deps.calls.cas.ofCluster({ clusterId });
   const file: z.input<typeof clusterFileSchema> = {
     name: cluster.name,
     place: cluster.place,
@@ -47,8 +47,8 @@ export async function exportClusterFile(parts: FilePlanContext, clusterId: strin
     hosts: await Promise.all(hosts),
     settings: Object.fromEntries(settings),
     ...(cluster.duties?.proxy && { proxy: cluster.duties.proxy }),
-    ...(await alertEntriesOf(parts, clusterId)),
-    ...(cluster.duties?.backups && { backups: backupEntriesOf(cluster.duties.backups) }),
+    ...(await clusterFileAlertsOf(deps, clusterId)),
+    ...(cluster.duties?.backups && { backups: clusterFileBackupsOf(cluster.duties.backups) }),
   };
   // Tools that read YAML 1.1 take an unquoted "off" for false.
   const document = new Document(file, { compat: 'yaml-1.1', aliasDuplicateObjects: false });
@@ -70,7 +70,7 @@ function fromHome(path: string, home: string): string {
   return whole.startsWith(`${home}${sep}`) ? `~${whole.slice(home.length).replaceAll(sep, '/')}` : path;
 }
 
-async function hostEntry({ hosts, world }: FilePlanContext, host: StoredHost): Promise<HostEntry> {
+async function hostEntry({ hosts, world }: ClusterFilePlanContext, host: StoredHost): Promise<ClusterFileHostEntry> {
   const { name, address, port, user, auth, alias, via, transport } = host;
   const [fingerprint] = fingerprintsOf((await hosts.targets.knownKeys(host)).lines);
   // The file is still useful without the jump hosts' keys.
@@ -89,7 +89,7 @@ async function hostEntry({ hosts, world }: FilePlanContext, host: StoredHost): P
     ...(fingerprint !== undefined && { fingerprint }),
     ...(jumps.length > 0 && jumps.every((keys) => keys.length > 0) && { 'via-fingerprints': jumps.flat() }),
     ...Object.fromEntries(
-      networkFields.flatMap((field) => (host[field] ? [[networkEntries[field], host[field]]] : [])),
+      hostNetworkFields.flatMap((field) => (host[field] ? [[clusterFileNetworkKeys[field], host[field]]] : [])),
     ),
     ...(host.labels && { labels: host.labels }),
   };

@@ -1,7 +1,7 @@
 /** Reads and changes a cluster's operation lock and record on one host. */
 import * as z from 'zod';
-import { loginFor } from '../../hosts/port/host-port.ts';
-import type { ReadingScript, Script } from '../../hosts/port/script.ts';
+import { loginForInstallMode } from '../../hosts/port/host-port.ts';
+import type { ReadOnlyShellScript, HostShellScript } from '../../hosts/port/script.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -9,15 +9,15 @@ import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
 import { hostPathsOf } from '../install/host/inspect-host.ts';
 import {
-  readRecordScript,
+  readClusterRecordScript,
   NO_FLOCK_EXIT_CODE,
-  type RecordLocation,
-  writeRecordScript,
+  type ClusterRecordLocation,
+  writeClusterRecordScript,
   releaseLockScript,
   renewLockScript,
   takeLockScript,
 } from './host-scripts.ts';
-import { LOCK_TTL_SECONDS, type LockOwner, parseLockOwner } from './lock-file.ts';
+import { OPERATION_LOCK_TTL_SECONDS, type OperationLockOwner, parseOperationLockOwner } from './lock-file.ts';
 
 export interface MemberHost {
   readonly cluster: Pick<StoredCluster, 'clusterId' | 'name' | 'place'>;
@@ -26,7 +26,7 @@ export interface MemberHost {
 }
 
 /** The lock and the record on a host. */
-export interface LockAndRecord {
+export interface LockAndClusterRecord {
   /**
    * `own`: held by this console, perhaps by an operation that was interrupted when the engine was killed. `foreign`:
    * not a lock of Synod.
@@ -34,14 +34,14 @@ export interface LockAndRecord {
   readonly lock: 'free' | 'own' | 'held' | 'expired' | 'foreign';
   readonly leftSeconds: number;
   /** null: there is no lock, or it is unreadable. */
-  readonly owner: LockOwner | null;
+  readonly owner: OperationLockOwner | null;
   /** null: there is no record. */
   readonly recordText: string | null;
 }
 
 export interface HostRecordReply {
   /** What is on the host. null: the request succeeded, and the host reported nothing else. */
-  readonly kept: LockAndRecord | null;
+  readonly kept: LockAndClusterRecord | null;
   /** Folders that were created. */
   readonly made: readonly string[];
   /** What was done. null: nothing. */
@@ -49,27 +49,30 @@ export interface HostRecordReply {
 }
 
 /** `lines`: output of `lockFileLines`. `made`: folders that are removed if they are empty. See `host-scripts.ts`. */
-export type RecordChange =
+export type HostRecordChange =
   | { readonly kind: 'take' | 'renew'; readonly lines: string; readonly ttlSeconds: number }
   | { readonly kind: 'write'; readonly text: string; readonly sequence: number }
   | { readonly kind: 'release'; readonly made: readonly string[] };
 
-const limits = { patienceMs: LOCK_TTL_SECONDS * 1000 };
+const limits = { patienceMs: OPERATION_LOCK_TTL_SECONDS * 1000 };
 
-export const readRecord: ReadingScript<RecordLocation, HostRecordReply> = {
+export const readLockAndClusterRecord: ReadOnlyShellScript<ClusterRecordLocation, HostRecordReply> = {
   name: 'readRecord',
   effect: 'reads',
   limits,
-  shell: readRecordScript,
+  shell: readClusterRecordScript,
   read: parseAnswer,
 };
 
-export const changeRecord: Script<RecordLocation & { readonly change: RecordChange }, HostRecordReply> = {
+export const changeLockOrClusterRecord: HostShellScript<
+  ClusterRecordLocation & { readonly change: HostRecordChange },
+  HostRecordReply
+> = {
   name: 'changeRecord',
   effect: 'changes',
   limits,
   shell: ({ change, ...at }) => {
-    if (change.kind === 'write') return writeRecordScript(at, change);
+    if (change.kind === 'write') return writeClusterRecordScript(at, change);
     if (change.kind === 'release') return releaseLockScript(at, change.made);
     return change.kind === 'take' ? takeLockScript(at, change) : renewLockScript(at, change);
   },
@@ -85,33 +88,33 @@ interface HostRead {
 export interface HostRecordRequest extends HostRead {
   /** Description for the audit log. */
   readonly what: string;
-  readonly change: RecordChange;
+  readonly change: HostRecordChange;
   readonly token: string;
 }
 
 /** Throws SshError, FailureError. */
 export async function readHostRecord(
-  parts: ClusterContext,
+  deps: ClusterContext,
   at: MemberHost,
   { holder, signal, log }: HostRead,
 ): Promise<HostRecordReply> {
   const what = 'read the lock and the record';
-  const input = { ...(await whereOn(parts, at, signal)), holder, token: '' };
-  return parts.port
-    .read(readRecord, input, { login: loginFor(at.cluster, at.host), signal, log, what })
+  const input = { ...(await whereOn(deps, at, signal)), holder, token: '' };
+  return deps.port
+    .read(readLockAndClusterRecord, input, { login: loginForInstallMode(at.cluster, at.host), signal, log, what })
     .catch((error: unknown) => Promise.reject(scriptFailure(error, { host: at.host.name, what })));
 }
 
 /** Throws SshError, FailureError. */
 export async function changeHostRecord(
-  parts: ApplyContext,
+  deps: ApplyContext,
   at: MemberHost,
   ask: HostRecordRequest,
 ): Promise<HostRecordReply> {
   const { holder, token, change, what, signal, log } = ask;
-  const input = { ...(await whereOn(parts, at, signal)), holder, token, change };
-  return parts.port
-    .run(changeRecord, input, { login: loginFor(at.cluster, at.host), signal, log, what })
+  const input = { ...(await whereOn(deps, at, signal)), holder, token, change };
+  return deps.port
+    .run(changeLockOrClusterRecord, input, { login: loginForInstallMode(at.cluster, at.host), signal, log, what })
     .catch((error: unknown) => Promise.reject(scriptFailure(error, { host: at.host.name, what })));
 }
 
@@ -135,12 +138,12 @@ function parseAnswer(stdout: string): HostRecordReply {
   };
 }
 
-function keptOf([, state = '', left = '', lock = '']: string[], [, record = '']: string[]): LockAndRecord {
+function keptOf([, state = '', left = '', lock = '']: string[], [, record = '']: string[]): LockAndClusterRecord {
   const text = (base64: string) => Buffer.from(base64, 'base64').toString('utf8');
   return {
     lock: lockStateSchema.parse(state),
     leftSeconds: Math.max(0, Number(left)),
-    owner: lock === '' ? null : parseLockOwner(text(lock)),
+    owner: lock === '' ? null : parseOperationLockOwner(text(lock)),
     recordText: record === '' ? null : text(record),
   };
 }

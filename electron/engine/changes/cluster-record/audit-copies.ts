@@ -6,12 +6,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
-import { loginFor } from '../../hosts/port/host-port.ts';
-import { MAX_LOG_BYTES } from '../../state/audit/pure/cluster-log.ts';
+import { loginForInstallMode } from '../../hosts/port/host-port.ts';
+import { MAX_AUDIT_LOG_BYTES } from '../../state/audit/pure/cluster-log.ts';
 import {
   type LocalAuditEntry,
-  type SharedAuditEntry,
-  sharedAuditEntrySchema,
+  type ClusterAuditEntry,
+  clusterAuditEntrySchema,
 } from '../../state/audit/pure/shared-entry.ts';
 import { tryOrNull, parseJsonAs } from '../../state/basics/attempt.ts';
 import type { KeyPair } from '../../state/certificates/certificates.ts';
@@ -24,10 +24,10 @@ import {
   type AuditLogChange,
   auditLogStateSchema,
   readAuditLog,
-  stateOfLog,
+  auditLogStateOf,
 } from './audit-script.ts';
-import { recordDigestOf } from './cluster-record.ts';
-import { signatureOf, verifierOf } from './signature.ts';
+import { clusterRecordDigestOf } from './cluster-record.ts';
+import { caSignatureOf, createSignatureVerifier } from './signature.ts';
 
 /** A document for each cluster: what this console last saw on the hosts. */
 const COPIES = 'auditCopies';
@@ -47,7 +47,7 @@ const copiesSchema = z.object({
   nodes: z.record(z.string(), copySchema),
 });
 type Copies = z.infer<typeof copiesSchema>;
-const EMPTY: Copy = { state: stateOfLog(''), lines: [] };
+const EMPTY: Copy = { state: auditLogStateOf(''), lines: [] };
 
 /** The longest wait for the first host. */
 const ANSWER_WITHIN_MS = 3000;
@@ -78,8 +78,8 @@ interface Target {
   readonly patience: AbortSignal;
 }
 
-export class AuditCopies {
-  readonly #parts: ApplyContext;
+export class AuditLogReplicator {
+  readonly #deps: ApplyContext;
   /** Nodes whose hosts have not yet answered an abandoned request. They get no new request until they do. */
   readonly #overdue = new Set<string>();
   readonly #sending = new Set<Promise<void>>();
@@ -88,13 +88,13 @@ export class AuditCopies {
   /** Keyed by cluster id. Each sample is compared with them. */
   readonly #cached = new Map<string, Copies>();
 
-  constructor(parts: ApplyContext) {
-    this.#parts = parts;
+  constructor(deps: ApplyContext) {
+    this.#deps = deps;
   }
 
   /** Starts sending this console's entries, and reading logs that samples show as changed. Returns a stop function. */
   start(): () => void {
-    const { audit, agents, log } = this.#parts;
+    const { audit, agents, log } = this.#deps;
     const ignore = () => undefined;
     const unsubscribe = agents.listen({
       onSample: (one) => this.#takeSample(one),
@@ -117,11 +117,11 @@ export class AuditCopies {
 
   #takeSample({ hostId, sample, atUnixMs }: ReceivedSample): void {
     for (const { service, auditBytes } of sample.nodes) {
-      const member = this.#parts.store.getMember(service.nodeId);
+      const member = this.#deps.store.getMember(service.nodeId);
       if (member?.hostId !== hostId) continue;
       const { nodeId, clusterId } = member;
       const before = this.#sampled.get(nodeId);
-      const now = { bytes: auditBytes && Math.min(auditBytes, MAX_LOG_BYTES), pid: service.pid };
+      const now = { bytes: auditBytes && Math.min(auditBytes, MAX_AUDIT_LOG_BYTES), pid: service.pid };
       // Recheck an unchanged size periodically, because it may predate this console's last write. If no size is reported,
       // read when the pid changes.
       const isDue =
@@ -152,13 +152,11 @@ export class AuditCopies {
   }
 
   async readAll(): Promise<void> {
-    await Promise.all(
-      this.#parts.store.listClusters().map(({ clusterId }) => this.read(clusterId, { isForced: true })),
-    );
+    await Promise.all(this.#deps.store.listClusters().map(({ clusterId }) => this.read(clusterId, { isForced: true })));
   }
 
   async #exchange(clusterId: string, how: 'read' | 'write', isAsked: (member: StoredMember) => boolean): Promise<void> {
-    const { store, log } = this.#parts;
+    const { store, log } = this.#deps;
     const waiting = new AbortController();
     try {
       const cluster = store.getCluster(clusterId);
@@ -187,7 +185,7 @@ export class AuditCopies {
 
   /** null: the host is not asked, because it is known not to answer. */
   #lagOf({ nodeId, hostId }: StoredMember): number | null {
-    const { agents, hosts } = this.#parts;
+    const { agents, hosts } = this.#deps;
     if (this.#overdue.has(nodeId)) return null;
     const agent = agents.stateOf(hostId)?.kind;
     if (agent === 'ready') return LAG_MS.ready;
@@ -197,10 +195,10 @@ export class AuditCopies {
   }
 
   async #ask(target: Target, how: 'read' | 'write'): Promise<void> {
-    const { port, hosts, log } = this.#parts;
+    const { port, hosts, log } = this.#deps;
     const { cluster, member, patience } = target;
     const { nodeId, hostId } = member;
-    const call = { login: loginFor(cluster, member) };
+    const call = { login: loginForInstallMode(cluster, member) };
     const markOverdue = () => this.#overdue.add(nodeId);
     try {
       patience.addEventListener('abort', markOverdue);
@@ -229,13 +227,13 @@ export class AuditCopies {
 
   /** null: the host has every entry. */
   #changeFor(clusterId: string, copy: Copy): AuditLogChange | null {
-    const wanted = this.#parts.audit.logs.retained(clusterId).flatMap(({ sealed }) => sealed?.line ?? []);
+    const wanted = this.#deps.audit.logs.retained(clusterId).flatMap(({ sealed }) => sealed?.line ?? []);
     const present = new Set(copy.lines);
     const missing = wanted.filter((line) => !present.has(idOf(line)));
     if (missing.length === 0) return null;
     // Each line begins with a line break, so a line that a power cut has left incomplete spoils no other.
     const textOf = (lines: readonly string[]) => lines.map((line) => `\n${line}`).join('');
-    const fits = copy.state.bytes + Buffer.byteLength(textOf(missing)) <= MAX_LOG_BYTES;
+    const fits = copy.state.bytes + Buffer.byteLength(textOf(missing)) <= MAX_AUDIT_LOG_BYTES;
     return fits ? { kind: 'append', text: textOf(missing) } : { kind: 'replace', text: textOf(wanted) };
   }
 
@@ -243,7 +241,7 @@ export class AuditCopies {
     { cluster: { clusterId }, member }: Target,
     { copy, change, answer }: { copy: Copy; change: AuditLogChange | null; answer: NonNullable<AuditLogReply> },
   ): Promise<void> {
-    const { store, audit, keysOf } = this.#parts;
+    const { store, audit, keysOf } = this.#deps;
     if (answer.kind === 'added' && answer.text === '') return;
     const written = answer.kind === 'written' ? change : null;
     const lines = (written ?? answer).text.split('\n').filter((line) => line.startsWith('{'));
@@ -264,9 +262,9 @@ export class AuditCopies {
 
   /** Verifies all signatures again if the trusted CAs have changed, and signs this console's new entries. */
   async #judgeAndSeal(clusterId: string, how: 'read' | 'write'): Promise<void> {
-    const { store, audit, keysOf } = this.#parts;
+    const { store, audit, keysOf } = this.#deps;
     const { certificates, pair } = await keysOf(clusterId).authorityHere();
-    const trust = recordDigestOf(certificates.toSorted().join());
+    const trust = clusterRecordDigestOf(certificates.toSorted().join());
     const entries = audit.logs.entries(clusterId);
     if (this.#copies(clusterId).trust !== trust) {
       const open = auditLineVerifier(clusterId, certificates);
@@ -287,24 +285,24 @@ export class AuditCopies {
   }
 
   #copies(clusterId: string): Copies {
-    const stored = () => this.#parts.store.getDocument(COPIES, clusterId, copiesSchema) ?? { trust: '', nodes: {} };
+    const stored = () => this.#deps.store.getDocument(COPIES, clusterId, copiesSchema) ?? { trust: '', nodes: {} };
     const copies = this.#cached.get(clusterId) ?? stored();
     this.#cached.set(clusterId, copies);
     return copies;
   }
 
   #putCopies(clusterId: string, copies: Copies): void {
-    const { store } = this.#parts;
+    const { store } = this.#deps;
     this.#cached.set(clusterId, copies);
     if (store.getCluster(clusterId) !== null) store.putDocument(COPIES, clusterId, copies);
   }
 }
 
-const idOf = (line: string) => recordDigestOf(line).slice(0, 16);
+const idOf = (line: string) => clusterRecordDigestOf(line).slice(0, 16);
 
 type Sealed = NonNullable<LocalAuditEntry['sealed']>;
 interface VerifiedAuditLine {
-  readonly entry: SharedAuditEntry;
+  readonly entry: ClusterAuditEntry;
   readonly sealed: Sealed;
 }
 
@@ -312,9 +310,9 @@ interface VerifiedAuditLine {
  * A line of a cluster's audit log on a host: one JSON object for each version of an entry, signed like the record.
  * `authority` null: this console does not have the CA key.
  */
-function signAuditEntry(entry: SharedAuditEntry, authority: KeyPair | null): Sealed {
+function signAuditEntry(entry: ClusterAuditEntry, authority: KeyPair | null): Sealed {
   if (authority === null) return { line: JSON.stringify(entry), signature: 'unsigned' };
-  return { line: JSON.stringify({ ...entry, signature: signatureOf(entry, authority) }), signature: 'signed' };
+  return { line: JSON.stringify({ ...entry, signature: caSignatureOf(entry, authority) }), signature: 'signed' };
 }
 
 /**
@@ -325,10 +323,10 @@ function auditLineVerifier(
   clusterId: string,
   authorities: readonly string[],
 ): (line: string) => VerifiedAuditLine | null {
-  const verify = verifierOf(authorities);
+  const verify = createSignatureVerifier(authorities);
   return (line) => {
     const fields = Buffer.byteLength(line) > MAX_LINE_BYTES ? null : parseJsonAs(objectSchema, line);
-    const entry = sharedAuditEntrySchema.safeParse(fields).data;
+    const entry = clusterAuditEntrySchema.safeParse(fields).data;
     if (fields === null || entry?.clusterId !== clusterId) return null;
     const verdict = tryOrNull(() => verify(fields).kind) ?? 'mismatch';
     if (verdict === 'mismatch') return null;

@@ -8,18 +8,18 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { auditLogPathOf, type HostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { ReadingScript, Script } from '../../hosts/port/script.ts';
+import type { ReadOnlyShellScript, HostShellScript } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
-import { MAX_LOG_BYTES } from '../../state/audit/pure/cluster-log.ts';
+import { MAX_AUDIT_LOG_BYTES } from '../../state/audit/pure/cluster-log.ts';
 
-/** Identifies the contents of a file, up to `MAX_LOG_BYTES`. A missing file counts as empty. */
+/** Identifies the contents of a file, up to `MAX_AUDIT_LOG_BYTES`. A missing file counts as empty. */
 export const auditLogStateSchema = z.object({
-  bytes: z.number().int().min(0).max(MAX_LOG_BYTES),
+  bytes: z.number().int().min(0).max(MAX_AUDIT_LOG_BYTES),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
 });
 export type AuditLogState = z.infer<typeof auditLogStateSchema>;
 
-export const stateOfLog = (text: string): AuditLogState => ({
+export const auditLogStateOf = (text: string): AuditLogState => ({
   bytes: Buffer.byteLength(text),
   sha256: createHash('sha256').update(text).digest('hex'),
 });
@@ -46,9 +46,9 @@ export type AuditLogReply = {
   readonly text: string;
 } | null;
 
-const limits = { timeoutMs: 30_000, maxOutputBytes: 2 * MAX_LOG_BYTES };
+const limits = { timeoutMs: 30_000, maxOutputBytes: 2 * MAX_AUDIT_LOG_BYTES };
 
-export const readAuditLog: ReadingScript<AuditLogLocation, AuditLogReply> = {
+export const readAuditLog: ReadOnlyShellScript<AuditLogLocation, AuditLogReply> = {
   name: 'readAuditLog',
   effect: 'reads',
   limits,
@@ -56,7 +56,7 @@ export const readAuditLog: ReadingScript<AuditLogLocation, AuditLogReply> = {
   read: parseAnswer,
 };
 
-export const changeAuditLog: Script<AuditLogLocation & { readonly change: AuditLogChange }, AuditLogReply> = {
+export const changeAuditLog: HostShellScript<AuditLogLocation & { readonly change: AuditLogChange }, AuditLogReply> = {
   name: 'changeAuditLog',
   effect: 'changes',
   limits,
@@ -75,15 +75,15 @@ log=${shellQuote(auditLogPathOf(place.node(nodeId)))}
 [ -f ${shellQuote(place.node(nodeId).config)} ] || { echo absent; exit 0; }
 [ ! -L "$log" ] && { [ -f "$log" ] || [ ! -e "$log" ]; } || { echo "$log is not a plain file" >&2; exit 1; }
 first() { [ ! -f "$log" ] || head -c "$1" "$log"; }
-measure() { bytes=$(first ${MAX_LOG_BYTES} | wc -c); sum=$(first ${MAX_LOG_BYTES} | sha256sum); sum=\${sum%% *}; }
+measure() { bytes=$(first ${MAX_AUDIT_LOG_BYTES} | wc -c); sum=$(first ${MAX_AUDIT_LOG_BYTES} | sha256sum); sum=\${sum%% *}; }
 say() { printf '%s\\t%s\\t%s\\t' "$1" "$bytes" "$sum"; }
 measure
 if [ "$sum" = ${known.sha256} ]; then
   ${change ? `${writeLines(change)}\n  measure; say written` : 'say added'}
 elif [ "$(first ${known.bytes} | sha256sum)" = '${known.sha256}  -' ]; then
-  say added; first ${MAX_LOG_BYTES} | tail -c +${known.bytes + 1} | base64 -w 0
+  say added; first ${MAX_AUDIT_LOG_BYTES} | tail -c +${known.bytes + 1} | base64 -w 0
 else
-  say other; first ${MAX_LOG_BYTES} | base64 -w 0
+  say other; first ${MAX_AUDIT_LOG_BYTES} | base64 -w 0
 fi
 echo
 `;

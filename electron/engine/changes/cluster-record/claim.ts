@@ -5,37 +5,37 @@
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { HostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
-import { consoleIdOf, lockHolderOf, localUserAtHost } from '../../state/audit/this-console.ts';
+import { consoleIdOf, consoleLockHolderId, localUserAtHost } from '../../state/audit/this-console.ts';
 import { loadDuties } from '../../state/certificates/duty-secrets.ts';
-import { readKeyMetadata } from '../../state/certificates/key-notes.ts';
+import { readTlsKeyMetadata } from '../../state/certificates/key-notes.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import { saveKnownRecord, knownRecord } from '../../state/store/known-records.ts';
-import { withSharedSettings } from '../../state/store/pure/pending-settings.ts';
+import { saveKnownClusterRecord, knownClusterRecord } from '../../state/store/known-records.ts';
+import { withoutPendingSettings } from '../../state/store/pure/pending-settings.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import { unfinishedChangesOf } from '../../state/store/unfinished-change.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
 import type { LockFence } from '../install/host/lock-fence.ts';
-import type { ClaimContext, ClaimRequest, ClusterLock } from '../runner/change.ts';
+import type { ClusterLockContext, ClusterLockRequest, ClusterLock } from '../runner/change.ts';
 import { isSameChange } from '../runner/progress.ts';
 import { changeHostRecord, type MemberHost } from './ask-host.ts';
 import {
-  claimedSequence,
-  claimsStamps,
-  recordDigestOf,
+  unverifiedRecordSequence,
+  recordClaimsStamps,
+  clusterRecordDigestOf,
   digestOfDuties,
   recordedNodesOf,
-  type RecordedOperation,
-  type RecordedProgress,
+  type ClusterRecordOperation,
+  type ClusterRecordProgress,
   clusterRecordOf,
-  signRecord,
+  signClusterRecord,
 } from './cluster-record.ts';
-import { type RecordCheckContext, refuseForeignRecords, type RecordOnHost } from './judge.ts';
+import { type ClusterRecordCheckContext, refuseForeignClusterRecords, type ClusterRecordOnHost } from './judge.ts';
 import {
   hostsToQuery,
   memberHostsOf,
-  recordCheckContextOf,
+  clusterRecordCheckContextOf,
   checkHostRecords,
   recordsInReply,
 } from './read-host-records.ts';
@@ -50,11 +50,11 @@ const RECORDS_PER_GENERATION = 1_000_000;
 const SKIPPED_AFTER_LOSS = 10_000;
 const WHOLE = { hostId: null, host: null };
 
-export class ClusterClaim implements ClusterLock {
+export class ExclusiveClusterAccess implements ClusterLock {
   /** Like the operation's own `run`, but its signal also aborts when the lock is lost. */
   readonly run: OperationRun;
-  readonly #parts: ApplyContext;
-  readonly #request: ClaimRequest;
+  readonly #deps: ApplyContext;
+  readonly #request: ClusterLockRequest;
   readonly #log: CommandLog;
   readonly #startedAtUnixMs: number;
   readonly #lock: OperationLock;
@@ -64,14 +64,14 @@ export class ClusterClaim implements ClusterLock {
   #hasStamps = false;
   #state: 'free' | 'taken' | 'recorded' = 'free';
 
-  constructor(parts: ApplyContext, request: ClaimRequest, at: ClaimContext) {
-    this.#parts = parts;
+  constructor(deps: ApplyContext, request: ClusterLockRequest, at: ClusterLockContext) {
+    this.#deps = deps;
     this.#request = request;
     this.#log = at.log;
-    this.#startedAtUnixMs = parts.clock();
+    this.#startedAtUnixMs = deps.clock();
     const outer = at.outer instanceof OperationLock ? at.outer : null;
     this.#isPart = outer !== null;
-    this.#lock = outer ?? new OperationLock(parts, { title: request.title, mayVanish: this.#mayVanish }, at);
+    this.#lock = outer ?? new OperationLock(deps, { title: request.title, mayVanish: this.#mayVanish }, at);
     this.run = { ...at.run, signal: AbortSignal.any([at.run.signal, this.#lock.lost]) };
   }
 
@@ -107,7 +107,7 @@ export class ClusterClaim implements ClusterLock {
 
   /** See `checkHostRecords`. */
   poll(): Promise<boolean> {
-    return checkHostRecords(this.#parts, this.#request.cluster, { signal: this.run.signal, log: this.#log });
+    return checkHostRecords(this.#deps, this.#request.cluster, { signal: this.run.signal, log: this.#log });
   }
 
   /**
@@ -119,12 +119,12 @@ export class ClusterClaim implements ClusterLock {
     await this.run.step({ ...WHOLE, step: 'Lock' }, async () => {
       this.#state = 'taken';
       const { needs } = this.#request;
-      const hosts = hostsToQuery(this.#parts, this.#request.cluster).filter(
+      const hosts = hostsToQuery(this.#deps, this.#request.cluster).filter(
         ({ member }) => typeof needs === 'string' || needs.nodeIds.includes(member.nodeId),
       );
       const { said, unreached } = await this.#lock.hosts.take(hosts);
       await this.#checkRecords(said);
-      const known = knownRecord(this.#parts.store, this.#request.cluster.clusterId);
+      const known = knownClusterRecord(this.#deps.store, this.#request.cluster.clusterId);
       const isLost = unreached.length === 0 && said.every(({ kept }) => kept.recordText === null);
       if (known && isLost && this.#request.cluster.lifecycle !== 'destroying')
         this.#leastSequence = Math.max(this.#leastSequence, known.sequence + SKIPPED_AFTER_LOSS);
@@ -163,11 +163,11 @@ export class ClusterClaim implements ClusterLock {
   }
 
   /** A host accepts only a record with a higher number than its current record, even if that is superseded. */
-  async #checkRecords(said: readonly RecordOnHost[]): Promise<void> {
-    refuseForeignRecords(said, await this.#judging());
-    const numbers = said.map(({ kept }) => claimedSequence(kept.recordText ?? '') ?? 0);
+  async #checkRecords(said: readonly ClusterRecordOnHost[]): Promise<void> {
+    refuseForeignClusterRecords(said, await this.#judging());
+    const numbers = said.map(({ kept }) => unverifiedRecordSequence(kept.recordText ?? '') ?? 0);
     this.#leastSequence = Math.max(this.#leastSequence, ...numbers);
-    this.#hasStamps ||= said.some(({ kept }) => claimsStamps(kept.recordText ?? ''));
+    this.#hasStamps ||= said.some(({ kept }) => recordClaimsStamps(kept.recordText ?? ''));
   }
 
   #noMajority(all: number, held: number, unreached: readonly string[]): FailureError {
@@ -189,7 +189,7 @@ export class ClusterClaim implements ClusterLock {
    * abandoned attempt may have used this block.
    */
   async recordGeneration(): Promise<void> {
-    const known = knownRecord(this.#parts.store, this.#request.cluster.clusterId)?.sequence ?? 0;
+    const known = knownClusterRecord(this.#deps.store, this.#request.cluster.clusterId)?.sequence ?? 0;
     this.#leastSequence = (Math.floor(known / RECORDS_PER_GENERATION) + 1) * RECORDS_PER_GENERATION;
     await this.recordProgress();
   }
@@ -204,7 +204,7 @@ export class ClusterClaim implements ClusterLock {
   }
 
   async #recordEnd(outcome: string, members: number) {
-    const { pair } = await this.#parts.keysOf(this.#request.cluster.clusterId).authorityHere();
+    const { pair } = await this.#deps.keysOf(this.#request.cluster.clusterId).authorityHere();
     if (pair === null)
       return { state: 'skipped', detail: 'not written: this console does not have the signing key' } as const;
     const written = await this.#write('succeeded', outcome);
@@ -219,10 +219,10 @@ export class ClusterClaim implements ClusterLock {
 
   /** Records the failure where possible, then releases the lock. Never throws. */
   async fail(reason: string, isStopped = false): Promise<void> {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     if (this.#state === 'free') return;
     try {
-      const signal = AbortSignal.timeout(timeoutsMs.parting);
+      const signal = AbortSignal.timeout(progressTimeoutsMs.parting);
       // A stopped operation is unfinished, as if the console had been killed.
       const result = isStopped ? 'inProgress' : 'failed';
       if (this.#state === 'recorded' && this.loss === null) await this.#write(result, reason, signal);
@@ -236,8 +236,12 @@ export class ClusterClaim implements ClusterLock {
    * Writes the record, if this console has the key to sign it. Returns the number of remaining members' hosts that
    * have it. Throws FailureError `behind` if another console was faster.
    */
-  async #write(result: RecordedOperation['result'], outcome: string | null, signal = this.run.signal): Promise<number> {
-    const { store, keysOf } = this.#parts;
+  async #write(
+    result: ClusterRecordOperation['result'],
+    outcome: string | null,
+    signal = this.run.signal,
+  ): Promise<number> {
+    const { store, keysOf } = this.#deps;
     const { clusterId } = this.#request.cluster;
     const { pair } = await keysOf(clusterId).authorityHere();
     const issuer = (await keysOf(clusterId).issuer())?.chain;
@@ -245,15 +249,15 @@ export class ClusterClaim implements ClusterLock {
     const members = this.#hosts();
     if (pair === null || cluster === null || members.length === 0) return 0;
     const at = result === 'succeeded' ? 'success' : this.#state === 'taken' ? 'beginning' : 'work';
-    const progress = await progressOf(this.#parts, cluster, { ...this.#request, at });
+    const progress = await progressOf(this.#deps, cluster, { ...this.#request, at });
     const first = (generationOf(cluster) - 1) * RECORDS_PER_GENERATION;
-    const known = knownRecord(store, clusterId);
+    const known = knownClusterRecord(store, clusterId);
     const sequence = Math.max(known?.sequence ?? 0, first, this.#leastSequence) + 1;
     const order = result === 'succeeded' && this.#request.endsOrder ? undefined : cluster.order;
     const lastOperation = this.#operation(result, outcome);
     const hasStamps = this.#hasStamps;
-    const parts = {
-      cluster: { ...withSharedSettings(cluster), order },
+    const deps = {
+      cluster: { ...withoutPendingSettings(cluster), order },
       members,
       issuer,
       sequence,
@@ -261,20 +265,26 @@ export class ClusterClaim implements ClusterLock {
       progress,
       hasStamps,
     };
-    const record = clusterRecordOf(parts);
-    const text = signRecord(record, pair);
+    const record = clusterRecordOf(deps);
+    const text = signClusterRecord(record, pair);
     // Uses up the number even if writing fails, so that two records of a console never share a number.
-    saveKnownRecord(store, clusterId, {
+    saveKnownClusterRecord(store, clusterId, {
       sequence,
-      digest: recordDigestOf(text),
+      digest: clusterRecordDigestOf(text),
       nodes: recordedNodesOf(record),
       unread: known?.unread,
     });
     const change = { kind: 'write', text, sequence } as const;
-    const ask = { what: 'write the record', change, holder: lockHolderOf(store), token: this.#lock.token, signal };
+    const ask = {
+      what: 'write the record',
+      change,
+      holder: consoleLockHolderId(store),
+      token: this.#lock.token,
+      signal,
+    };
     const answers = await Promise.allSettled(
       this.#lock.hosts.held.map(async ({ at, made }) => {
-        const answer = await changeHostRecord(this.#parts, at, { ...ask, log: this.#log });
+        const answer = await changeHostRecord(this.#deps, at, { ...ask, log: this.#log });
         for (const path of answer.made) made.add(path);
         // A recovery may have made a former member a member again since its host was locked.
         const isMember = !at.member.isLeaving || store.getMember(at.member.nodeId)?.isLeaving === false;
@@ -282,15 +292,15 @@ export class ClusterClaim implements ClusterLock {
       }),
     );
     const heard = answers.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
-    refuseForeignRecords(
+    refuseForeignClusterRecords(
       heard.flatMap(({ seen }) => seen),
       await this.#judging(),
     );
     return heard.filter(({ isWritten }) => isWritten).length;
   }
 
-  #operation(result: RecordedOperation['result'], outcome: string | null): RecordedOperation {
-    const { store, clock } = this.#parts;
+  #operation(result: ClusterRecordOperation['result'], outcome: string | null): ClusterRecordOperation {
+    const { store, clock } = this.#deps;
     const { kind, title } = this.#request;
     return {
       operationId: this.run.operationId,
@@ -306,11 +316,11 @@ export class ClusterClaim implements ClusterLock {
   }
 
   #hosts(): MemberHost[] {
-    return memberHostsOf(this.#parts, this.#request.cluster);
+    return memberHostsOf(this.#deps, this.#request.cluster);
   }
 
-  #judging(): Promise<RecordCheckContext> {
-    return recordCheckContextOf(this.#parts, this.#request.cluster);
+  #judging(): Promise<ClusterRecordCheckContext> {
+    return clusterRecordCheckContextOf(this.#deps, this.#request.cluster);
   }
 }
 
@@ -322,7 +332,7 @@ function notLocked(unreached: readonly string[]): FailureError {
   });
 }
 
-function describeTakenOver({ host, kept }: RecordOnHost): string {
+function describeTakenOver({ host, kept }: ClusterRecordOnHost): string {
   const by = kept.owner === null ? 'another console' : `${kept.owner.who} ("${kept.owner.title}")`;
   return `taken over on ${host} from ${by}, whose lock had expired`;
 }
@@ -335,8 +345,12 @@ function describeTakenOver({ host, kept }: RecordOnHost): string {
 async function progressOf(
   { store, keysOf, clock }: ClusterContext,
   cluster: StoredCluster,
-  { change, endsOrder, at }: Pick<ClaimRequest, 'change' | 'endsOrder'> & { at: 'beginning' | 'work' | 'success' },
-): Promise<RecordedProgress> {
+  {
+    change,
+    endsOrder,
+    at,
+  }: Pick<ClusterLockRequest, 'change' | 'endsOrder'> & { at: 'beginning' | 'work' | 'success' },
+): Promise<ClusterRecordProgress> {
   const { lifecycle, wasProvisioned, clusterId } = cluster;
   // Damaged secrets must not keep an unrelated change from being recorded.
   const duties = await loadDuties(keysOf(clusterId).dir, cluster).catch(() => null);
@@ -347,7 +361,7 @@ async function progressOf(
     work: stored,
     success: endsOrder ? [] : others.filter(({ skipsDone }) => !skipsDone),
   }[at];
-  const { leftOut } = readKeyMetadata(keysOf(clusterId).dir);
+  const { leftOut } = readTlsKeyMetadata(keysOf(clusterId).dir);
   return {
     lifecycle,
     ...(wasProvisioned && { wasProvisioned }),

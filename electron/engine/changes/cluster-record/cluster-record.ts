@@ -8,7 +8,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { hasOwnNetwork } from '../../../contract/host-network.ts';
+import { hasNetworkOverrides } from '../../../contract/host-network.ts';
 import { hostAddressSchema } from '../../../contract/model.ts';
 import {
   type ClusterSettings,
@@ -28,9 +28,9 @@ import {
   unfinishedChangeSchema,
 } from '../../state/store/records.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
-import { signatureOf, signatureSchema, verifierOf } from './signature.ts';
+import { caSignatureOf, caSignatureSchema, createSignatureVerifier } from './signature.ts';
 
-export const recordedOperationSchema = z.object({
+export const clusterRecordOperationSchema = z.object({
   operationId: z.string(),
   kind: z.string(),
   title: z.string(),
@@ -44,7 +44,7 @@ export const recordedOperationSchema = z.object({
   result: z.enum(['inProgress', 'succeeded', 'failed']),
   outcome: z.string().nullable(),
 });
-export type RecordedOperation = z.infer<typeof recordedOperationSchema>;
+export type ClusterRecordOperation = z.infer<typeof clusterRecordOperationSchema>;
 
 /** How the writing console reaches the host. Does not contain its login. */
 const recordedHostSchema = hostAddressSchema.omit({ auth: true });
@@ -62,7 +62,7 @@ const progressSchema = z.object({
   /** `digestOfDuties` of the duties that the nodes should have. */
   duties: z.string().optional(),
 });
-export type RecordedProgress = z.infer<typeof progressSchema>;
+export type ClusterRecordProgress = z.infer<typeof progressSchema>;
 
 export const clusterRecordSchema = z.object({
   /**
@@ -86,29 +86,29 @@ export const clusterRecordSchema = z.object({
     .min(1),
   /** The chain of the intermediate that signs for the nodes, as PEM. */
   issuer: z.array(z.string()).optional(),
-  lastOperation: recordedOperationSchema,
+  lastOperation: clusterRecordOperationSchema,
   progress: progressSchema.optional(),
 });
 export type ClusterRecord = z.infer<typeof clusterRecordSchema>;
 
-const signedSchema = z.object({ signature: signatureSchema });
+const signedSchema = z.object({ signature: caSignatureSchema });
 const stampedSchema = z.object({ formatVersion: z.literal(3) });
 const numberedSchema = clusterRecordSchema.pick({ sequence: true });
 const releasedSchema = z.object({ cluster: z.object({ releaseVersion: z.string() }) });
 const objectSchema = z.record(z.string(), z.unknown());
 
-export interface RecordParts {
+export interface ClusterRecordInput {
   readonly cluster: StoredCluster;
   readonly members: readonly { readonly member: StoredMember; readonly host: StoredHost }[];
   readonly issuer?: readonly string[] | undefined;
   readonly sequence: number;
-  readonly lastOperation: RecordedOperation;
-  readonly progress?: RecordedProgress;
+  readonly lastOperation: ClusterRecordOperation;
+  readonly progress?: ClusterRecordProgress;
   /** An earlier record said that changes are recorded. The nodes keep those stamps after the setting is turned off. */
   readonly hasStamps: boolean;
 }
 
-export function clusterRecordOf({ cluster, members, issuer, hasStamps, ...rest }: RecordParts): ClusterRecord {
+export function clusterRecordOf({ cluster, members, issuer, hasStamps, ...rest }: ClusterRecordInput): ClusterRecord {
   // Removes fields that are not in the schema.
   return clusterRecordSchema.parse({
     formatVersion: hasStamps
@@ -130,7 +130,7 @@ function formatForSettings(settings: ClusterSettings = {}): number {
   return Math.max(1, ...chosen.map((name) => settingTexts[name].recordFormat));
 }
 
-function hasLaterFields({ cluster, members }: Pick<RecordParts, 'cluster' | 'members'>): boolean {
+function hasLaterFields({ cluster, members }: Pick<ClusterRecordInput, 'cluster' | 'members'>): boolean {
   const later = [
     cluster.trust,
     cluster.order,
@@ -138,17 +138,17 @@ function hasLaterFields({ cluster, members }: Pick<RecordParts, 'cluster' | 'mem
     ...members.flatMap(({ host, member }) => [host.labels, member.loggedClientAddress]),
   ];
   const addressed = [...cluster.founders, ...members.flatMap(({ host, member }) => [host, member])];
-  return later.some((field) => field !== undefined) || addressed.some(hasOwnNetwork);
+  return later.some((field) => field !== undefined) || addressed.some(hasNetworkOverrides);
 }
 
 /** Returns the text of the file. */
-export function signRecord(record: ClusterRecord, authority: KeyPair): string {
-  const signature = signatureOf(record, authority);
+export function signClusterRecord(record: ClusterRecord, authority: KeyPair): string {
+  const signature = caSignatureOf(record, authority);
   return `${JSON.stringify({ ...record, signature }, null, 2)}\n`;
 }
 
 /** A record with a valid signature of a trusted authority. */
-export interface SignedRecord {
+export interface SignedClusterRecord {
   readonly record: ClusterRecord;
   /** SHA-256 of the record's text. */
   readonly digest: string;
@@ -167,10 +167,10 @@ export class NewerFormatError extends RangeError {
 }
 
 /** `authorities`: certificates as PEM. Throws RangeError with the reason if the record is not valid. */
-export function verifyRecord(text: string, authorities: readonly string[]): SignedRecord {
+export function verifyClusterRecord(text: string, authorities: readonly string[]): SignedClusterRecord {
   const fields = parseJsonAs(objectSchema, text);
   if (fields === null) throw new RangeError('it is not a record');
-  const verdict = verifierOf(authorities)(fields);
+  const verdict = createSignatureVerifier(authorities)(fields);
   if (verdict.kind === 'none') throw new RangeError('it is not signed');
   const { kind, authority } = verdict;
   if (kind === 'otherAuthority') throw new RangeError(`it is signed by the CA ${authority}, not by the expected CA`);
@@ -178,25 +178,25 @@ export function verifyRecord(text: string, authorities: readonly string[]): Sign
   const record = clusterRecordSchema.safeParse(fields);
   if (!record.success)
     throw new NewerFormatError(releasedSchema.safeParse(fields).data?.cluster.releaseVersion ?? null);
-  return { record: record.data, digest: recordDigestOf(text), authority };
+  return { record: record.data, digest: clusterRecordDigestOf(text), authority };
 }
 
 /** The number in a record, without verifying it. null: none. */
-export function claimedSequence(text: string): number | null {
+export function unverifiedRecordSequence(text: string): number | null {
   return parseJsonAs(numberedSchema, text)?.sequence ?? null;
 }
 
 /** Whether a record says that the nodes may hold stamps, without verifying it. */
-export function claimsStamps(text: string): boolean {
+export function recordClaimsStamps(text: string): boolean {
   return parseJsonAs(stampedSchema, text) !== null;
 }
 
 /** The authority that the file claims as its signer, unverified. null: none. */
-export function claimedAuthority(text: string): string | null {
+export function unverifiedRecordSigner(text: string): string | null {
   return parseJsonAs(signedSchema, text)?.signature.authority ?? null;
 }
 
-export function recordDigestOf(text: string): string {
+export function clusterRecordDigestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
@@ -205,10 +205,10 @@ export function recordDigestOf(text: string): string {
  * secrets there.
  */
 export function digestOfDuties({ duties, secrets }: DutiesFile): string {
-  return recordDigestOf(canonicalJson({ duties, secrets }));
+  return clusterRecordDigestOf(canonicalJson({ duties, secrets }));
 }
 
-/** For `KnownRecord.nodes`. */
+/** For `KnownClusterRecord.nodes`. */
 export function recordedNodesOf({ members }: ClusterRecord) {
   return Object.fromEntries(
     members.map(({ nodeId, host }) => [nodeId, { address: host.address, labels: host.labels }]),

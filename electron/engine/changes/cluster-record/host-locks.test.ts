@@ -6,11 +6,11 @@ import pino from 'pino';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import type { HostRecordReply, LockAndRecord, MemberHost } from './ask-host.ts';
+import type { HostRecordReply, LockAndClusterRecord, MemberHost } from './ask-host.ts';
 import { HostLocks } from './host-locks.ts';
 
 const TTL_SECONDS = 90;
-const free: LockAndRecord = { lock: 'free', leftSeconds: 0, owner: null, recordText: null };
+const free: LockAndClusterRecord = { lock: 'free', leftSeconds: 0, owner: null, recordText: null };
 const hosts = ['db1', 'db2', 'db3'].map(
   (name, at): MemberHost => ({
     cluster: { clusterId: 'c-0000test', name: 'orders', place: 'home' },

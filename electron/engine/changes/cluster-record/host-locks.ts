@@ -6,10 +6,10 @@
 import type { Logger } from 'pino';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import type { HostRecordReply, MemberHost, RecordChange } from './ask-host.ts';
-import { lockedByOtherError, lockLostError, type RecordOnHost } from './judge.ts';
+import type { HostRecordReply, MemberHost, HostRecordChange } from './ask-host.ts';
+import { lockedByOtherError, lockLostError, type ClusterRecordOnHost } from './judge.ts';
 
 interface AskOptions {
   readonly signal?: AbortSignal;
@@ -17,8 +17,13 @@ interface AskOptions {
   readonly isLogged?: boolean;
 }
 
-export interface LocksOptions {
-  readonly ask: (at: MemberHost, what: string, change: RecordChange, options?: AskOptions) => Promise<HostRecordReply>;
+export interface HostLocksOptions {
+  readonly ask: (
+    at: MemberHost,
+    what: string,
+    change: HostRecordChange,
+    options?: AskOptions,
+  ) => Promise<HostRecordReply>;
   readonly lock: { readonly lines: string; readonly ttlSeconds: number };
   readonly store: FleetStore;
   readonly log: Logger;
@@ -33,21 +38,21 @@ interface Held {
   readonly made: Set<string>;
 }
 
-export interface TakenLocks {
+export interface AcquiredHostLocks {
   /** What was on each locked host before. */
-  readonly said: readonly RecordOnHost[];
+  readonly said: readonly ClusterRecordOnHost[];
   /** The hosts that did not answer, each with the reason. */
   readonly unreached: readonly string[];
 }
 
 export class HostLocks {
-  readonly #options: LocksOptions;
+  readonly #options: HostLocksOptions;
   readonly #held: Held[] = [];
   /** Hosts that were asked for the lock but did not answer. They may have granted the lock. */
   readonly #unsure: Held[] = [];
   #renewing: NodeJS.Timeout | null = null;
 
-  constructor(options: LocksOptions) {
+  constructor(options: HostLocksOptions) {
     this.#options = options;
   }
 
@@ -64,8 +69,8 @@ export class HostLocks {
    * Throws FailureError `lockedByOther`, `foreignFiles`, `noFlock`. Then the caller must still release the locks that
    * were taken.
    */
-  async take(all: readonly MemberHost[]): Promise<TakenLocks> {
-    const said: RecordOnHost[] = [];
+  async take(all: readonly MemberHost[]): Promise<AcquiredHostLocks> {
+    const said: ClusterRecordOnHost[] = [];
     const unreached: string[] = [];
     const takeOn = async (at: MemberHost) => {
       try {
@@ -86,7 +91,7 @@ export class HostLocks {
     return { said, unreached };
   }
 
-  async #takeOn(at: MemberHost): Promise<RecordOnHost> {
+  async #takeOn(at: MemberHost): Promise<ClusterRecordOnHost> {
     const { ask, lock } = this.#options;
     const host = at.host.name;
     const { done, made, kept } = await ask(at, 'take the operation lock', { kind: 'take', ...lock });
@@ -137,7 +142,7 @@ export class HostLocks {
     if (this.#renewing !== null) clearInterval(this.#renewing);
     // On hosts that the cluster has left, the lock was deleted with the other files.
     const left = [...this.held, ...this.#unsure.filter((one) => this.#isMember(one))];
-    const signal = AbortSignal.timeout(timeoutsMs.parting);
+    const signal = AbortSignal.timeout(progressTimeoutsMs.parting);
     await Promise.all(
       left.map(async ({ at, made }) => {
         try {

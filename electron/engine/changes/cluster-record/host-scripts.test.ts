@@ -20,13 +20,13 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { lockFenceScript, LOCK_LOST_EXIT_CODE } from '../install/host/lock-fence.ts';
 import {
-  readRecordScript,
-  writeRecordScript,
+  readClusterRecordScript,
+  writeClusterRecordScript,
   releaseLockScript,
   renewLockScript,
   takeLockScript,
 } from './host-scripts.ts';
-import { lockFileLines, parseLockOwner } from './lock-file.ts';
+import { lockFileLines, parseOperationLockOwner } from './lock-file.ts';
 
 const run = promisify(execFile);
 
@@ -60,14 +60,14 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
   const recordFile = () => join(home, '.synod/clusters', `${clusterId}.json`);
   const put = (token: string, sequence: number) =>
     shell(
-      writeRecordScript(at('k-1/a', token), {
+      writeClusterRecordScript(at('k-1/a', token), {
         text: `{\n  "formatVersion": 1,\n  "sequence": ${sequence},\n}\n`,
         sequence,
       }),
     );
   const states = /^lock\t(\w+)\t(-?\d+)/m;
   const stateFor = async (holder: string) =>
-    states.exec(await shell(readRecordScript(at(holder, 'o-look'))))?.slice(1, 3);
+    states.exec(await shell(readClusterRecordScript(at(holder, 'o-look'))))?.slice(1, 3);
   const editLock = (field: string, value: string) => {
     const text = readFileSync(lockFile(), 'utf8');
     writeFileSync(lockFile(), text.replace(new RegExp(`"${field}": [^,]*,`), `"${field}": ${value},`));
@@ -77,7 +77,7 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
     const answers = await Promise.all(Array.from({ length: 12 }, (_, at) => take(`k-${at}/a`, `o-${at}`)));
     const winners = answers.flatMap((answer, at) => (answer.includes('taken') ? [at] : []));
     expect(winners).toHaveLength(1);
-    expect(parseLockOwner(readFileSync(lockFile(), 'utf8'))).toMatchObject({
+    expect(parseOperationLockOwner(readFileSync(lockFile(), 'utf8'))).toMatchObject({
       operationId: `o-${winners[0]}`,
       title: `Work of "o-${winners[0]}"`,
     });

@@ -6,12 +6,12 @@
 import type { HostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { SCRIPT_BUSY_MESSAGE, FOREIGN_FILE_EXIT_CODE } from '../install/host/step-script.ts';
-import { parentOf } from '../install/plan/observed-host.ts';
+import { parentPathOf } from '../install/plan/observed-host.ts';
 
 /** Exit code if flock(1) is missing, because comparing and changing in one step needs it. */
 export const NO_FLOCK_EXIT_CODE = 76;
 
-export interface RecordLocation {
+export interface ClusterRecordLocation {
   readonly place: HostPaths;
   readonly clusterId: string;
   /** The asking console. See `lock-file.ts`. */
@@ -20,7 +20,7 @@ export interface RecordLocation {
 }
 
 /** Prints lock and record. Changes nothing. */
-export function readRecordScript(at: RecordLocation): string {
+export function readClusterRecordScript(at: ClusterRecordLocation): string {
   return script(at, 'lock_state; say');
 }
 
@@ -28,7 +28,7 @@ export function readRecordScript(at: RecordLocation): string {
  * Takes the lock unless another console holds it, then prints lock and record. `lines`: output of `lockFileLines`. Prints
  * `taken` on success, and `made` with each created folder.
  */
-export function takeLockScript(at: RecordLocation, lock: { lines: string; ttlSeconds: number }): string {
+export function takeLockScript(at: ClusterRecordLocation, lock: { lines: string; ttlSeconds: number }): string {
   const folders = foldersOf(at.place, at.place.operationLock(at.clusterId));
   return script(
     at,
@@ -44,7 +44,7 @@ printf 'taken\\n'`,
  * Prints `renewed`, or the present lock if it belongs to another console. Never creates a lock again after it was
  * removed.
  */
-export function renewLockScript(at: RecordLocation, lock: { lines: string; ttlSeconds: number }): string {
+export function renewLockScript(at: ClusterRecordLocation, lock: { lines: string; ttlSeconds: number }): string {
   return script(
     at,
     `lock_state
@@ -56,7 +56,10 @@ if is_mine; then put_lock ${base64(lock.lines)} ${lock.ttlSeconds}; printf 'rene
  * Writes the record if this operation holds the lock and the existing record has a lower number. Prints `written`, or
  * what is there.
  */
-export function writeRecordScript(at: RecordLocation, record: { text: string; sequence: number }): string {
+export function writeClusterRecordScript(
+  at: ClusterRecordLocation,
+  record: { text: string; sequence: number },
+): string {
   const path = at.place.clusterRecord(at.clusterId);
   return script(
     at,
@@ -70,7 +73,7 @@ else say; fi`,
 }
 
 /** Removes this operation's lock, and the empty folders of `made`. Prints `released`. */
-export function releaseLockScript(at: RecordLocation, made: readonly string[]): string {
+export function releaseLockScript(at: ClusterRecordLocation, made: readonly string[]): string {
   const folders = made.toSorted((a, b) => b.length - a.length).map((path) => shellQuote(path));
   return script(
     at,
@@ -87,12 +90,12 @@ function base64(text: string): string {
 
 /** The file's folder and its parent, which is Synod's own folder in this installation mode. */
 function foldersOf(place: HostPaths, path: string): string {
-  const folder = parentOf(path);
-  return `folder ${shellQuote(parentOf(folder))} ${place.name === 'home' ? '0700' : '0755'}
+  const folder = parentPathOf(path);
+  return `folder ${shellQuote(parentPathOf(folder))} ${place.name === 'home' ? '0700' : '0755'}
 folder ${shellQuote(folder)} 0700`;
 }
 
-function script({ place, clusterId, holder, token }: RecordLocation, body: string): string {
+function script({ place, clusterId, holder, token }: ClusterRecordLocation, body: string): string {
   return `set -eu
 umask 077
 LC_ALL=C; export LC_ALL

@@ -1,27 +1,27 @@
 /** Tests with signed records which of them are valid, and which prevent a console from changing a cluster. */
 import { beforeAll, describe, expect, it } from 'vitest';
-import { createAuthority, type KeyPair } from '../../state/certificates/certificates.ts';
+import { createCertificateAuthority, type KeyPair } from '../../state/certificates/certificates.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { foundingMemberFields } from '../../state/store/records.ts';
 import {
   type ClusterRecord,
-  recordDigestOf,
-  type RecordedOperation,
-  signRecord,
-  verifyRecord,
+  clusterRecordDigestOf,
+  type ClusterRecordOperation,
+  signClusterRecord,
+  verifyClusterRecord,
 } from './cluster-record.ts';
 import {
-  areRecordsInSync,
-  type RecordCheckContext,
+  areClusterRecordsInSync,
+  type ClusterRecordCheckContext,
   lockedByOtherError,
-  refuseForeignRecords,
-  type RecordOnHost,
+  refuseForeignClusterRecords,
+  type ClusterRecordOnHost,
 } from './judge.ts';
 
 const cluster = { name: 'orders', clusterId: 'c-0000test', place: 'home' } as const;
 
-function record(sequence: number, operation: Partial<RecordedOperation> = {}): ClusterRecord {
+function record(sequence: number, operation: Partial<ClusterRecordOperation> = {}): ClusterRecord {
   const addresses = { address: '192.0.2.1', peerPort: 2380, clientPort: 2379 };
   return {
     formatVersion: 1,
@@ -74,25 +74,25 @@ describe('what hosts show to a console', () => {
   let other: KeyPair;
   beforeAll(async () => {
     [authority, other] = (await Promise.all(
-      ['c-0000test', 'c-0000test'].map((id) => createAuthority(id, Date.now())),
+      ['c-0000test', 'c-0000test'].map((id) => createCertificateAuthority(id, Date.now())),
     )) as [KeyPair, KeyPair];
   });
 
-  const on = (host: string, recordText: string | null): RecordOnHost => ({
+  const on = (host: string, recordText: string | null): ClusterRecordOnHost => ({
     host,
     kept: { lock: 'free', leftSeconds: 0, owner: null, recordText },
   });
-  const judging = (text: string | null): RecordCheckContext => {
-    const known = text === null ? null : verifyRecord(text, [authority.certificate]);
+  const judging = (text: string | null): ClusterRecordCheckContext => {
+    const known = text === null ? null : verifyClusterRecord(text, [authority.certificate]);
     return {
       cluster,
       authorities: [authority.certificate],
       known: known && { sequence: known.record.sequence, digest: known.digest },
     };
   };
-  const refusal = (seen: RecordOnHost[], at: RecordCheckContext) => {
+  const refusal = (seen: ClusterRecordOnHost[], at: ClusterRecordCheckContext) => {
     try {
-      refuseForeignRecords(seen, at);
+      refuseForeignClusterRecords(seen, at);
       return null;
     } catch (error) {
       return error instanceof FailureError ? error.failure : error;
@@ -100,51 +100,57 @@ describe('what hosts show to a console', () => {
   };
 
   it('goes on beside another record of the same number only after an adoption has passed it over', () => {
-    const [own = '', rival = '', unseen = ''] = ['a', 'b', 'c'].map((who) => signRecord(record(4, { who }), authority));
-    const known = { sequence: 4, digest: recordDigestOf(own), rivals: [recordDigestOf(rival)] };
+    const [own = '', rival = '', unseen = ''] = ['a', 'b', 'c'].map((who) =>
+      signClusterRecord(record(4, { who }), authority),
+    );
+    const known = { sequence: 4, digest: clusterRecordDigestOf(own), rivals: [clusterRecordDigestOf(rival)] };
     const beside = (text: string) => () =>
-      refuseForeignRecords([on('db1', own), on('db2', text)], { cluster, known, authorities: [authority.certificate] });
+      refuseForeignClusterRecords([on('db1', own), on('db2', text)], {
+        cluster,
+        known,
+        authorities: [authority.certificate],
+      });
     expect(beside(rival)).not.toThrow();
     expect(beside(unseen)).toThrow('Another console changed');
   });
 
   it('is believed as it was signed, and in no other form', () => {
-    const text = signRecord(record(3), authority);
-    expect(verifyRecord(text, [other.certificate, authority.certificate])).toEqual({
+    const text = signClusterRecord(record(3), authority);
+    expect(verifyClusterRecord(text, [other.certificate, authority.certificate])).toEqual({
       record: record(3),
-      digest: recordDigestOf(text),
+      digest: clusterRecordDigestOf(text),
       authority: certificateFingerprint(authority.certificate),
     });
     // The order of fields and spaces between them do not matter.
     const { signature, ...rest } = JSON.parse(text) as Record<string, unknown>;
     const turned = JSON.stringify({ signature, ...Object.fromEntries(Object.entries(rest).toReversed()) });
-    expect(verifyRecord(turned, [authority.certificate]).record).toEqual(record(3));
-    const refused = (changed: string) => () => verifyRecord(changed, [authority.certificate]);
+    expect(verifyClusterRecord(turned, [authority.certificate]).record).toEqual(record(3));
+    const refused = (changed: string) => () => verifyClusterRecord(changed, [authority.certificate]);
     expect(refused(text.replace('192.0.2.1', '192.0.2.9'))).toThrow('its signature does not match its content');
     expect(refused(text.replace('"sequence": 3', '"sequence": 4'))).toThrow('its signature does not match its content');
     expect(refused(text.replace('"formatVersion"', '"more": 1, "formatVersion"'))).toThrow(
       'does not match its content',
     );
-    expect(refused(signRecord(record(3), other))).toThrow(/not by the expected CA/);
+    expect(refused(signClusterRecord(record(3), other))).toThrow(/not by the expected CA/);
     expect(refused(JSON.stringify(record(3)))).toThrow('it is not signed');
     expect(refused('{')).toThrow('it is not a record');
   });
 
   it('may be older than what the console knows, or missing', () => {
-    const known = signRecord(record(5), authority);
-    const older = signRecord(record(4, { title: 'Apply to orders' }), authority);
+    const known = signClusterRecord(record(5), authority);
+    const older = signClusterRecord(record(4, { title: 'Apply to orders' }), authority);
     expect(refusal([on('db1', older), on('db2', null), on('db3', known)], judging(known))).toBeNull();
-    expect(areRecordsInSync([on('db1', known), on('db2', older)], judging(known))).toBe(false);
-    expect(areRecordsInSync([on('db1', known), on('db2', known)], judging(known))).toBe(true);
-    expect(refusal([on('db1', signRecord(record(4), other))], judging(known))).toBeNull();
-    const begun = signRecord(record(6, { result: 'inProgress', endedAtUnixMs: null }), authority);
-    expect(areRecordsInSync([on('db1', begun)], judging(begun))).toBe(false);
+    expect(areClusterRecordsInSync([on('db1', known), on('db2', older)], judging(known))).toBe(false);
+    expect(areClusterRecordsInSync([on('db1', known), on('db2', known)], judging(known))).toBe(true);
+    expect(refusal([on('db1', signClusterRecord(record(4), other))], judging(known))).toBeNull();
+    const begun = signClusterRecord(record(6, { result: 'inProgress', endedAtUnixMs: null }), authority);
+    expect(areClusterRecordsInSync([on('db1', begun)], judging(begun))).toBe(false);
   });
 
   it('keeps a console that is behind from changing anything, also where another one wrote the same number', () => {
-    const known = signRecord(record(5), authority);
-    const newer = signRecord(record(6, { who: 'else@where' }), authority);
-    const twin = signRecord(record(5, { who: 'else@where' }), authority);
+    const known = signClusterRecord(record(5), authority);
+    const newer = signClusterRecord(record(6, { who: 'else@where' }), authority);
+    const twin = signClusterRecord(record(5, { who: 'else@where' }), authority);
     for (const text of [newer, twin])
       expect(refusal([on('db1', known), on('db2', text)], judging(known))).toMatchObject({
         kind: 'behind',
@@ -153,11 +159,11 @@ describe('what hosts show to a console', () => {
         nextStep: expect.stringContaining('Run this again'),
       });
     expect(refusal([on('db1', known)], judging(null))).toMatchObject({ kind: 'behind' });
-    expect(refusal([on('db1', signRecord(record(9), other))], judging(known))).toMatchObject({
+    expect(refusal([on('db1', signClusterRecord(record(9), other))], judging(known))).toMatchObject({
       kind: 'recordNotOurs',
       nextStep: expect.stringContaining('~/.synod/clusters/c-0000test.json'),
     });
-    const replaced = signRecord(record(6), other);
+    const replaced = signClusterRecord(record(6), other);
     expect(refusal([on('db1', replaced)], judging(known))).toMatchObject({
       nextStep: expect.stringContaining('\nOtherwise'),
       remedies: [{ kind: 'adoptCluster', host: 'db1', authority: certificateFingerprint(other.certificate) }],

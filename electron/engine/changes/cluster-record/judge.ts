@@ -4,82 +4,91 @@ import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-la
 import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
-import type { KnownRecord } from '../../state/store/known-records.ts';
+import type { KnownClusterRecord } from '../../state/store/known-records.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
-import type { LockAndRecord } from './ask-host.ts';
+import type { LockAndClusterRecord } from './ask-host.ts';
 import {
-  claimedAuthority,
-  claimedSequence,
-  recordDigestOf,
+  unverifiedRecordSigner,
+  unverifiedRecordSequence,
+  clusterRecordDigestOf,
   NewerFormatError,
-  type SignedRecord,
-  verifyRecord,
+  type SignedClusterRecord,
+  verifyClusterRecord,
 } from './cluster-record.ts';
 
-export interface RecordOnHost {
+export interface ClusterRecordOnHost {
   readonly host: string;
-  readonly kept: LockAndRecord;
+  readonly kept: LockAndClusterRecord;
 }
 
-export interface RecordCheckContext {
+export interface ClusterRecordCheckContext {
   readonly cluster: Pick<StoredCluster, 'name' | 'clusterId' | 'place' | 'beginnings'>;
   /** null: this console has not written a record yet. */
-  readonly known: KnownRecord | null;
+  readonly known: KnownClusterRecord | null;
   /** Certificates of the authority that this console has. */
   readonly authorities: readonly string[];
 }
 
 /** True if all hosts have the record that this console knows, and its operation succeeded. */
-export function areRecordsInSync(seen: readonly RecordOnHost[], { known, authorities }: RecordCheckContext): boolean {
+export function areClusterRecordsInSync(
+  seen: readonly ClusterRecordOnHost[],
+  { known, authorities }: ClusterRecordCheckContext,
+): boolean {
   return seen.every(({ kept: { recordText } }) => {
-    if (recordText === null || known === null || recordDigestOf(recordText) !== known.digest) return false;
+    if (recordText === null || known === null || clusterRecordDigestOf(recordText) !== known.digest) return false;
     if (!isOfKnownAuthority(recordText, authorities)) return false;
-    return verifyRecord(recordText, authorities).record.lastOperation.result === 'succeeded';
+    return verifyClusterRecord(recordText, authorities).record.lastOperation.result === 'succeeded';
   });
 }
 
 /** Throws FailureError `recordNotOurs`, `behind`. */
-export function refuseForeignRecords(seen: readonly RecordOnHost[], judging: RecordCheckContext): void {
+export function refuseForeignClusterRecords(
+  seen: readonly ClusterRecordOnHost[],
+  judging: ClusterRecordCheckContext,
+): void {
   const { known } = judging;
   for (const { host, kept } of seen) {
     if (kept.recordText === null || isOutdated(kept.recordText, judging)) continue;
     // This console's own record may be signed by an authority that it has abandoned since.
-    if (recordDigestOf(kept.recordText) === known?.digest) continue;
+    if (clusterRecordDigestOf(kept.recordText) === known?.digest) continue;
     const found = verified(host, kept.recordText, judging);
-    if (isNewerRecord(found, judging)) throw behind(host, found, judging);
+    if (isNewerClusterRecord(found, judging)) throw behind(host, found, judging);
   }
 }
 
 /** True for a record that this console has not seen, and that is not older than its own. */
-export function isNewerRecord(found: SignedRecord, { known, cluster }: RecordCheckContext): boolean {
+export function isNewerClusterRecord(
+  found: SignedClusterRecord,
+  { known, cluster }: ClusterRecordCheckContext,
+): boolean {
   if (found.digest === known?.digest || known?.rivals?.includes(found.digest)) return false;
-  return !isSuperseded(found, cluster) && found.record.sequence >= (known?.sequence ?? 0);
+  return !isClusterRecordSuperseded(found, cluster) && found.record.sequence >= (known?.sequence ?? 0);
 }
 
 /**
  * True if a later generation has served. The record number cannot tell: a console that abandoned its own recovery may
  * have a higher one.
  */
-export function isSuperseded(
-  { record }: SignedRecord,
+export function isClusterRecordSuperseded(
+  { record }: SignedClusterRecord,
   { beginnings = [] }: Pick<StoredCluster, 'beginnings'>,
 ): boolean {
   return beginnings.some(({ generation, hasServed }) => hasServed && generation > generationOf(record.cluster));
 }
 
 /** True for an older record. It will be replaced anyway, and a previous authority may have signed it. */
-function isOutdated(text: string, { known }: RecordCheckContext): boolean {
-  const sequence = claimedSequence(text);
+function isOutdated(text: string, { known }: ClusterRecordCheckContext): boolean {
+  const sequence = unverifiedRecordSequence(text);
   return known !== null && sequence !== null && sequence < known.sequence;
 }
 
 function isOfKnownAuthority(text: string, authorities: readonly string[]): boolean {
-  return authorities.some((one) => certificateFingerprint(one) === claimedAuthority(text));
+  return authorities.some((one) => certificateFingerprint(one) === unverifiedRecordSigner(text));
 }
 
 /** Advice for a record signed by an unknown CA, which only the operator can decide to trust. null: the CA is known. */
 export function newAuthorityAdvice(host: string, text: string, authorities: readonly string[]): Advice | null {
-  const authority = claimedAuthority(text);
+  const authority = unverifiedRecordSigner(text);
   if (authority === null || isOfKnownAuthority(text, authorities)) return null;
   return advice(
     `If another console replaced the cluster's CA and shows ${authority} as the new CA, adopt the cluster with that fingerprint.`,
@@ -88,14 +97,18 @@ export function newAuthorityAdvice(host: string, text: string, authorities: read
 }
 
 /** A next step with `remedy`, if there is one, and `other` as the alternative. `other` starts in lower case. */
-export function withAlternative(remedy: Advice | null, other: string) {
+export function nextStepWithAlternative(remedy: Advice | null, other: string) {
   return remedy === null ? asNextStep(upperFirst(other)) : asNextStep(remedy, `Otherwise ${other}`);
 }
 
-function verified(host: string, text: string, { cluster, authorities }: RecordCheckContext): SignedRecord {
+function verified(
+  host: string,
+  text: string,
+  { cluster, authorities }: ClusterRecordCheckContext,
+): SignedClusterRecord {
   const path = hostPaths(cluster.place, '~').clusterRecord(cluster.clusterId);
   try {
-    return verifyRecord(text, authorities);
+    return verifyClusterRecord(text, authorities);
   } catch (cause) {
     if (cause instanceof NewerFormatError) throw newerFormatFailure(host, cluster.name, cause);
     const remedy = newAuthorityAdvice(host, text, authorities);
@@ -107,7 +120,7 @@ function verified(host: string, text: string, { cluster, authorities }: RecordCh
           remedy === null
             ? `The record of ${cluster.name} on ${host} cannot be trusted: ${(cause as Error).message}.`
             : `This console is behind, or the record of ${cluster.name} on ${host} cannot be trusted: ${(cause as Error).message}.`,
-        ...withAlternative(remedy, `find out who changed ${path} there, and remove it.`),
+        ...nextStepWithAlternative(remedy, `find out who changed ${path} there, and remove it.`),
       },
       { cause },
     );
@@ -127,7 +140,11 @@ export function newerFormatFailure(host: string, cluster: string, cause: NewerFo
   );
 }
 
-function behind(host: string, { record }: SignedRecord, { cluster, known }: RecordCheckContext): FailureError {
+function behind(
+  host: string,
+  { record }: SignedClusterRecord,
+  { cluster, known }: ClusterRecordCheckContext,
+): FailureError {
   const { title, who, startedAtUnixMs } = record.lastOperation;
   return new FailureError({
     kind: 'behind',
@@ -138,7 +155,10 @@ function behind(host: string, { record }: SignedRecord, { cluster, known }: Reco
 }
 
 /** The failure if another console holds the lock. */
-export function lockedByOtherError({ host, kept }: RecordOnHost, cluster: RecordCheckContext['cluster']): FailureError {
+export function lockedByOtherError(
+  { host, kept }: ClusterRecordOnHost,
+  cluster: ClusterRecordCheckContext['cluster'],
+): FailureError {
   const { owner, leftSeconds } = kept;
   const path = hostPaths(cluster.place, '~').operationLock(cluster.clusterId);
   if (kept.lock === 'foreign')
@@ -160,7 +180,7 @@ export function lockedByOtherError({ host, kept }: RecordOnHost, cluster: Record
 }
 
 /** The failure if the lock was lost while the operation was running. */
-export function lockLostError({ host, kept }: RecordOnHost, cluster: Pick<StoredCluster, 'name'>): FailureError {
+export function lockLostError({ host, kept }: ClusterRecordOnHost, cluster: Pick<StoredCluster, 'name'>): FailureError {
   const by = kept.owner === null ? '' : ` by ${kept.owner.who}: "${kept.owner.title}"`;
   const now = kept.lock === 'free' ? 'the lock has since been released' : `the lock is now held${by}`;
   return new FailureError({

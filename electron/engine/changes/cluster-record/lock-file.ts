@@ -9,9 +9,9 @@ import { parseJsonAs } from '../../state/basics/attempt.ts';
 /**
  * Seconds until the lock expires, unless it is renewed. Long enough for a laptop that sleeps briefly, or a slow host.
  */
-export const LOCK_TTL_SECONDS = 90;
+export const OPERATION_LOCK_TTL_SECONDS = 90;
 
-export const lockOwnerSchema = z.object({
+export const operationLockOwnerSchema = z.object({
   who: z.string(),
   consoleId: z.string(),
   operationId: z.string(),
@@ -19,7 +19,7 @@ export const lockOwnerSchema = z.object({
   /** On that console's clock. */
   sinceUnixMs: z.number(),
 });
-export type LockOwner = z.infer<typeof lockOwnerSchema>;
+export type OperationLockOwner = z.infer<typeof operationLockOwnerSchema>;
 
 const lockFileSchema = z.object({
   formatVersion: z.literal(1),
@@ -27,11 +27,11 @@ const lockFileSchema = z.object({
   bootId: z.string(),
   expiresUptimeSeconds: z.number(),
   ttlSeconds: z.number(),
-  /** Result of `lockHolderOf` for the console. It may take over its own lock at any time. */
+  /** Result of `consoleLockHolderId` for the console. It may take over its own lock at any time. */
   holder: z.string(),
   /** Identifies the operation that holds the lock. Only that operation can renew or release it. */
   token: z.string(),
-  owner: lockOwnerSchema,
+  owner: operationLockOwnerSchema,
 });
 type LockFile = z.infer<typeof lockFileSchema>;
 
@@ -41,6 +41,6 @@ export function lockFileLines(lock: Omit<LockFile, 'formatVersion' | 'bootId' | 
 }
 
 /** null: not a lock of Synod. */
-export function parseLockOwner(text: string): LockOwner | null {
+export function parseOperationLockOwner(text: string): OperationLockOwner | null {
   return parseJsonAs(lockFileSchema, text)?.owner ?? null;
 }

@@ -2,14 +2,19 @@
  * Reads record and lock from all hosts of a cluster and compares them with what this console knows. Changes nothing.
  */
 import type { CommandLog } from '../../state/audit/command-log.ts';
-import { lockHolderOf } from '../../state/audit/this-console.ts';
+import { consoleLockHolderId } from '../../state/audit/this-console.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { type HostRecordReply, type MemberHost, readHostRecord } from './ask-host.ts';
-import { areRecordsInSync, type RecordCheckContext, refuseForeignRecords, type RecordOnHost } from './judge.ts';
-import { knownRecord } from '../../state/store/known-records.ts';
+import {
+  areClusterRecordsInSync,
+  type ClusterRecordCheckContext,
+  refuseForeignClusterRecords,
+  type ClusterRecordOnHost,
+} from './judge.ts';
+import { knownClusterRecord } from '../../state/store/known-records.ts';
 
-export interface RecordReadOptions {
+export interface HostRecordReadOptions {
   readonly signal: AbortSignal;
   readonly log: CommandLog | null;
   /** Only the hosts of these nodes are asked. Missing: all hosts. */
@@ -21,20 +26,20 @@ export interface RecordReadOptions {
  * counts as lacking the record. Throws FailureError `behind`, `recordNotOurs`.
  */
 export async function checkHostRecords(
-  parts: ClusterContext,
+  deps: ClusterContext,
   cluster: StoredCluster,
-  asking: RecordReadOptions,
+  asking: HostRecordReadOptions,
 ): Promise<boolean> {
-  const judging = await recordCheckContextOf(parts, cluster);
-  const { seen, hosts } = await readHostRecords(parts, cluster, asking);
+  const judging = await clusterRecordCheckContextOf(deps, cluster);
+  const { seen, hosts } = await readHostRecords(deps, cluster, asking);
   // Without keys, the cluster has no valid record yet.
   if (judging.authorities.length === 0) return false;
-  refuseForeignRecords(seen, judging);
-  return seen.length === hosts.length && areRecordsInSync(seen, judging);
+  refuseForeignClusterRecords(seen, judging);
+  return seen.length === hosts.length && areClusterRecordsInSync(seen, judging);
 }
 
 export interface HostRecords {
-  readonly seen: readonly RecordOnHost[];
+  readonly seen: readonly ClusterRecordOnHost[];
   readonly hosts: readonly MemberHost[];
   /** Hosts that did not answer, with the reason. */
   readonly unreached: readonly { readonly host: string; readonly error: unknown }[];
@@ -42,15 +47,15 @@ export interface HostRecords {
 
 /** Asks the hosts of the cluster in parallel. Never throws. */
 export async function readHostRecords(
-  parts: ClusterContext,
+  deps: ClusterContext,
   cluster: StoredCluster,
-  { signal, log, nodeIds }: RecordReadOptions,
+  { signal, log, nodeIds }: HostRecordReadOptions,
 ): Promise<HostRecords> {
-  const hosts = hostsToQuery(parts, cluster).filter(({ member }) => nodeIds?.includes(member.nodeId) ?? true);
-  const holder = lockHolderOf(parts.store);
+  const hosts = hostsToQuery(deps, cluster).filter(({ member }) => nodeIds?.includes(member.nodeId) ?? true);
+  const holder = consoleLockHolderId(deps.store);
   const ask = { holder, signal, log };
   const answers = await Promise.allSettled(
-    hosts.map(async (at) => recordsInReply(at, await readHostRecord(parts, at, ask))),
+    hosts.map(async (at) => recordsInReply(at, await readHostRecord(deps, at, ask))),
   );
   return {
     hosts,
@@ -70,15 +75,18 @@ export function memberHostsOf({ store, hosts }: ClusterContext, cluster: StoredC
 }
 
 /** Skips unreachable hosts of former members. They are often gone for good, and waiting for them would delay every operation. */
-export function hostsToQuery(parts: ClusterContext, cluster: StoredCluster): MemberHost[] {
-  return memberHostsOf(parts, cluster).filter(({ member }) => !member.former || parts.hosts.isReachable(member.hostId));
+export function hostsToQuery(deps: ClusterContext, cluster: StoredCluster): MemberHost[] {
+  return memberHostsOf(deps, cluster).filter(({ member }) => !member.former || deps.hosts.isReachable(member.hostId));
 }
 
-export async function recordCheckContextOf(parts: ClusterContext, cluster: StoredCluster): Promise<RecordCheckContext> {
-  const { certificates } = await parts.keysOf(cluster.clusterId).authorityHere();
-  return { cluster, known: knownRecord(parts.store, cluster.clusterId), authorities: certificates };
+export async function clusterRecordCheckContextOf(
+  deps: ClusterContext,
+  cluster: StoredCluster,
+): Promise<ClusterRecordCheckContext> {
+  const { certificates } = await deps.keysOf(cluster.clusterId).authorityHere();
+  return { cluster, known: knownClusterRecord(deps.store, cluster.clusterId), authorities: certificates };
 }
 
-export function recordsInReply({ host }: MemberHost, { kept }: HostRecordReply): RecordOnHost[] {
+export function recordsInReply({ host }: MemberHost, { kept }: HostRecordReply): ClusterRecordOnHost[] {
   return kept === null ? [] : [{ host: host.name, kept }];
 }

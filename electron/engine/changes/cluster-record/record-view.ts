@@ -1,15 +1,18 @@
 /** Converts lock and record to the console's view. */
-import type { SharedClusterRecord } from '../../../contract/adoption.ts';
+import type { ClusterRecordStatus } from '../../../contract/adoption.ts';
 import type { Failure } from '../../../contract/model.ts';
 import { tryOrNull } from '../../state/basics/attempt.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { verifyRecord } from './cluster-record.ts';
-import { type RecordCheckContext, refuseForeignRecords, type RecordOnHost } from './judge.ts';
+import { verifyClusterRecord } from './cluster-record.ts';
+import { type ClusterRecordCheckContext, refuseForeignClusterRecords, type ClusterRecordOnHost } from './judge.ts';
 import type { HostRecords } from './read-host-records.ts';
 
-export function recordView({ seen, hosts, unreached }: HostRecords, judging: RecordCheckContext): SharedClusterRecord {
+export function clusterRecordStatusOf(
+  { seen, hosts, unreached }: HostRecords,
+  judging: ClusterRecordCheckContext,
+): ClusterRecordStatus {
   return {
-    behind: staleRecordFailure(seen, judging),
+    behind: staleClusterRecordFailure(seen, judging),
     lock: lockIn(seen),
     record: newestIn(seen, judging),
     hosts: hosts.length,
@@ -17,11 +20,14 @@ export function recordView({ seen, hosts, unreached }: HostRecords, judging: Rec
   };
 }
 
-export function staleRecordFailure(seen: readonly RecordOnHost[], judging: RecordCheckContext): Failure | null {
+export function staleClusterRecordFailure(
+  seen: readonly ClusterRecordOnHost[],
+  judging: ClusterRecordCheckContext,
+): Failure | null {
   // Without keys, the cluster has no valid record yet.
   if (judging.authorities.length === 0) return null;
   try {
-    refuseForeignRecords(seen, judging);
+    refuseForeignClusterRecords(seen, judging);
     return null;
   } catch (error) {
     return failureOf(error);
@@ -31,7 +37,7 @@ export function staleRecordFailure(seen: readonly RecordOnHost[], judging: Recor
 /** Which lock to show if the hosts differ, lowest first. Another console's lock matters more than an expired lock. */
 const weight = { held: 0, foreign: 1, own: 2, expired: 3 } as const;
 
-function lockIn(seen: readonly RecordOnHost[]): SharedClusterRecord['lock'] {
+function lockIn(seen: readonly ClusterRecordOnHost[]): ClusterRecordStatus['lock'] {
   const locks = seen.flatMap(({ host, kept: { lock: state, leftSeconds, owner } }) =>
     state === 'free' ? [] : [{ host, state, leftSeconds, owner: owner && ownerOf(owner) }],
   );
@@ -42,10 +48,13 @@ function ownerOf({ who, title, sinceUnixMs }: { who: string; title: string; sinc
   return { who, title, sinceUnixMs };
 }
 
-function newestIn(seen: readonly RecordOnHost[], { authorities }: RecordCheckContext): SharedClusterRecord['record'] {
-  // `staleRecordFailure` reports an invalid record.
+function newestIn(
+  seen: readonly ClusterRecordOnHost[],
+  { authorities }: ClusterRecordCheckContext,
+): ClusterRecordStatus['record'] {
+  // `staleClusterRecordFailure` reports an invalid record.
   const records = seen.flatMap(
-    ({ kept }) => tryOrNull(() => verifyRecord(kept.recordText ?? '', authorities).record) ?? [],
+    ({ kept }) => tryOrNull(() => verifyClusterRecord(kept.recordText ?? '', authorities).record) ?? [],
   );
   const newest = records.toSorted((a, b) => b.sequence - a.sequence)[0];
   if (newest === undefined) return null;

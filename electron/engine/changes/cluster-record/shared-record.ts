@@ -1,22 +1,22 @@
 /** Reads the record and lock on a cluster's hosts for this console. */
 import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { SharedClusterRecord } from '../../../contract/adoption.ts';
-import { lockHolderOf } from '../../state/audit/this-console.ts';
+import type { ClusterRecordStatus } from '../../../contract/adoption.ts';
+import { consoleLockHolderId } from '../../state/audit/this-console.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { type Advice, failureAsAdvice } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { readHostRecord } from './ask-host.ts';
-import { lockedByOtherError, type RecordOnHost } from './judge.ts';
+import { lockedByOtherError, type ClusterRecordOnHost } from './judge.ts';
 import {
-  type RecordReadOptions,
+  type HostRecordReadOptions,
   hostsToQuery,
-  recordCheckContextOf,
+  clusterRecordCheckContextOf,
   checkHostRecords,
   recordsInReply,
   readHostRecords,
 } from './read-host-records.ts';
-import { recordView } from './record-view.ts';
+import { clusterRecordStatusOf } from './record-view.ts';
 
 const HELD_WITHIN_MS = 3000;
 
@@ -24,31 +24,34 @@ const HELD_WITHIN_MS = 3000;
  * For short actions that do not take a lock. Throws FailureError `lockedByOther`. Hosts that do not answer do not
  * prevent the action, because it may be an emergency.
  */
-export async function refuseWhileLocked(parts: ClusterContext, cluster: StoredCluster): Promise<void> {
-  const held = await findForeignLock(parts, cluster, AbortSignal.timeout(HELD_WITHIN_MS));
+export async function refuseWhileLocked(deps: ClusterContext, cluster: StoredCluster): Promise<void> {
+  const held = await findForeignLock(deps, cluster, AbortSignal.timeout(HELD_WITHIN_MS));
   if (held !== null) throw lockedByOtherError(held, cluster);
 }
 
 /** The record and the operation lock, for display. */
-export async function viewSharedRecord(parts: ClusterContext, cluster: StoredCluster): Promise<SharedClusterRecord> {
+export async function readClusterRecordStatus(
+  deps: ClusterContext,
+  cluster: StoredCluster,
+): Promise<ClusterRecordStatus> {
   const signal = new AbortController().signal;
-  const seen = await readHostRecords(parts, cluster, { signal, log: null });
-  const view = recordView(seen, await recordCheckContextOf(parts, cluster));
-  return { ...view, behind: parts.nodes.status(cluster.clusterId).behind ?? view.behind };
+  const seen = await readHostRecords(deps, cluster, { signal, log: null });
+  const view = clusterRecordStatusOf(seen, await clusterRecordCheckContextOf(deps, cluster));
+  return { ...view, behind: deps.nodes.status(cluster.clusterId).behind ?? view.behind };
 }
 
 /** Like `checkHostRecords`, but returns the reason as one sentence. null: up to date, as far as the hosts answer. */
-export async function staleRecordAdvice(
-  parts: ClusterContext,
+export async function staleClusterRecordAdvice(
+  deps: ClusterContext,
   cluster: StoredCluster,
-  asking: Partial<RecordReadOptions> = {},
+  asking: Partial<HostRecordReadOptions> = {},
 ): Promise<Advice | null> {
   try {
-    await checkHostRecords(parts, cluster, { signal: new AbortController().signal, log: null, ...asking });
+    await checkHostRecords(deps, cluster, { signal: new AbortController().signal, log: null, ...asking });
     return null;
   } catch (error) {
     // The cluster's status has the reason why the record was not imported.
-    return failureAsAdvice(parts.nodes.status(cluster.clusterId).behind ?? failureOf(error));
+    return failureAsAdvice(deps.nodes.status(cluster.clusterId).behind ?? failureOf(error));
   }
 }
 
@@ -58,17 +61,17 @@ export async function staleRecordAdvice(
  * null: no lock was found on the hosts that answer. Waits for the others until the signal aborts.
  */
 async function findForeignLock(
-  parts: ClusterContext,
+  deps: ClusterContext,
   cluster: StoredCluster,
   signal: AbortSignal,
-): Promise<RecordOnHost | null> {
-  const hosts = hostsToQuery(parts, cluster);
+): Promise<ClusterRecordOnHost | null> {
+  const hosts = hostsToQuery(deps, cluster);
   const members = hosts.filter(({ member }) => !member.isLeaving);
-  const ask = { holder: lockHolderOf(parts.store), signal, log: null };
-  const { promise, resolve } = Promise.withResolvers<RecordOnHost | null>();
+  const ask = { holder: consoleLockHolderId(deps.store), signal, log: null };
+  const { promise, resolve } = Promise.withResolvers<ClusterRecordOnHost | null>();
   let answers = 0;
   const asked = hosts.map(async (at) => {
-    const seen = recordsInReply(at, await readHostRecord(parts, at, ask));
+    const seen = recordsInReply(at, await readHostRecord(deps, at, ask));
     const held = seen.find(({ kept }) => kept.lock === 'held');
     if (held) resolve(held);
     if (members.includes(at)) answers += 1;

@@ -5,7 +5,7 @@ import type { KeyPair } from '../../state/certificates/certificates.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
 
-export const signatureSchema = z.object({
+export const caSignatureSchema = z.object({
   algorithm: z.literal('ecdsa-p256-sha256'),
   /** SHA-256 of the authority's certificate, like `AuthorityFingerprint`. */
   authority: z.string(),
@@ -13,7 +13,7 @@ export const signatureSchema = z.object({
   value: z.string(),
 });
 
-export function signatureOf(fields: object, authority: KeyPair): z.infer<typeof signatureSchema> {
+export function caSignatureOf(fields: object, authority: KeyPair): z.infer<typeof caSignatureSchema> {
   const value = sign('sha256', signedBytes(fields), createPrivateKey(authority.key)).toString('base64');
   return { algorithm: 'ecdsa-p256-sha256', authority: certificateFingerprint(authority.certificate), value };
 }
@@ -22,10 +22,10 @@ export function signatureOf(fields: object, authority: KeyPair): z.infer<typeof 
 type Verdict = { kind: 'none' } | { kind: 'valid' | 'otherAuthority' | 'mismatch'; authority: string };
 
 /** `authorities`: certificates as PEM. The whole content is verified, including fields that this version does not know. */
-export function verifierOf(authorities: readonly string[]): (fields: Record<string, unknown>) => Verdict {
+export function createSignatureVerifier(authorities: readonly string[]): (fields: Record<string, unknown>) => Verdict {
   const keys = new Map(authorities.map((one) => [certificateFingerprint(one), new X509Certificate(one).publicKey]));
   return ({ signature: found, ...signed }) => {
-    const signature = signatureSchema.safeParse(found);
+    const signature = caSignatureSchema.safeParse(found);
     if (!signature.success) return { kind: 'none' };
     const { authority, value } = signature.data;
     const key = keys.get(authority);

@@ -1,33 +1,41 @@
 import { expect, it } from 'vitest';
-import { type BackupChange, parseRetention } from '../../../contract/scheduled-backups.ts';
+import { type BackupSettingsChange, parseRetention } from '../../../contract/scheduled-backups.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { cluster } from '../install/cluster/nodes-under-test.ts';
 import type { ClusterStepContext } from '../install/cluster/rollout.ts';
-import { backupSettings, checkBackupChange, withBackups } from './backup-settings.ts';
+import { backupSettingsChange, checkBackupSettingsChange, withBackupSettings } from './backup-settings.ts';
 
 const store = { kind: 's3', url: 'https://s3.test/bucket', region: 'eu', accessKey: 'id' } as const;
-const before = withBackups({ duties: {}, secrets: { 'alerts/ops': 'token' } }, { store, secretKey: 'hush' });
+const before = withBackupSettings({ duties: {}, secrets: { 'alerts/ops': 'token' } }, { store, secretKey: 'hush' });
 
 it('keeps the secret key apart, and only for its endpoint and access key', () => {
   expect(before).toEqual({ duties: { backups: { store } }, secrets: { 'alerts/ops': 'token', 'backups/s3': 'hush' } });
-  expect(withBackups(before, { store: { ...store, url: `${store.url}/prefix` } }).secrets).toEqual(before.secrets);
+  expect(withBackupSettings(before, { store: { ...store, url: `${store.url}/prefix` } }).secrets).toEqual(
+    before.secrets,
+  );
   for (const other of [{ url: 'https://other.test/bucket' }, { accessKey: 'other' }])
-    expect(() => withBackups(before, { store: { ...store, ...other } })).toThrow('secret key');
-  expect(withBackups(before, { store: null })).toEqual({ duties: { backups: {} }, secrets: { 'alerts/ops': 'token' } });
+    expect(() => withBackupSettings(before, { store: { ...store, ...other } })).toThrow('secret key');
+  expect(withBackupSettings(before, { store: null })).toEqual({
+    duties: { backups: {} },
+    secrets: { 'alerts/ops': 'token' },
+  });
 });
 
 it('keeps a session token only with its login and endpoint', () => {
-  const temporary = withBackups(before, { sessionToken: 'brief' });
+  const temporary = withBackupSettings(before, { sessionToken: 'brief' });
   expect(temporary).toEqual({ ...before, secrets: { ...before.secrets, 'backups/s3-token': 'brief' } });
-  expect(withBackups(temporary, { store, secretKey: 'hush' })).toEqual(temporary);
+  expect(withBackupSettings(temporary, { store, secretKey: 'hush' })).toEqual(temporary);
   const elsewhere = { store: { ...store, url: 'https://other.test/bucket' }, secretKey: 'hush' };
   for (const change of [{ secretKey: 'other' }, elsewhere, { store: null }])
-    expect(JSON.stringify(withBackups(temporary, change))).not.toContain('brief');
+    expect(JSON.stringify(withBackupSettings(temporary, change))).not.toContain('brief');
 });
 
 it('leaves what a change does not name', () => {
   const keep = { hours: 0, days: 3, weeks: 1 };
-  expect(withBackups(before, { keep, store: undefined })).toEqual({ ...before, duties: { backups: { store, keep } } });
+  expect(withBackupSettings(before, { keep, store: undefined })).toEqual({
+    ...before,
+    duties: { backups: { store, keep } },
+  });
 });
 
 it('reads what to keep', () => {
@@ -39,14 +47,14 @@ const folder = (path: string) => ({ store: { kind: 'folder', path } }) as const;
 const hourly = { settings: { backupEveryMs: 3_600_000 } };
 const older = { releaseVersion: 'earlier' };
 
-function outcomeOf(change: BackupChange, stored: Partial<StoredCluster> = {}) {
+function outcomeOf(change: BackupSettingsChange, stored: Partial<StoredCluster> = {}) {
   const facts = {
     nodes: [],
     present: before,
     releaseVersion: 'now',
     cluster: { ...cluster, ...hourly, releaseVersion: 'now', ...stored },
   };
-  return backupSettings
+  return backupSettingsChange
     .plan({ ...change, clusterId: cluster.clusterId }, facts)
     .outcome({} as ClusterStepContext) as string;
 }
@@ -65,7 +73,7 @@ it('says that a store which is given up keeps what it has', () => {
   expect(outcomeOf({ store })).not.toContain('stay there');
 });
 
-it.for<[boolean, BackupChange, Partial<StoredCluster>]>([
+it.for<[boolean, BackupSettingsChange, Partial<StoredCluster>]>([
   [true, folder('/mnt'), { ...older, place: 'system' }],
   [false, folder('/mnt'), { ...older, place: 'home' }],
   [false, folder('/mnt'), { place: 'system' }],
@@ -88,6 +96,6 @@ it.for([
   ['home', '/home/backups', true],
   ['system', '/home/backups', false],
 ] as const)('in the place %s, takes the folder %s: %s', async ([place, path, takes]) => {
-  const [{ status }] = await Promise.allSettled([checkBackupChange({ place }, folder(path))]);
+  const [{ status }] = await Promise.allSettled([checkBackupSettingsChange({ place }, folder(path))]);
   expect(status === 'fulfilled').toBe(takes);
 });

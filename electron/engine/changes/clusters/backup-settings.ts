@@ -3,22 +3,22 @@ import { X509Certificate } from 'node:crypto';
 import {
   type BackupDestination,
   backupSettingsSchema,
-  locationOf,
-  S3_SECRET,
-  S3_TOKEN_SECRET,
+  formatBackupDestination,
+  S3_KEY_SECRET_NAME,
+  S3_TOKEN_SECRET_NAME,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type BackupChange, describeBackupSettings } from '../../../contract/scheduled-backups.ts';
-import type { LiveContext } from '../../monitoring/live/context.ts';
+import { type BackupSettingsChange, describeBackupSettings } from '../../../contract/scheduled-backups.ts';
+import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { encrypterFor } from '../backup/age.ts';
-import { folderOnHost } from '../backup/places.ts';
-import { listEachLocation } from '../backup/scheduled.ts';
+import { hostBackupLocation } from '../backup/places.ts';
+import { listBackupsPerLocation } from '../backup/scheduled.ts';
 import { type DutiesFacts, observeDuties, planDuties, type WantedDuties } from '../install/cluster/duties.ts';
-import type { ProvisioningParts } from '../install/cluster/rollout.ts';
-import { HIDDEN_FOLDERS } from '../install/plan/unit.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
+import { SANDBOX_HIDDEN_FOLDERS } from '../install/plan/unit.ts';
 import type { Change } from '../runner/change.ts';
 
 function badInput(message: string, nextStep: string): FailureError {
@@ -33,16 +33,16 @@ interface Facts extends DutiesFacts {
 }
 
 /** Planning it throws FailureError `badInput`, `s3LoginNeeded`, and the errors of `observeDuties`. */
-export const backupSettings: Change<BackupChange & { clusterId: string }, Facts, ProvisioningParts> = {
+export const backupSettingsChange: Change<BackupSettingsChange & { clusterId: string }, Facts, ProvisioningDeps> = {
   name: 'backupSettings',
-  async observe(parts, order) {
-    await checkBackupChange(parts.store.cluster(order.clusterId), order);
+  async observe(deps, order) {
+    await checkBackupSettingsChange(deps.store.cluster(order.clusterId), order);
     const warnings =
-      order.store?.kind === 'folder' ? await checkDirectory(parts, order.clusterId, order.store.path) : [];
+      order.store?.kind === 'folder' ? await checkDirectory(deps, order.clusterId, order.store.path) : [];
     return {
       warnings,
-      ...(await observeDuties(parts, order.clusterId)),
-      releaseVersion: parts.resources.nodeBundleVersion,
+      ...(await observeDuties(deps, order.clusterId)),
+      releaseVersion: deps.resources.nodeBundleVersion,
     };
   },
   plan(order, facts) {
@@ -52,15 +52,15 @@ export const backupSettings: Change<BackupChange & { clusterId: string }, Facts,
     if (isOlder) checkForOlderNodes(facts.cluster, order);
     const missing = settings?.backupEveryMs === undefined ? 'set a backup interval' : "apply the cluster's plan";
     const storeBefore = facts.present.duties.backups?.store;
-    const left = storeBefore && locationOf(storeBefore);
+    const left = storeBefore && formatBackupDestination(storeBefore);
     return planDuties(facts, {
       title: `Change the backup settings of ${name}`,
-      edit: (present) => withBackups(present, wanted),
+      edit: (present) => withBackupSettings(present, wanted),
       outcome: ({ duties: { backups = {} } }) =>
         [
           `Backups of ${name} are ${describeBackupSettings(backups)}.`,
           ...(facts.warnings ?? []),
-          ...(left !== undefined && left !== (backups.store && locationOf(backups.store))
+          ...(left !== undefined && left !== (backups.store && formatBackupDestination(backups.store))
             ? [`Files already sent to ${left} stay there, but are no longer listed or deleted.`]
             : []),
           ...(lastApplied.settings?.backupEveryMs === undefined ? [`No backups are taken until you ${missing}.`] : []),
@@ -74,14 +74,14 @@ export const backupSettings: Change<BackupChange & { clusterId: string }, Facts,
 
 /** This check only warns, because the directory may be created or mounted afterwards. */
 async function checkDirectory(
-  parts: Pick<LiveContext, 'store' | 'hosts' | 'port'>,
+  deps: Pick<LiveFleetContext, 'store' | 'hosts' | 'port'>,
   clusterId: string,
   path: string,
 ): Promise<string[]> {
-  const { place } = parts.store.cluster(clusterId);
-  const hosts = parts.store.listMembers(clusterId).map(({ hostId }) => parts.hosts.get(hostId));
-  const listings = await listEachLocation(
-    hosts.map((host) => folderOnHost(parts, { kind: 'folder', host, path, place })),
+  const { place } = deps.store.cluster(clusterId);
+  const hosts = deps.store.listMembers(clusterId).map(({ hostId }) => deps.hosts.get(hostId));
+  const listings = await listBackupsPerLocation(
+    hosts.map((host) => hostBackupLocation(deps, { kind: 'folder', host, path, place })),
     clusterId,
   );
   const failed = Map.groupBy(
@@ -99,7 +99,10 @@ async function checkDirectory(
 }
 
 /** Throws FailureError `badInput`. */
-export async function checkBackupChange({ place }: Pick<StoredCluster, 'place'>, { recipients, store }: BackupChange) {
+export async function checkBackupSettingsChange(
+  { place }: Pick<StoredCluster, 'place'>,
+  { recipients, store }: BackupSettingsChange,
+) {
   if (recipients) await encrypterFor(recipients);
   if (store?.kind === 's3' && !URL.canParse(store.url))
     throw badInput(`${store.url} is not a valid URL.`, 'Correct the URL.');
@@ -114,13 +117,13 @@ export async function checkBackupChange({ place }: Pick<StoredCluster, 'place'>,
   const isIn = (folder: string) => `${store.path}/`.startsWith(`${folder}/`);
   const own = hostPaths('system').roots.find(isIn);
   if (own !== undefined) throw badInput(`${own} is removed with the cluster.`, 'Choose a directory outside it.');
-  const hidden = place === 'system' ? HIDDEN_FOLDERS.find(isIn) : undefined;
+  const hidden = place === 'system' ? SANDBOX_HIDDEN_FOLDERS.find(isIn) : undefined;
   if (hidden !== undefined)
     throw badInput(`Nodes in the system installation mode cannot access ${hidden}.`, 'Choose a directory outside it.');
 }
 
 /** Older nodes ignore a session token and server-side encryption, and reject all duties if the URL has no path. */
-function checkForOlderNodes({ name }: StoredCluster, { store, sessionToken }: BackupChange): void {
+function checkForOlderNodes({ name }: StoredCluster, { store, sessionToken }: BackupSettingsChange): void {
   const hasNoPath = store?.kind === 's3' && new URL(store.url).pathname === '/';
   const feature =
     (hasNoPath && 'an address without a path') ||
@@ -144,14 +147,14 @@ function isCertificate(pem: string): boolean {
 }
 
 /** The stored secret key is reused only for the same endpoint and access key. Throws FailureError `s3LoginNeeded`. */
-export function withBackups(
+export function withBackupSettings(
   { duties, secrets }: WantedDuties,
-  { secretKey, sessionToken, ...change }: BackupChange,
+  { secretKey, sessionToken, ...change }: BackupSettingsChange,
 ): WantedDuties {
   const given = Object.entries(change).filter(([, value]) => value !== undefined);
   const entries = Object.entries({ ...duties.backups, ...Object.fromEntries(given) });
   const backups = backupSettingsSchema.parse(Object.fromEntries(entries.filter(([, value]) => value !== null)));
-  const { [S3_SECRET]: before, [S3_TOKEN_SECRET]: tokenBefore, ...others } = secrets;
+  const { [S3_KEY_SECRET_NAME]: before, [S3_TOKEN_SECRET_NAME]: tokenBefore, ...others } = secrets;
   const { store } = backups;
   if (store?.kind !== 's3') return { duties: { ...duties, backups }, secrets: others };
   const loginOf = (one?: BackupDestination) => one?.kind === 's3' && `${new URL(one.url).origin} ${one.accessKey}`;
@@ -161,7 +164,7 @@ export function withBackups(
   if (secret !== undefined)
     return {
       duties: { ...duties, backups },
-      secrets: { ...others, [S3_SECRET]: secret, ...(token && { [S3_TOKEN_SECRET]: token }) },
+      secrets: { ...others, [S3_KEY_SECRET_NAME]: secret, ...(token && { [S3_TOKEN_SECRET_NAME]: token }) },
     };
   throw new FailureError({
     kind: 's3LoginNeeded',

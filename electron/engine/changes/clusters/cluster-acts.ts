@@ -1,33 +1,33 @@
 /** Changes to what this console stores about clusters. They change no node, and are recorded in the audit log. */
-import type { ConfigureRequest } from '../../../contract/clusters.ts';
-import { changedSettings, describeSettings } from '../../../contract/settings.ts';
-import { blockingOrderAdvice } from '../../monitoring/status/unfinished.ts';
+import type { ConfigureClusterRequest } from '../../../contract/clusters.ts';
+import { applySettingsChange, describeSettings } from '../../../contract/settings.ts';
+import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { objectionFields } from '../../state/failures/pure/advice.ts';
+import { refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { withPendingSettings } from '../../state/store/pure/pending-settings.ts';
 import { endpointOf, type StoredCluster } from '../../state/store/records.ts';
 import { signingRefusalsForNames } from '../install/cluster/planned-cas.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { refusalError } from '../runner/admission.ts';
-import { refuseIfUnfinished, refuseConflict } from '../runner/conflicts.ts';
+import { refuseIfUnfinished, refuseIfConflicting } from '../runner/conflicts.ts';
 
 /**
  * Stores new timeouts and settings, for the next apply. `askedBy`: the running operation that asks. Throws FailureError
  * `refused`, `behind`, `busy`, `unfinishedChange`, `notFound`.
  */
-export async function configureCluster(parts: ClusterContext, wanted: ConfigureRequest, askedBy?: string) {
-  const { store, audit, operations, nodes } = parts;
+export async function configureCluster(deps: ClusterContext, wanted: ConfigureClusterRequest, askedBy?: string) {
+  const { store, audit, operations, nodes } = deps;
   const { clusterId, heartbeatMs, electionTimeoutMs, settings: change } = wanted;
   const { name } = store.cluster(clusterId);
   const verb = Object.keys(change ?? {}).length > 0 ? 'Change the settings' : 'Set the timeouts';
-  await refuseUnsignable(parts, wanted);
+  await refuseUnsignable(deps, wanted);
   const put = () => {
     const cluster = store.cluster(clusterId);
-    refuseConflict(operations, { cluster, askedBy });
+    refuseIfConflicting(operations, { cluster, askedBy });
     const status = nodes.status(clusterId);
     if (status.behind) throw new FailureError(status.behind);
-    refuseIfUnfinished(blockingOrderAdvice(status, 'clusterCreate'));
-    const settings = changedSettings(cluster.settings, change);
+    refuseIfUnfinished(blockingChangeAdvice(status, 'clusterCreate'));
+    const settings = applySettingsChange(cluster.settings, change);
     const changed = withPendingSettings(cluster, { heartbeatMs, electionTimeoutMs, settings });
     store.putCluster(changed);
     return changed;
@@ -43,14 +43,14 @@ function say({ heartbeatMs, electionTimeoutMs, settings }: StoredCluster): strin
 /** Refuses names that the CA cannot sign. A recovery or restore would find them only after stopping the nodes. */
 async function refuseUnsignable(
   { store, keysOf, clock }: ClusterContext,
-  { clusterId, settings: change }: ConfigureRequest,
+  { clusterId, settings: change }: ConfigureClusterRequest,
 ): Promise<void> {
   const { name: cluster, settings } = store.cluster(clusterId);
-  const { tlsSans } = changedSettings(settings, change);
+  const { tlsSans } = applySettingsChange(settings, change);
   if (String(tlsSans) === String(settings?.tlsSans)) return;
   const nodes = { members: store.listMembers(clusterId), tlsSans, cluster, nowUnixMs: clock() };
   const refusals = await signingRefusalsForNames(keysOf(clusterId), nodes);
-  if (refusals.length > 0) throw refusalError(objectionFields(refusals, []));
+  if (refusals.length > 0) throw refusalError(refusalAndWarningFields(refusals, []));
 }
 
 /** Endpoints, and paths of the files that etcd clients need. Throws FailureError `notFound`, and those of `handOut`. */

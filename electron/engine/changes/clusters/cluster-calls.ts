@@ -5,69 +5,71 @@ import type { Operation } from '../../../contract/model.ts';
 import { clusterSeries } from '../../monitoring/telemetry/series.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { previewAdoption } from '../adoption/adoption.ts';
-import type { RecordSyncer } from '../adoption/follower.ts';
-import { adoptCluster, exportCaKey, importCaKey, noteKeysSaved } from '../adoption/sharing.ts';
+import type { ClusterRecordSyncer } from '../adoption/follower.ts';
+import { adoptCluster, exportCaKey, importCaKey, recordCaKeyExport } from '../adoption/sharing.ts';
 import { readBackup } from '../backup/backup-file.ts';
-import { rotationChange } from '../certificates/rotation.ts';
-import { findPlan } from '../install/cluster/planning.ts';
+import { certificateRotationChange } from '../certificates/rotation.ts';
+import { findStoredPlan } from '../install/cluster/planning.ts';
 import { destroyClusterChange } from '../install/cluster/removal.ts';
 import { rollingRestartChange } from '../install/cluster/restart.ts';
-import type { ProvisioningParts } from '../install/cluster/rollout.ts';
-import { beginMembersChange, previewMembers } from '../members/members.ts';
-import { viewSharedRecord } from '../cluster-record/shared-record.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
+import { beginMembershipChange, previewMembershipChange } from '../members/members.ts';
+import { readClusterRecordStatus } from '../cluster-record/shared-record.ts';
 import type { AcceptedRisks } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
 import { getClientAccess, configureCluster } from './cluster-acts.ts';
-import { createClusterChange, previewCreation, restoreAsNew } from './new-cluster.ts';
-import { applyChange, previewApply } from './provisioning.ts';
+import { createClusterChange, previewClusterCreation, restoreAsNewClusterChange } from './new-cluster.ts';
+import { clusterApplyChange, previewApply } from './provisioning.ts';
 
 const os = implement(clusterCalls);
 
-export function clusterHandlers(parts: ProvisioningParts, follower: RecordSyncer) {
+export function clusterHandlers(deps: ProvisioningDeps, follower: ClusterRecordSyncer) {
   return os.router({
     plan: os.plan.handler(({ input }) =>
-      'clusterId' in input ? previewApply(parts, parts.store.cluster(input.clusterId)) : previewCreation(parts, input),
+      'clusterId' in input
+        ? previewApply(deps, deps.store.cluster(input.clusterId))
+        : previewClusterCreation(deps, input),
     ),
     create: os.create.handler(async ({ input }) =>
-      started(await beginChange(parts, createClusterChange, { order: input })),
+      started(await beginChange(deps, createClusterChange, { order: input })),
     ),
-    apply: os.apply.handler(async ({ input }) => started(await beginApply(parts, input))),
-    resume: os.resume.handler(({ input }) => resume(parts, input.clusterId)),
-    restart: os.restart.handler(({ input }) => beginChange(parts, rollingRestartChange, { ...input, order: input })),
-    previewMembers: os.previewMembers.handler(({ input }) => previewMembers(parts, input)),
-    changeMembers: os.changeMembers.handler(({ input }) => beginMembersChange(parts, input)),
+    apply: os.apply.handler(async ({ input }) => started(await beginApply(deps, input))),
+    resume: os.resume.handler(({ input }) => resume(deps, input.clusterId)),
+    restart: os.restart.handler(({ input }) => beginChange(deps, rollingRestartChange, { ...input, order: input })),
+    previewMembers: os.previewMembers.handler(({ input }) => previewMembershipChange(deps, input)),
+    changeMembers: os.changeMembers.handler(({ input }) => beginMembershipChange(deps, input)),
     rotateCertificates: os.rotateCertificates.handler(({ input }) =>
-      beginChange(parts, rotationChange, { order: input, why: input.why, consent: input.consent }),
+      beginChange(deps, certificateRotationChange, { order: input, why: input.why, consent: input.consent }),
     ),
-    configure: os.configure.handler(({ input }) => configureCluster(parts, input)),
-    access: os.access.handler(({ input }) => getClientAccess(parts, input)),
-    shared: os.shared.handler(({ input }) => viewSharedRecord(parts, parts.store.cluster(input.clusterId))),
-    lookToAdopt: os.lookToAdopt.handler(({ input }) => previewAdoption(parts, input)),
+    configure: os.configure.handler(({ input }) => configureCluster(deps, input)),
+    access: os.access.handler(({ input }) => getClientAccess(deps, input)),
+    shared: os.shared.handler(({ input }) => readClusterRecordStatus(deps, deps.store.cluster(input.clusterId))),
+    lookToAdopt: os.lookToAdopt.handler(({ input }) => previewAdoption(deps, input)),
     adopt: os.adopt.handler(async ({ input }) => {
-      const adoption = await adoptCluster(parts, input);
+      const adoption = await adoptCluster(deps, input);
       await follower.follow(adoption.clusterId, { isForced: true });
       return adoption;
     }),
-    exportKeys: os.exportKeys.handler(({ input }) => exportCaKey(parts, input)),
-    noteKeysSaved: os.noteKeysSaved.handler(({ input }) => noteKeysSaved(parts, input)),
-    importKeys: os.importKeys.handler(({ input }) => importCaKey(parts, input)),
-    series: os.series.handler(({ input, signal }) => clusterSeries(parts, { ...input, signal })),
+    exportKeys: os.exportKeys.handler(({ input }) => exportCaKey(deps, input)),
+    noteKeysSaved: os.noteKeysSaved.handler(({ input }) => recordCaKeyExport(deps, input)),
+    importKeys: os.importKeys.handler(({ input }) => importCaKey(deps, input)),
+    series: os.series.handler(({ input, signal }) => clusterSeries(deps, { ...input, signal })),
   });
 }
 
 /** `plan`: the hash of the approved plan. null: whatever is necessary now. An outdated plan makes the operation fail. */
 function beginApply(
-  parts: ProvisioningParts,
+  deps: ProvisioningDeps,
   { name, plan, ...accepted }: AcceptedRisks & { name: string; plan: string | null },
 ): Promise<Operation> {
-  const existing = parts.store.listClusters().find((cluster) => cluster.name === name);
-  const planned = findPlan(parts, name, plan);
+  const existing = deps.store.listClusters().find((cluster) => cluster.name === name);
+  const planned = findStoredPlan(deps, name, plan);
   if (existing && (plan === null || planned !== null)) {
     const order = { clusterId: existing.clusterId, agreed: plan === null ? null : planned };
-    return beginChange(parts, applyChange, { ...accepted, order });
+    return beginChange(deps, clusterApplyChange, { ...accepted, order });
   }
   if (planned?.draft)
-    return beginChange(parts, createClusterChange, { ...accepted, order: { planned, isAgreed: plan !== null } });
+    return beginChange(deps, createClusterChange, { ...accepted, order: { planned, isAgreed: plan !== null } });
   throw new FailureError({
     kind: 'noPlan',
     message:
@@ -80,18 +82,18 @@ function beginApply(
 }
 
 /** Resumes creating or destroying the cluster. A destruction was already confirmed when it began. */
-function resume(parts: ProvisioningParts, clusterId: string): Promise<Operation> {
-  const { name, lifecycle } = parts.store.cluster(clusterId);
+function resume(deps: ProvisioningDeps, clusterId: string): Promise<Operation> {
+  const { name, lifecycle } = deps.store.cluster(clusterId);
   return lifecycle === 'destroying'
-    ? beginChange(parts, destroyClusterChange, { order: { clusterId }, confirmName: name })
-    : beginChange(parts, applyChange, { order: { clusterId, title: `Provision ${name} again` } });
+    ? beginChange(deps, destroyClusterChange, { order: { clusterId }, confirmName: name })
+    : beginChange(deps, clusterApplyChange, { order: { clusterId, title: `Provision ${name} again` } });
 }
 
 /** Throws FailureError `badBackup`, `refused`, `busy`. */
-export async function beginRestoreAsNew(parts: ProvisioningParts, request: RestoreRequest) {
+export async function beginRestoreAsNew(deps: ProvisioningDeps, request: RestoreRequest) {
   const manifest = await readBackup(request.path);
   const order = { ...request, manifest };
-  const operation = await parts.seeds.newClusters(() => beginChange(parts, restoreAsNew, { order }));
+  const operation = await deps.seeds.newClusters(() => beginChange(deps, restoreAsNewClusterChange, { order }));
   return { operation, clusterId: started(operation).clusterId, manifest };
 }
 

@@ -5,33 +5,33 @@ import type { UnfinishedWork } from '../../monitoring/status/unfinished.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { abandonGenerationChange } from '../generations/abandon.ts';
-import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { ApplyContext } from '../install/host/context.ts';
 import { restoreOrphanedNodes } from '../members/returned-host.ts';
-import { ClusterClaim } from '../cluster-record/claim.ts';
-import { saveKnownRecord } from '../../state/store/known-records.ts';
+import { ExclusiveClusterAccess } from '../cluster-record/claim.ts';
+import { saveKnownClusterRecord } from '../../state/store/known-records.ts';
 import { OperationLock } from '../cluster-record/operation-lock.ts';
 import { refuseWhileLocked } from '../cluster-record/shared-record.ts';
 import type { ChangeOutcome } from '../runner/change.ts';
-import { markAbandoned } from '../runner/progress.ts';
+import { markChangesAbandoned } from '../runner/progress.ts';
 import { runChange } from '../runner/runner.ts';
 
-export function provisioningParts(parts: ApplyContext): ProvisioningParts {
+export function createProvisioningDeps(deps: ApplyContext): ProvisioningDeps {
   return {
-    ...parts,
-    newClaim: (request, at) => new ClusterClaim(parts, request, at),
-    newLock: (title, at) => new OperationLock(parts, { title, mayVanish: false }, at),
-    refuseWhileHeld: (cluster) => refuseWhileLocked(parts, cluster),
+    ...deps,
+    newClaim: (request, at) => new ExclusiveClusterAccess(deps, request, at),
+    newLock: (title, at) => new OperationLock(deps, { title, mayVanish: false }, at),
+    refuseWhileHeld: (cluster) => refuseWhileLocked(deps, cluster),
   };
 }
 
 /** A host that was forgotten may answer again, and still have nodes. */
-export function recallReturningHosts({ store, hosts }: HostContext): void {
+export function monitorReturningHosts({ store, hosts }: HostContext): void {
   hosts.onChange((hostId) => {
     if (!hosts.isReachable(hostId)) return;
     // This console has destroyed these clusters meanwhile, so mark any record on the host as outdated.
     for (const clusterId of restoreOrphanedNodes(store, hosts.get(hostId)))
-      saveKnownRecord(store, clusterId, { sequence: Number.MAX_SAFE_INTEGER, digest: '' });
+      saveKnownClusterRecord(store, clusterId, { sequence: Number.MAX_SAFE_INTEGER, digest: '' });
   });
 }
 
@@ -40,15 +40,15 @@ export function recallReturningHosts({ store, hosts }: HostContext): void {
  * change only modifies the desired state.
  */
 export async function abandonChanges(
-  parts: ProvisioningParts,
+  deps: ProvisioningDeps,
   { clusterId, given }: { clusterId: string; given: readonly UnfinishedWork[] },
   run: OperationRun,
 ): Promise<ChangeOutcome | null> {
-  const { store, keysOf } = parts;
+  const { store, keysOf } = deps;
   const has = (wanted: UnfinishedWork['kind']) => given.some(({ kind, ifAbandoned }) => kind === wanted && ifAbandoned);
   const { order } = store.cluster(clusterId);
   if (order && has('reseed'))
-    return runChange(parts, abandonGenerationChange, { order: { clusterId, order, signal: run.signal }, run });
+    return runChange(deps, abandonGenerationChange, { order: { clusterId, order, signal: run.signal }, run });
   const members = store.listMembers(clusterId);
   if (has('certificates')) await keysOf(clusterId).giveUpRotation(members.map(({ nodeId }) => nodeId));
   store.transaction(() => {
@@ -63,7 +63,7 @@ export async function abandonChanges(
       ...(has('destruction') && { lifecycle: before.beforeDestroy ?? 'incomplete', beforeDestroy: undefined }),
     };
     store.putCluster(cluster);
-    markAbandoned(parts, cluster, given);
+    markChangesAbandoned(deps, cluster, given);
   });
   return null;
 }

@@ -4,21 +4,21 @@ import { expect, it, vi } from 'vitest';
 import type { BackupContent, RestoreRequest } from '../../../contract/backup.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';
-import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { SeedFile } from '../install/plan/desired.ts';
 import { fleetContext, storedExample } from '../runner/fleet-under-test.ts';
 import { beginRestoreAsNew } from './cluster-calls.ts';
-import { restoreAsNew } from './new-cluster.ts';
+import { restoreAsNewClusterChange } from './new-cluster.ts';
 
 vi.mock('../backup/backup-file.ts', () => ({ readBackup: async () => manifest }));
 vi.mock('../install/cluster/planning.ts', () => ({
-  planRequest: ({ store }: ProvisioningParts) => ({
+  planNewCluster: ({ store }: ProvisioningDeps) => ({
     hash: 'h',
     refusals: store.listClusters().map(() => 'It exists.'),
   }),
-  findPlan: () => ({ draft: {} }),
+  findStoredPlan: () => ({ draft: {} }),
   clusterOfDraft: () => ({ cluster: storedExample, members: [] }),
-  withVersions: (_: unknown, cluster: StoredCluster) => cluster,
+  withThisBuildVersions: (_: unknown, cluster: StoredCluster) => cluster,
 }));
 
 const manifest = { snapshotSha256: 'a' } as BackupContent;
@@ -34,7 +34,7 @@ function setUp(stored: SeedFile | null = null) {
     put: vi.fn(),
     newClusters: pLimit(1),
   };
-  const parts = {
+  const deps = {
     ...context,
     seeds,
     store: Object.assign(context.store, { listMembers: () => [{ hostId: 'h1' }, { hostId: 'h2' }] }),
@@ -42,14 +42,14 @@ function setUp(stored: SeedFile | null = null) {
     hosts: { get: (hostId: string) => ({ hostId, name: hostId }) },
     nodes: new ScriptedCluster({ voters: 3 }),
     keysOf: () => ({ issuers: { begin() {} } }),
-  } as unknown as ProvisioningParts;
-  return { parts, seeds };
+  } as unknown as ProvisioningDeps;
+  return { deps, seeds };
 }
 
 it('continues the cluster that the same order has left unfinished', async () => {
-  const { parts, seeds } = setUp(seed);
-  parts.store.putCluster({ ...storedExample, lifecycle: 'incomplete' });
-  expect((await beginRestoreAsNew(parts, request)).operation.title).toBe('Restore orders');
+  const { deps, seeds } = setUp(seed);
+  deps.store.putCluster({ ...storedExample, lifecycle: 'incomplete' });
+  expect((await beginRestoreAsNew(deps, request)).operation.title).toBe('Restore orders');
   expect(seeds.take).not.toHaveBeenCalled();
 });
 
@@ -63,15 +63,15 @@ it.for<{ cluster?: Partial<StoredCluster>; stored?: Partial<SeedFile> | null; gi
   { given: { name: 'other' } },
   { given: { hostIds: ['h1', 'h3'] } },
 ])('continues nothing with %j', async ({ cluster, stored = {}, given }) => {
-  const { parts } = setUp(stored && { ...seed, ...stored });
-  parts.store.putCluster({ ...storedExample, lifecycle: 'incomplete', ...cluster });
-  await expect(restoreAsNew.observe(parts, { ...order, ...given })).rejects.toThrow('It exists.');
+  const { deps } = setUp(stored && { ...seed, ...stored });
+  deps.store.putCluster({ ...storedExample, lifecycle: 'incomplete', ...cluster });
+  await expect(restoreAsNewClusterChange.observe(deps, { ...order, ...given })).rejects.toThrow('It exists.');
 });
 
 it("refuses further restores at the same time before they can write the first one's snapshot", async () => {
-  const { parts, seeds } = setUp();
+  const { deps, seeds } = setUp();
   const ends = await Promise.allSettled(
-    ['first', 'second', 'third'].map((path) => beginRestoreAsNew(parts, { ...request, path })),
+    ['first', 'second', 'third'].map((path) => beginRestoreAsNew(deps, { ...request, path })),
   );
   expect(ends.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'rejected']);
   expect(seeds.take.mock.calls).toEqual([[storedExample.clusterId, order]]);

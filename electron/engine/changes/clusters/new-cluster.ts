@@ -6,16 +6,21 @@ import type { BackupContent, RestoreRequest } from '../../../contract/backup.ts'
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
-import { type ParsedClusterRequest, clusterOfDraft, findPlan, planRequest } from '../install/cluster/planning.ts';
-import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import {
+  type ParsedNewClusterRequest,
+  clusterOfDraft,
+  findStoredPlan,
+  planNewCluster,
+} from '../install/cluster/planning.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import type { SeedFile } from '../install/plan/desired.ts';
-import type { PlanRecord } from '../install/plan/plan-record.ts';
+import type { StoredPlan } from '../install/plan/plan-record.ts';
 import { refusalError, previewStepsOf } from '../runner/admission.ts';
 import type { Change, ChangePlan } from '../runner/change.ts';
-import { type ApplyFacts, type ApplyOptions, readApplyFacts, planApply } from './provisioning.ts';
+import { type ClusterApplyFacts, type ClusterApplyOptions, readClusterApplyFacts, planApply } from './provisioning.ts';
 
-export interface NewClusterFacts extends ApplyFacts {
+export interface NewClusterFacts extends ClusterApplyFacts {
   readonly members: readonly StoredMember[];
   /** The name of the intermediate CA that signs the cluster's certificates. */
   readonly ca: string | undefined;
@@ -23,37 +28,40 @@ export interface NewClusterFacts extends ApplyFacts {
 }
 
 /** `planned`: an earlier plan. With `isAgreed`, the hosts must still need exactly its steps. */
-type CreateOrder = ParsedClusterRequest | { readonly planned: PlanRecord; readonly isAgreed: boolean };
+type CreateOrder = ParsedNewClusterRequest | { readonly planned: StoredPlan; readonly isAgreed: boolean };
 
-export const createClusterChange: Change<CreateOrder, NewClusterFacts, ProvisioningParts> = {
+export const createClusterChange: Change<CreateOrder, NewClusterFacts, ProvisioningDeps> = {
   name: 'create',
-  observe: async (parts, order) => observeNew(parts, 'planned' in order ? order.planned : await planned(parts, order)),
+  observe: async (deps, order) => observeNew(deps, 'planned' in order ? order.planned : await planned(deps, order)),
   plan(order, facts) {
     const agreed = 'planned' in order && order.isAgreed ? order.planned : null;
     return planNew({ title: `Create ${facts.before.name}`, agreed }, facts);
   },
 };
 
-export async function previewCreation(parts: ClusterContext, request: ParsedClusterRequest): Promise<ClusterPlan> {
-  const plan = await planRequest(parts, request);
-  const record = plan.hash === null ? null : findPlan(parts, request.name, plan.hash);
+export async function previewClusterCreation(
+  deps: ClusterContext,
+  request: ParsedNewClusterRequest,
+): Promise<ClusterPlan> {
+  const plan = await planNewCluster(deps, request);
+  const record = plan.hash === null ? null : findStoredPlan(deps, request.name, plan.hash);
   if (record === null) return plan;
   return {
     ...plan,
-    runs: previewStepsOf(createClusterChange.plan({ planned: record, isAgreed: true }, observeNew(parts, record))),
+    runs: previewStepsOf(createClusterChange.plan({ planned: record, isAgreed: true }, observeNew(deps, record))),
   };
 }
 
 type RestoreOrder = RestoreRequest & { readonly manifest: BackupContent };
 
 /** Repeating the same request resumes a restore that left its cluster unfinished. */
-export const restoreAsNew: Change<RestoreOrder, NewClusterFacts | ApplyFacts, ProvisioningParts> = {
+export const restoreAsNewClusterChange: Change<RestoreOrder, NewClusterFacts | ClusterApplyFacts, ProvisioningDeps> = {
   name: 'restoreAsNew',
-  async observe(parts, order) {
-    const begun = parts.store.listClusters().find((cluster) => isBegunBy(parts, order, cluster));
-    if (begun) return readApplyFacts(parts, begun.clusterId);
-    const facts = observeNew(parts, await planned(parts, order));
-    return { ...facts, seed: (await parts.seeds.take(facts.before.clusterId, order)).seed };
+  async observe(deps, order) {
+    const begun = deps.store.listClusters().find((cluster) => isBegunBy(deps, order, cluster));
+    if (begun) return readClusterApplyFacts(deps, begun.clusterId);
+    const facts = observeNew(deps, await planned(deps, order));
+    return { ...facts, seed: (await deps.seeds.take(facts.before.clusterId, order)).seed };
   },
   plan(_, facts) {
     const options = { title: `Restore ${facts.before.name}` };
@@ -72,27 +80,27 @@ function isBegunBy({ seeds, store }: ClusterContext, order: RestoreOrder, cluste
 }
 
 /** Throws FailureError `refused` with all reasons. */
-async function planned(parts: ClusterContext, request: ParsedClusterRequest): Promise<PlanRecord> {
-  const plan = await planRequest(parts, request);
-  const record = plan.hash === null ? null : findPlan(parts, request.name, plan.hash);
+async function planned(deps: ClusterContext, request: ParsedNewClusterRequest): Promise<StoredPlan> {
+  const plan = await planNewCluster(deps, request);
+  const record = plan.hash === null ? null : findStoredPlan(deps, request.name, plan.hash);
   if (plan.refusals.length > 0 || record === null) throw refusalError(plan);
   return record;
 }
 
-function observeNew(parts: ClusterContext, { draft, name }: PlanRecord): NewClusterFacts {
-  const { hosts, clock } = parts;
+function observeNew(deps: ClusterContext, { draft, name }: StoredPlan): NewClusterFacts {
+  const { hosts, clock } = deps;
   if (draft === null) throw new Error(`the plan of ${name} makes no cluster`);
-  const { cluster, members } = clusterOfDraft(parts, draft);
+  const { cluster, members } = clusterOfDraft(deps, draft);
   const placed = members.map(({ hostId }) => hosts.get(hostId));
   return { before: cluster, wanted: cluster, members, hosts: placed, ca: draft.ca, nowUnixMs: clock() };
 }
 
-function planNew(options: ApplyOptions, facts: NewClusterFacts): ChangePlan<ProvisioningParts> {
+function planNew(options: ClusterApplyOptions, facts: NewClusterFacts): ChangePlan<ProvisioningDeps> {
   // A new cluster can conflict only by its name, which `storeNew` checks.
   return {
     ...planApply(options, { ...facts, isNew: true }),
     touches: { needs: [] },
-    admit: (parts) => storeNew(parts, facts),
+    admit: (deps) => storeNew(deps, facts),
   };
 }
 

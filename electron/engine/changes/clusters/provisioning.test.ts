@@ -6,16 +6,16 @@ import type { OperationRun } from '../../state/operations/operations.ts';
 import { type StoredCluster, storedClusterSchema } from '../../state/store/records.ts';
 import { propagateHostChange } from '../host-address/host-change.ts';
 import { nodes } from '../install/cluster/nodes-under-test.ts';
-import { destroyClusterChange, previewDestruction } from '../install/cluster/removal.ts';
+import { destroyClusterChange, previewClusterDestruction } from '../install/cluster/removal.ts';
 import { rollingRestartChange } from '../install/cluster/restart.ts';
-import { type ClusterStepContext, type ProvisioningParts, type Rollout } from '../install/cluster/rollout.ts';
-import type { PlanRecord } from '../install/plan/plan-record.ts';
+import { type ClusterStepContext, type ProvisioningDeps, type Rollout } from '../install/cluster/rollout.ts';
+import type { StoredPlan } from '../install/plan/plan-record.ts';
 import { previewStepsOf } from '../runner/admission.ts';
-import { REPLACES_DATA } from '../runner/conflicts.ts';
+import { DATA_REPLACEMENT_SCOPE } from '../runner/conflicts.ts';
 import { fleetContext } from '../runner/fleet-under-test.ts';
 import { abandonChanges } from './clusters.ts';
 import { createClusterChange } from './new-cluster.ts';
-import { type ApplyFacts, lockIfNeeded, planApply } from './provisioning.ts';
+import { type ClusterApplyFacts, lockClusterIfNeeded, planApply } from './provisioning.ts';
 
 const example = clusterStatusOf(observedExample({ voters: 3 })).cluster;
 const orders = storedClusterSchema.parse({ ...example, runtimeVersion: '24', releaseVersion: 'earlier' });
@@ -24,7 +24,7 @@ const hosts = [1, 2].map((at) => ({ hostId: `h-0000000${at}`, name: `db${at}` })
 const agreed = { name: 'orders', hash: 'abcd', draft: null, hosts: [] };
 const error = new Error('no');
 
-function factsOf(changed: Partial<StoredCluster> = {}): ApplyFacts {
+function factsOf(changed: Partial<StoredCluster> = {}): ClusterApplyFacts {
   const before = { ...orders, ...changed };
   return { before, wanted: { ...before, releaseVersion: 'now' }, hosts, nowUnixMs: NOW };
 }
@@ -36,7 +36,7 @@ function workOn(cluster: StoredCluster, { isTaken = false } = {}) {
     cluster: () => store.stored,
     putCluster: (one: StoredCluster) => void (store.stored = one),
   };
-  return { store, work: { parts: { store }, cluster, claim: { isTaken } } as unknown as ClusterStepContext };
+  return { store, work: { deps: { store }, cluster, claim: { isTaken } } as unknown as ClusterStepContext };
 }
 
 const titlesOf = ({ steps }: { steps: readonly { title: string }[] }) => steps.map(({ title }) => title);
@@ -46,7 +46,7 @@ describe('an apply', () => {
     const plan = planApply({ agreed }, factsOf());
     const firstChange = plan.steps.findIndex(({ risk }) => risk !== 'none');
     expect(plan).toMatchObject({ lock: 'byStep', audit: { plan: 'abcd' } });
-    expect(plan.steps[firstChange]?.title).toBe(lockIfNeeded.title);
+    expect(plan.steps[firstChange]?.title).toBe(lockClusterIfNeeded.title);
     expect(titlesOf(plan).slice(0, firstChange)).toEqual(
       expect.arrayContaining([
         "Read the cluster's record",
@@ -66,7 +66,7 @@ describe('an apply', () => {
       ['update', 'restart', 'check'],
     ],
   ] as const)('that is held to the changes %j shows only their steps', ([changes, verbs]) => {
-    const pending = [{ steps: changes.map((change) => ({ change })) }] as PlanRecord['hosts'];
+    const pending = [{ steps: changes.map((change) => ({ change })) }] as StoredPlan['hosts'];
     const runs = previewStepsOf(planApply({ agreed: { ...agreed, hosts: pending } }, factsOf()));
     expect(runs.map((line) => line.split(' ')[0])).toEqual(verbs);
   });
@@ -88,7 +88,7 @@ describe('an apply', () => {
     [0, false, true],
   ] as const)('with %i changes and a current record: %s, needs the lock: %s', async ([changes, isRecorded, needs]) => {
     const rollout = { changes, isRecorded, claim: { take: async () => true } } as unknown as Rollout;
-    expect(await lockIfNeeded.run(rollout)).toBe(needs);
+    expect(await lockClusterIfNeeded.run(rollout)).toBe(needs);
   });
 
   it('is complete only after a quorum has taken a write', () => {
@@ -139,9 +139,9 @@ describe('a creation', () => {
   });
 
   it('stores nothing if another command has taken the name meanwhile', () => {
-    const parts = { store: { listClusters: () => [orders] } } as unknown as ClusterStepContext['parts'];
+    const deps = { store: { listClusters: () => [orders] } } as unknown as ClusterStepContext['deps'];
     const plan = createClusterChange.plan({ planned: agreed, isAgreed: false }, facts);
-    expect(() => plan.admit?.(parts)).toThrow(
+    expect(() => plan.admit?.(deps)).toThrow(
       expect.objectContaining({ failure: expect.objectContaining({ kind: 'busy' }) }),
     );
   });
@@ -152,7 +152,11 @@ describe('a destruction', () => {
     destroyClusterChange.plan({ clusterId }, { before: { ...orders, ...changed }, nodes });
 
   it("needs the cluster's name, and the lock of the hosts that answer", () => {
-    expect(planOf({})).toMatchObject({ confirms: { name: 'orders' }, touches: REPLACES_DATA, lock: 'reachable' });
+    expect(planOf({})).toMatchObject({
+      confirms: { name: 'orders' },
+      touches: DATA_REPLACEMENT_SCOPE,
+      lock: 'reachable',
+    });
     expect(planOf({}).steps.map(({ risk }) => risk)).toEqual(['none', 'touchesData', 'none']);
   });
 
@@ -183,14 +187,14 @@ describe('a destruction', () => {
         listClusters: () => [],
         getCluster: () => null,
       };
-      const parts = { ...fleetContext(), store, hosts: { get: () => host } } as unknown as ClusterStepContext['parts'];
+      const deps = { ...fleetContext(), store, hosts: { get: () => host } } as unknown as ClusterStepContext['deps'];
       const lines = [
         `stop node-2 and delete ${own} and /srv/synod/ID`.replaceAll('ID', member.nodeId),
         ...timer,
         `remove the programs (runtime, release) in ${programs} that no other node there uses`,
         'check that the node is completely removed',
       ];
-      expect(await previewDestruction(parts, clusterId)).toEqual(lines.map((what) => ({ host: 'host-2', what })));
+      expect(await previewClusterDestruction(deps, clusterId)).toEqual(lines.map((what) => ({ host: 'host-2', what })));
     },
   );
 
@@ -205,7 +209,7 @@ describe('a destruction', () => {
     ['provisioned', 'provisioned'],
     [undefined, 'incomplete'],
   ] as const)('that began at %s is abandoned to %s', async ([beforeDestroy, lifecycle]) => {
-    const context = fleetContext() as unknown as ProvisioningParts;
+    const context = fleetContext() as unknown as ProvisioningDeps;
     const cluster = { ...orders, lifecycle: 'destroying', beforeDestroy } as const;
     context.store.putCluster(cluster);
     const given = unfinishedWorkOf({ ...clusterStatusOf(observedExample({ voters: 3 })), cluster });

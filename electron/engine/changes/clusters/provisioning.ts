@@ -9,48 +9,53 @@ import { downgradeTo } from '../../../contract/downgrade.ts';
 import type { HostAddress } from '../../../contract/model.ts';
 import { hasRestarts } from '../../../contract/plan.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { blockingOrderAdvice } from '../../monitoring/status/unfinished.ts';
+import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
-import { failureAsAdvice, objectionFields } from '../../state/failures/pure/advice.ts';
+import { failureAsAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
-import { refuseOlderCopies } from '../data-folders/older-copies.ts';
-import { setLifecycle } from '../generations/phases.ts';
+import { refuseOutdatedNodeData } from '../data-folders/older-copies.ts';
+import { setClusterLifecycle } from '../generations/phases.ts';
 import { refuseWipedHosts } from '../install/cluster/wiped.ts';
-import { checkHosts, skippedHostsError, hostNamesOf, reportUnreachableHosts } from '../install/cluster/hosts-away.ts';
-import { observeSettings } from '../install/cluster/new-settings.ts';
+import {
+  checkHostsStep,
+  skippedHostsError,
+  hostNamesOf,
+  reportUnreachableHosts,
+} from '../install/cluster/hosts-away.ts';
+import { checkPendingSettings } from '../install/cluster/new-settings.ts';
 import * as phase from '../install/cluster/phases.ts';
-import { findPlan, planStoredCluster, refusedPlan, withVersions } from '../install/cluster/planning.ts';
+import { findStoredPlan, planStoredCluster, refusedPlan, withThisBuildVersions } from '../install/cluster/planning.ts';
 import {
   type ClusterStep,
-  onAllHosts,
-  type ProvisioningParts,
+  createRolloutSteps,
+  type ProvisioningDeps,
   type Rollout,
   type RolloutStep,
   stepNamesForHosts,
 } from '../install/cluster/rollout.ts';
 import { isAboveQuota } from '../install/cluster/some-hosts.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { hostStepsOf } from '../install/host/host-apply.ts';
-import type { PlanRecord } from '../install/plan/plan-record.ts';
+import { hostStepTitlesOf } from '../install/host/host-apply.ts';
+import type { StoredPlan } from '../install/plan/plan-record.ts';
 import {
-  countLeftovers,
+  countLeftoverMembers,
   leftoverMembers,
-  putMovedDataBack,
-  removeLeftovers,
-  describeLeftovers,
-  withLeftovers,
+  revertUnfinishedDataMoves,
+  removeLeftoverMembers,
+  describeLeftoverMembers,
+  withLeftoverMemberSteps,
 } from '../members/leftovers.ts';
-import { staleRecordAdvice } from '../cluster-record/shared-record.ts';
+import { staleClusterRecordAdvice } from '../cluster-record/shared-record.ts';
 import { refusalError, previewStepsOf } from '../runner/admission.ts';
 import type { Change, ChangePlan } from '../runner/change.ts';
 import { needsEveryVoter } from '../runner/consent.ts';
 import { refuseDowngrade } from '../runner/downgrade.ts';
 
-export interface ApplyOptions {
+export interface ClusterApplyOptions {
   /** Defaults to "Apply to" and the cluster's name. */
   readonly title?: string;
   /** Apply exactly this plan. Missing: whatever is necessary. */
-  readonly agreed?: PlanRecord | null;
+  readonly agreed?: StoredPlan | null;
   /** A host has moved. Nodes that were stopped on purpose stay stopped, and hosts that do not answer are left for later. */
   readonly follows?: boolean;
   /** Replaces the default lines in the preview. */
@@ -59,7 +64,7 @@ export interface ApplyOptions {
 
 export type ApplyPreviewLines = Record<'install' | 'start', readonly string[]>;
 
-export interface ApplyFacts {
+export interface ClusterApplyFacts {
   /** The cluster as it is stored, or as it will be stored once the change is admitted. */
   readonly before: StoredCluster;
   /** The same cluster with this build's versions. */
@@ -71,54 +76,58 @@ export interface ApplyFacts {
   readonly nowUnixMs: number;
 }
 
-export const applyChange: Change<ApplyOptions & { readonly clusterId: string }, ApplyFacts, ProvisioningParts> = {
+export const clusterApplyChange: Change<
+  ClusterApplyOptions & { readonly clusterId: string },
+  ClusterApplyFacts,
+  ProvisioningDeps
+> = {
   name: 'apply',
-  observe: (parts, { clusterId }) => readApplyFacts(parts, clusterId),
+  observe: (deps, { clusterId }) => readClusterApplyFacts(deps, clusterId),
   plan: planApply,
 };
 
 /** Throws FailureError `notFound`. */
-export function readApplyFacts(parts: ClusterContext, clusterId: string): ApplyFacts {
-  const before = parts.store.cluster(clusterId);
+export function readClusterApplyFacts(deps: ClusterContext, clusterId: string): ClusterApplyFacts {
+  const before = deps.store.cluster(clusterId);
   return {
     before,
-    wanted: withVersions(parts, before),
-    hosts: parts.store.listMembers(clusterId).map(({ hostId }) => parts.hosts.get(hostId)),
-    leftovers: leftoverMembers(parts.store, clusterId),
-    nowUnixMs: parts.clock(),
+    wanted: withThisBuildVersions(deps, before),
+    hosts: deps.store.listMembers(clusterId).map(({ hostId }) => deps.hosts.get(hostId)),
+    leftovers: leftoverMembers(deps.store, clusterId),
+    nowUnixMs: deps.clock(),
   };
 }
 
-export function planApply(options: ApplyOptions, facts: ApplyFacts): ChangePlan<ProvisioningParts> {
+export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts): ChangePlan<ProvisioningDeps> {
   const { before, wanted, hosts, leftovers = [] } = facts;
   const usualTitle = `Apply to ${before.name}`;
   const { title = usualTitle, agreed = null, follows = false, says = linesOf(agreed) } = options;
-  const hostRows = hosts.flatMap((host) => stepNamesForHosts([host], ...hostStepsOf('present', before.place)));
-  const { steps, rollout } = onAllHosts([
-    phase.readRecordStep,
-    { ...checkHosts(follows ? 'majority' : facts.isNew ? 'allToBegin' : 'allWhileServing'), rows: hostRows },
+  const hostRows = hosts.flatMap((host) => stepNamesForHosts([host], ...hostStepTitlesOf('present', before.place)));
+  const { steps, rollout } = createRolloutSteps([
+    phase.readClusterRecordStep,
+    { ...checkHostsStep(follows ? 'majority' : facts.isNew ? 'allToBegin' : 'allWhileServing'), rows: hostRows },
     refuseWipedHosts(before),
     refuseRestOfDowngrade,
     ...(facts.isNew ? [] : [checkSettings]),
     ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
     ...(follows ? [phase.skipStoppedNodes] : []),
-    phase.countChanges,
-    countLeftovers,
+    phase.countHostChanges,
+    countLeftoverMembers,
     phase.captureHostBaselines,
-    phase.ensureAuthority,
-    lockIfNeeded,
-    refuseOlderCopies,
-    { ...putMovedDataBack, says: describeLeftovers(leftovers).putBack },
+    phase.ensureClusterCa,
+    lockClusterIfNeeded,
+    refuseOutdatedNodeData,
+    { ...revertUnfinishedDataMoves, says: describeLeftoverMembers(leftovers).putBack },
     phase.issueCertificates,
-    { ...phase.installFiles, says: says.install },
+    { ...phase.installHostFiles, says: says.install },
     { ...phase.startNodes, says: says.start },
-    phase.awaitCertificates,
+    phase.awaitCertificateReload,
     phase.verifyHosts,
     phase.awaitQuorum,
-    { ...removeLeftovers, says: describeLeftovers(leftovers).remove },
-    { ...phase.testWrite, says: 'check that a leader has a quorum, and that every node reads a test write' },
+    { ...removeLeftoverMembers, says: describeLeftoverMembers(leftovers).remove },
+    { ...phase.testWriteStep, says: 'check that a leader has a quorum, and that every node reads a test write' },
     ...(facts.isNew ? [] : endWithoutSomeHosts),
-    phase.recordOtherMembers,
+    phase.recordUnmanagedMembersStep,
     markProvisioned,
   ]);
   return {
@@ -134,8 +143,8 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): ChangePlan<
     outcome: () => outcomeOf(rollout(), facts.nowUnixMs),
     onFailure(work, error) {
       // No host is changed before the lock is acquired, so a fully provisioned cluster keeps its state.
-      if (before.lifecycle === 'provisioned' && !work.claim.isTaken) work.parts.store.putCluster(before);
-      else setLifecycle(work, 'incomplete');
+      if (before.lifecycle === 'provisioned' && !work.claim.isTaken) work.deps.store.putCluster(before);
+      else setClusterLifecycle(work, 'incomplete');
       return error;
     },
   };
@@ -155,7 +164,7 @@ const refuseRestOfDowngrade: RolloutStep = {
 };
 
 /** The preview's lines for the agreed plan. Without an agreed plan, includes the lines for every possible step. */
-function linesOf(agreed: PlanRecord | null): ApplyPreviewLines {
+function linesOf(agreed: StoredPlan | null): ApplyPreviewLines {
   const pending = agreed?.hosts.flatMap(({ steps }) => steps.map(({ change }) => change));
   const ifPending = (changes: NonNullable<typeof pending>, line: string) =>
     pending === undefined || pending.some((change) => changes.includes(change)) ? [line] : [];
@@ -168,7 +177,7 @@ function linesOf(agreed: PlanRecord | null): ApplyPreviewLines {
   };
 }
 
-export const lockIfNeeded: RolloutStep = {
+export const lockClusterIfNeeded: RolloutStep = {
   title: 'Take the lock, unless there is nothing to do',
   risk: 'changesHost',
   run: ({ changes, isRecorded, claim }) => (changes > 0 || !isRecorded) && claim.take(),
@@ -182,19 +191,19 @@ const endWithoutSomeHosts: readonly RolloutStep[] = [
 const checkSettings: ClusterStep = {
   title: 'Hold the settings against the present facts',
   risk: 'none',
-  async run({ parts, cluster, run }) {
-    const refusals = await observeSettings(parts, cluster, run.signal);
-    if (refusals.length > 0) throw refusalError(objectionFields(refusals, []));
+  async run({ deps, cluster, run }) {
+    const refusals = await checkPendingSettings(deps, cluster, run.signal);
+    if (refusals.length > 0) throw refusalError(refusalAndWarningFields(refusals, []));
   },
 };
 
 const markProvisioning: ClusterStep = {
   title: 'Mark the cluster as being provisioned',
   risk: 'none',
-  async run({ parts, cluster, run }) {
+  async run({ deps, cluster, run }) {
     run.concerns(cluster.clusterId);
-    await parts.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name);
-    parts.store.putCluster(cluster);
+    await deps.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name);
+    deps.store.putCluster(cluster);
   },
 };
 
@@ -202,13 +211,13 @@ const markProvisioned: ClusterStep = {
   title: 'Mark the cluster as provisioned',
   risk: 'none',
   async run(work) {
-    setLifecycle(work, 'provisioned');
-    await work.parts.seeds.planted(work.cluster.clusterId);
+    setClusterLifecycle(work, 'provisioned');
+    await work.deps.seeds.planted(work.cluster.clusterId);
   },
 };
 
 function outcomeOf(rollout: Rollout, startedAtUnixMs: number): string {
-  const { parts, cluster, changes, stopped, behind } = rollout;
+  const { deps, cluster, changes, stopped, behind } = rollout;
   const serves = `is serving on ${pluralize(phase.startedMembers(rollout).length, 'node')}`;
   const staying = stopped.length === 0 ? '' : ` (${hostNamesOf(stopped)} already stopped and not started)`;
   const state = `${cluster.name} ${phase.shouldServe(rollout) ? serves : 'is ready but has no quorum'}${staying}`;
@@ -217,36 +226,36 @@ function outcomeOf(rollout: Rollout, startedAtUnixMs: number): string {
     behind.length === 0
       ? ''
       : ` ${hostNamesOf(behind)} did not confirm loading the new certificates. Check the cluster's status.`;
-  return `${state} after ${((parts.clock() - startedAtUnixMs) / 1000).toFixed(1)} s.${note}`;
+  return `${state} after ${((deps.clock() - startedAtUnixMs) / 1000).toFixed(1)} s.${note}`;
 }
 
 /** What an apply would do on each host. `placed`: the hosts by which to judge racks and sites, if not the cluster's own. */
 export async function previewApply(
-  parts: ClusterContext,
+  deps: ClusterContext,
   cluster: StoredCluster,
   placed?: readonly HostAddress[],
 ): Promise<ClusterPlan> {
   // An outdated console would plan to undo another console's changes.
   const [plan, behind] = await Promise.all([
-    planStoredCluster(parts, cluster, placed),
-    staleRecordAdvice(parts, cluster),
+    planStoredCluster(deps, cluster, placed),
+    staleClusterRecordAdvice(deps, cluster),
   ]);
-  const status = parts.nodes.status(cluster.clusterId);
+  const status = deps.nodes.status(cluster.clusterId);
   const outdated = status.behind ? failureAsAdvice(status.behind) : behind;
   if (outdated !== null) return refusedPlan({ ...plan, refusals: [], warnings: [], remedies: [] }, [outdated]);
-  const refusal = blockingOrderAdvice(status, 'clusterCreate');
+  const refusal = blockingChangeAdvice(status, 'clusterCreate');
   if (refusal !== null) return refusedPlan(plan, [refusal]);
   if (plan.hash === null) return plan;
-  const agreed = findPlan(parts, cluster.name, plan.hash);
-  const runs = previewStepsOf(planApply({ agreed }, readApplyFacts(parts, cluster.clusterId)));
+  const agreed = findStoredPlan(deps, cluster.name, plan.hash);
+  const runs = previewStepsOf(planApply({ agreed }, readClusterApplyFacts(deps, cluster.clusterId)));
   const { working, voters, quorumSize } = status;
   // Above the quota, a restart may be the only repair, so it may stop writes. Otherwise a restart waits for the other
   // nodes.
   const stopsWrites =
     hasRestarts(plan) && isAboveQuota(status) && working.length <= quorumSize && !needsEveryVoter(status);
   const outage = `Only ${working.length} of ${voters.length} voters are working, so quorum is lost during each restart: reads, deletes and leases also stop for a few seconds.`;
-  const shown = withLeftovers(plan, parts, cluster);
-  const warnings = [...(stopsWrites ? [outage] : []), ...describeOverridden(parts, status, plan), ...shown.warnings];
+  const shown = withLeftoverMemberSteps(plan, deps, cluster);
+  const warnings = [...(stopsWrites ? [outage] : []), ...describeOverridden(deps, status, plan), ...shown.warnings];
   return { ...shown, runs, warnings, ...(stopsWrites && { stopsWrites }) };
 }
 

@@ -6,19 +6,19 @@ import { isMajority } from '../../../../cluster-node/shared/contract/cluster/con
 import { generationIdOf } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { type Advice, advice, objectionFields } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
 import { rolloutMembers } from '../install/cluster/wiped.ts';
 import type { Rollout, RolloutStep } from '../install/cluster/rollout.ts';
-import type { HostApply } from '../install/host/host-apply.ts';
+import type { HostApplier } from '../install/host/host-apply.ts';
 import { describeOutdatedNodes } from '../install/plan/wiped-hosts.ts';
 import { hasForgottenVotes } from '../install/plan/salvage-plan.ts';
 import { refusalError } from '../runner/admission.ts';
 import { installRuntime } from './install-runtime.ts';
-import { connectToNodeHost, surveyFolder } from './read-folder.ts';
+import { connectToNodeHost, surveyDataFolder } from './read-folder.ts';
 import type { SurveyedDisk } from './salvage.ts';
 
-export const refuseOlderCopies: RolloutStep = {
+export const refuseOutdatedNodeData: RolloutStep = {
   title: 'Compare the data on reinstalled hosts with what the other nodes know of it',
   risk: 'changesHost',
   applies: (rollout) => withData(rollout).some(isReinstalled),
@@ -41,7 +41,7 @@ export const refuseOlderCopies: RolloutStep = {
         ? describeOutdatedNodes(rollout.cluster.name, outdated, members)
         : describeUnread(rollout, disks);
     if (refusal === null) return;
-    const { failure } = refusalError(objectionFields([refusal], []));
+    const { failure } = refusalError(refusalAndWarningFields([refusal], []));
     throw new FailureError({ ...failure, nextStep: 'No node was installed, and no data was changed.' });
   },
 };
@@ -49,7 +49,7 @@ export const refuseOlderCopies: RolloutStep = {
 /** null: every disk was read, or every quorum includes a node that would detect the reinstalled nodes' old data. */
 function describeUnread(rollout: Rollout, disks: readonly SurveyedDisk[]): Advice | null {
   const { cluster, hosts, away } = rollout;
-  const isUnread = ({ desired }: HostApply) =>
+  const isUnread = ({ desired }: HostApplier) =>
     !disks.some(({ memberSlot }) => memberSlot === desired.member.memberSlot);
   const unread = [...withData(rollout), ...away].filter(isUnread).map(({ desired }) => desired.host.name);
   const reinstalled = withData(rollout).filter(isReinstalled);
@@ -61,16 +61,20 @@ function describeUnread(rollout: Rollout, disks: readonly SurveyedDisk[]): Advic
   );
 }
 
-function withData({ hosts, cluster }: Rollout): HostApply[] {
+function withData({ hosts, cluster }: Rollout): HostApplier[] {
   return hosts.filter(({ inspected }) => inspected.holds.generationId === generationIdOf(cluster));
 }
 
-function isReinstalled({ inspected }: HostApply): boolean {
+function isReinstalled({ inspected }: HostApplier): boolean {
   return !inspected.holds.config;
 }
 
-async function readDisk({ parts, run: { signal }, log }: Rollout, { desired }: HostApply): Promise<SurveyedDisk> {
-  const on = await connectToNodeHost(parts, desired, signal);
+async function readDisk({ deps, run: { signal }, log }: Rollout, { desired }: HostApplier): Promise<SurveyedDisk> {
+  const on = await connectToNodeHost(deps, desired, signal);
   const source = { on, path: on.dataDir };
-  return { memberSlot: desired.member.memberSlot, source, survey: await surveyFolder(parts, source, { signal, log }) };
+  return {
+    memberSlot: desired.member.memberSlot,
+    source,
+    survey: await surveyDataFolder(deps, source, { signal, log }),
+  };
 }

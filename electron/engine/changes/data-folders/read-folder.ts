@@ -2,15 +2,15 @@
 import { createWriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';
 import type { HostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { DiskSurvey, SlotRange } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { type HostCall, loginFor } from '../../hosts/port/host-port.ts';
+import type { SalvageSurvey, SlotRange } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { type HostCallOptions, loginForInstallMode } from '../../hosts/port/host-port.ts';
 import type { HostLogin } from '../../hosts/port/transport.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { hostPathsOf } from '../install/host/inspect-host.ts';
 import { dataDirOf } from '../install/plan/desired.ts';
-import { readEntries, readHostFile, type SalvageInput, surveyData } from './salvage-scripts.ts';
+import { readPaxosLogEntries, readHostFile, type SalvageInput, surveyNodeData } from './salvage-scripts.ts';
 
 /** A member's host, connected. */
 export interface ConnectedNode {
@@ -23,7 +23,7 @@ export interface ConnectedNode {
 }
 
 /** A node's data folder, or one that is laid out like it. */
-export interface RemoteFolder {
+export interface RemoteDataFolder {
   readonly on: ConnectedNode;
   readonly path: string;
 }
@@ -35,14 +35,14 @@ export interface RemoteReadOptions {
 
 /** Throws SshError, FailureError. */
 export async function connectToNodeHost(
-  parts: ClusterContext,
+  deps: ClusterContext,
   { cluster, member }: { cluster: StoredCluster; member: StoredMember },
   signal: AbortSignal,
 ): Promise<ConnectedNode> {
-  const host = parts.hosts.get(member.hostId);
-  const login = loginFor(cluster, host);
-  await parts.port.connect(login, signal);
-  const { home } = host.facts ?? (await parts.port.gather(host.hostId, signal)).facts;
+  const host = deps.hosts.get(member.hostId);
+  const login = loginForInstallMode(cluster, host);
+  await deps.port.connect(login, signal);
+  const { home } = host.facts ?? (await deps.port.gather(host.hostId, signal)).facts;
   const place = hostPathsOf(cluster, home);
   return {
     cluster,
@@ -55,13 +55,13 @@ export async function connectToNodeHost(
 }
 
 /** Corrects the survey's timestamps if the host's clock is ahead of this computer's. Throws SshError. */
-export async function surveyFolder(
-  parts: ClusterContext,
-  folder: RemoteFolder,
+export async function surveyDataFolder(
+  deps: ClusterContext,
+  folder: RemoteDataFolder,
   at: RemoteReadOptions,
-): Promise<DiskSurvey> {
-  const survey = await parts.port.read(surveyData, inputOf(parts, folder), callFor(folder, at));
-  const nowUnixMs = parts.clock();
+): Promise<SalvageSurvey> {
+  const survey = await deps.port.read(surveyNodeData, inputOf(deps, folder), callFor(folder, at));
+  const nowUnixMs = deps.clock();
   // A clock that is behind now may have been correct when the data was written, so no timestamp is moved forward.
   const aheadMs = Math.max(0, survey.nowUnixMs - nowUnixMs);
   const caughtUp = survey.caughtUp.map((one) => ({ ...one, atUnixMs: one.atUnixMs - aheadMs }));
@@ -69,9 +69,13 @@ export async function surveyFolder(
 }
 
 /** Copies a file of the folder, or values of its log, to this computer. Throws SshError. */
-export async function downloadFromFolder(
-  parts: ClusterContext,
-  { folder, what, to }: { folder: RemoteFolder; what: { file: string } | { slots: readonly SlotRange[] }; to: string },
+export async function downloadFromDataFolder(
+  deps: ClusterContext,
+  {
+    folder,
+    what,
+    to,
+  }: { folder: RemoteDataFolder; what: { file: string } | { slots: readonly SlotRange[] }; to: string },
   at: RemoteReadOptions & { readonly onBytes: (bytes: number) => void },
 ): Promise<void> {
   const file = createWriteStream(to, { mode: 0o600 });
@@ -80,8 +84,8 @@ export async function downloadFromFolder(
   const progress = setInterval(() => at.onBytes(file.bytesWritten), 500);
   try {
     const call = { ...callFor(folder, at), stdoutTo: file };
-    if ('file' in what) await parts.port.read(readHostFile, `${folder.path}/${what.file}`, call);
-    else await parts.port.read(readEntries, { ...inputOf(parts, folder), slots: what.slots }, call);
+    if ('file' in what) await deps.port.read(readHostFile, `${folder.path}/${what.file}`, call);
+    else await deps.port.read(readPaxosLogEntries, { ...inputOf(deps, folder), slots: what.slots }, call);
     await written;
   } finally {
     clearInterval(progress);
@@ -89,11 +93,14 @@ export async function downloadFromFolder(
   }
 }
 
-function callFor({ on: { login }, path }: RemoteFolder, { signal, log }: RemoteReadOptions): HostCall {
+function callFor({ on: { login }, path }: RemoteDataFolder, { signal, log }: RemoteReadOptions): HostCallOptions {
   return { login, signal, log, what: `read ${path}` };
 }
 
-function inputOf({ resources }: ClusterContext, { on: { cluster, place, member }, path }: RemoteFolder): SalvageInput {
+function inputOf(
+  { resources }: ClusterContext,
+  { on: { cluster, place, member }, path }: RemoteDataFolder,
+): SalvageInput {
   return {
     source: { dataDir: path, stateDir: place.node(member.nodeId).stateDir },
     place,

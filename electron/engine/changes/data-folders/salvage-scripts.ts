@@ -7,23 +7,23 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import {
   type HostPaths,
-  SET_ASIDE_PREFIX,
-  setAsideFolder,
+  OLD_GENERATION_PREFIX,
+  oldGenerationFolder,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
-  type DiskSurvey,
-  diskSurveySchema,
-  FORMER_SUPERBLOCK,
+  type SalvageSurvey,
+  salvageSurveySchema,
+  FORMER_SUPERBLOCK_FILE,
   type SalvageSource,
   type SlotRange,
-  SUPERSEDED_FILE,
+  SUPERSEDED_MARKER_FILE,
   salvageArguments,
 } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { snapshotRevisionIn } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
-import type { DataOwner } from '../../../../cluster-node/shared/formats/superblock-format.ts';
-import { noOutput, type ReadingScript, type Shell } from '../../hosts/port/script.ts';
+import type { DataFolderOwner } from '../../../../cluster-node/shared/formats/superblock-format.ts';
+import { ignoreScriptOutput, type ReadOnlyShellScript, type ScriptShell } from '../../hosts/port/script.ts';
 import { sh, shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { parseDataOwner, readSuperblockScript } from '../install/plan/data-owner.ts';
 
 export interface SalvageInput {
@@ -38,37 +38,37 @@ export interface SalvageInput {
 const limits = { patienceMs: 180_000 };
 const HEAD_BYTES = 32 * 1024;
 
-export const surveyData: ReadingScript<SalvageInput, DiskSurvey> = {
+export const surveyNodeData: ReadOnlyShellScript<SalvageInput, SalvageSurvey> = {
   name: 'surveyData',
   effect: 'reads',
   limits,
   shell: (input) => salvage(input, salvageArguments.survey(input.source)),
-  read: (stdout) => diskSurveySchema.parse(JSON.parse(stdout)),
+  read: (stdout) => salvageSurveySchema.parse(JSON.parse(stdout)),
 };
 
 /** Writes the values of these slots to `stdoutTo`. */
-export const readEntries: ReadingScript<SalvageInput & { readonly slots: readonly SlotRange[] }, void> = {
+export const readPaxosLogEntries: ReadOnlyShellScript<SalvageInput & { readonly slots: readonly SlotRange[] }, void> = {
   name: 'readEntries',
   effect: 'reads',
   limits,
   shell: (input) => salvage(input, salvageArguments.entries(input.source, input.slots)),
-  read: noOutput,
+  read: ignoreScriptOutput,
 };
 
 /** Writes the file at this path to `stdoutTo`. */
-export const readHostFile: ReadingScript<string, void> = {
+export const readHostFile: ReadOnlyShellScript<string, void> = {
   name: 'readFile',
   effect: 'reads',
   limits,
   shell: (path) => ({ command: sh`cat -- ${path}` }),
-  read: noOutput,
+  read: ignoreScriptOutput,
 };
 
 /** The revisions in the headers of a data folder's snapshots. */
-export const snapshotRevisions: ReadingScript<string, number[]> = {
+export const snapshotRevisions: ReadOnlyShellScript<string, number[]> = {
   name: 'snapshotRevisions',
   effect: 'reads',
-  limits: { patienceMs: timeoutsMs.doubtfulDisk },
+  limits: { patienceMs: progressTimeoutsMs.doubtfulDisk },
   shell: (dataDir) => `for file in ${shellQuote(dataDir)}/snapshots/*.snapshot; do
   [ ! -f "$file" ] || { head -c ${HEAD_BYTES} -- "$file" | base64 -w 0; echo; }
 done\n`,
@@ -82,7 +82,7 @@ interface DataFolders {
   /** A folder in the data's path that the SSH user cannot enter. */
   readonly closed: string | undefined;
   /** null: the host has a runtime. Otherwise only the superblock can be read. */
-  readonly withoutRuntime: { readonly owner: DataOwner | null } | null;
+  readonly withoutRuntime: { readonly owner: DataFolderOwner | null } | null;
 }
 
 /**
@@ -90,24 +90,24 @@ interface DataFolders {
  * `generation` and its fence are found even if they were set aside. `withSetAside` adds the folders of all other
  * generations.
  */
-export const listDataFolders: ReadingScript<
+export const listDataFolders: ReadOnlyShellScript<
   { readonly place: HostPaths; readonly dataDir: string; readonly generation: number; readonly withSetAside: boolean },
   DataFolders
 > = {
   name: 'listDataFolders',
   effect: 'reads',
   // A disk that cannot list a folder within this time is considered hung.
-  limits: { patienceMs: timeoutsMs.doubtfulDisk },
+  limits: { patienceMs: progressTimeoutsMs.doubtfulDisk },
   shell: ({ place, dataDir, generation, withSetAside }) => `data=${shellQuote(dataDir)}
-aside=${shellQuote(setAsideFolder(dataDir, generation))}
-for folder in "$data" "$data.moved" ${withSetAside ? `"$data"/${SET_ASIDE_PREFIX}*` : '"$aside" "$aside".*'}; do
+aside=${shellQuote(oldGenerationFolder(dataDir, generation))}
+for folder in "$data" "$data.moved" ${withSetAside ? `"$data"/${OLD_GENERATION_PREFIX}*` : '"$aside" "$aside".*'}; do
   [ ! -e "$folder" ] || ls -- "$folder/" >/dev/null || exit 1
-  for name in superblock ${FORMER_SUPERBLOCK} log snapshots; do
+  for name in superblock ${FORMER_SUPERBLOCK_FILE} log snapshots; do
     [ ! -e "$folder/$name" ] || { printf 'folder\\t%s\\n' "$folder"; break; }
   done
 done
 for folder in "$data" "$aside" "$aside".*; do
-  printf 'superseded\\t%s\\n' "$(head -n 1 "$folder/${SUPERSEDED_FILE}" 2>/dev/null)"
+  printf 'superseded\\t%s\\n' "$(head -n 1 "$folder/${SUPERSEDED_MARKER_FILE}" 2>/dev/null)"
 done
 for node in ${shellQuote(place.roots[0] ?? '')}/runtime/*/node; do [ ! -x "$node" ] || break; done
 [ -x "$node" ] || { echo noRuntime; ${readSuperblockScript}; }
@@ -128,7 +128,10 @@ while [ ! -e "$data" ]; do data=$(dirname -- "$data"); done
   },
 };
 
-async function salvage({ place, runtimeVersion, programPath }: SalvageInput, words: readonly string[]): Promise<Shell> {
+async function salvage(
+  { place, runtimeVersion, programPath }: SalvageInput,
+  words: readonly string[],
+): Promise<ScriptShell> {
   const [root = ''] = place.roots;
   const bundle = await readFile(programPath, 'utf8');
   // Wrap the bundle in a function, because the top-level variables of a script read from stdin would be global.

@@ -6,27 +6,27 @@ import { promisify } from 'node:util';
 import { firstConfiguration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import {
   type SalvageBuildRequest,
-  type DiskSurvey,
+  type SalvageSurvey,
   type SalvagedSnapshot,
   salvageArguments,
   salvagedSnapshotSchema,
 } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { syncFolder } from '../../state/computer/private-files.ts';
 import { FailureError, isAbort } from '../../state/failures/failure.ts';
-import type { StepReport } from '../../state/operations/operations.ts';
-import { transferReport } from '../../state/operations/transfer.ts';
+import type { StepProgressReporter } from '../../state/operations/operations.ts';
+import { createTransferReporter } from '../../state/operations/transfer.ts';
 import { loggedAddressOf, type StoredCluster } from '../../state/store/records.ts';
 import { readBackup } from '../backup/backup-file.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { type SalvageOptions, planSalvage, type SalvagePlan } from '../install/plan/salvage-plan.ts';
-import { downloadFromFolder, type RemoteFolder, type RemoteReadOptions } from './read-folder.ts';
+import { downloadFromDataFolder, type RemoteDataFolder, type RemoteReadOptions } from './read-folder.ts';
 
 export interface SurveyedDisk {
   readonly memberSlot: number;
-  readonly survey: DiskSurvey;
+  readonly survey: SalvageSurvey;
   /** A backup or a seed on this computer counts as a disk that has only a snapshot. */
   readonly source:
-    | RemoteFolder
+    | RemoteDataFolder
     | { readonly backup: string }
     | { readonly seed: string; readonly revisionBump: number };
 }
@@ -45,18 +45,18 @@ export function salvagePlanOf(
 
 /** The file `to` is created atomically. Throws SshError, FailureError `notSalvaged`. */
 export async function writeSalvagedSnapshot(
-  parts: ClusterContext,
+  deps: ClusterContext,
   { plan, to }: { plan: SalvagePlan<SurveyedDisk>; to: string },
-  at: RemoteReadOptions & { readonly report: StepReport },
+  at: RemoteReadOptions & { readonly report: StepProgressReporter },
 ): Promise<SalvagedSnapshot> {
   const work = join(dirname(to), 'salvage');
   await rm(work, { recursive: true, force: true });
   await mkdir(work, { recursive: true, mode: 0o700 });
   try {
-    const inputs = await fetchInputs(parts, { plan, work }, at);
+    const inputs = await fetchInputs(deps, { plan, work }, at);
     const built = join(work, 'built');
     const salvaged = await buildSalvagedSnapshot(
-      parts,
+      deps,
       { ...inputs, empty: plan.empty, upTo: plan.upTo, to: built },
       at.signal,
     );
@@ -69,15 +69,15 @@ export async function writeSalvagedSnapshot(
 }
 
 async function fetchInputs(
-  parts: ClusterContext,
+  deps: ClusterContext,
   { plan: { base, takes }, work }: { plan: SalvagePlan<SurveyedDisk>; work: string },
-  at: RemoteReadOptions & { readonly report: StepReport },
+  at: RemoteReadOptions & { readonly report: StepProgressReporter },
 ): Promise<Pick<SalvageBuildRequest, 'snapshot' | 'revisionBump' | 'entries'>> {
   let snapshot: string | null = null;
   let revisionBump: number | undefined;
   const entries: string[] = [];
   const reading = (totalBytes: number | null = null) => {
-    const tell = transferReport(at.report);
+    const tell = createTransferReporter(at.report);
     return { ...at, onBytes: (sentBytes: number) => tell({ sentBytes, totalBytes }) };
   };
   if (base?.survey.snapshot) {
@@ -86,8 +86,8 @@ async function fetchInputs(
     if ('seed' in source) revisionBump = source.revisionBump;
     else if ('backup' in source) await extract(source.backup, snapshot);
     else
-      await downloadFromFolder(
-        parts,
+      await downloadFromDataFolder(
+        deps,
         { folder: source, what: base.survey.snapshot, to: snapshot },
         reading(base.survey.snapshot.bytes),
       );
@@ -95,7 +95,7 @@ async function fetchInputs(
   for (const [{ source }, slots] of takes) {
     if (slots.length === 0 || !('on' in source)) continue;
     const to = join(work, `entries-${entries.length}`);
-    await downloadFromFolder(parts, { folder: source, what: { slots }, to }, reading());
+    await downloadFromDataFolder(deps, { folder: source, what: { slots }, to }, reading());
     entries.push(to);
   }
   return { snapshot, revisionBump, entries };

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { ReseedOrder, StoredCluster, StoredMember } from '../../state/store/records.ts';
+import type { StoredReseedRequest, StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { ClusterStepContext } from '../install/cluster/rollout.ts';
 import { callFailure } from '../runner/fleet-under-test.ts';
-import { abandonGenerationChange, previewAbandonment } from './abandon.ts';
+import { abandonGenerationChange, previewAbandonGeneration } from './abandon.ts';
 
 const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
 const fenced = [1, 2].map((slot) => ({ nodeId: `n-${slot}`, didRun: slot === 1 }));
@@ -10,7 +10,7 @@ const members = [1, 2, 3].map((slot) => ({ nodeId: `n-${slot}` }) as StoredMembe
 
 /** `hasServed` missing: the generation has not begun. */
 function planOf({ kind = 'restore', hasServed, away = [] }: { kind?: string; hasServed?: boolean; away?: string[] }) {
-  const order = { command: { kind }, generation, fenced } as unknown as ReseedOrder;
+  const order = { command: { kind }, generation, fenced } as unknown as StoredReseedRequest;
   const begun = hasServed !== undefined && { generation, beginnings: [{ hasServed, seed: { slot: 40 } }] };
   const cluster = { clusterId: 'c-1', name: 'orders', lifecycle: 'incomplete', order, ...begun } as StoredCluster;
   const signal = new AbortController().signal;
@@ -60,7 +60,7 @@ it('puts back and starts the nodes that were not fenced only if the generation h
   const nodesOf = async (verb: string, given: Parameters<typeof planOf>[0]) => {
     const asked: string[] = [];
     const store = { getMember: (nodeId: string) => (asked.push(nodeId), null) };
-    const work = { parts: { store }, run: { signal: new AbortController().signal } } as unknown as ClusterStepContext;
+    const work = { deps: { store }, run: { signal: new AbortController().signal } } as unknown as ClusterStepContext;
     await planOf(given)
       .steps.findLast(({ title }) => title.startsWith(verb))
       ?.run(work);
@@ -73,7 +73,7 @@ it('puts back and starts the nodes that were not fenced only if the generation h
 
 it('shows a stop only if the generation has begun', () => {
   const verbs = [{}, { hasServed: false }].map((given) =>
-    previewAbandonment(planOf(given).cluster)
+    previewAbandonGeneration(planOf(given).cluster)
       .map((line) => line.split(' ')[0])
       .join(),
   );

@@ -9,40 +9,40 @@ import { FailureError, failureOf, isAbort } from '../../state/failures/failure.t
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import {
   memberAddressOf,
-  hasMoved,
-  type ReseedOrder,
+  hasAddressChanged,
+  type StoredReseedRequest,
   type StoredCluster,
   type StoredMember,
 } from '../../state/store/records.ts';
-import { type ConnectedNode, connectToNodeHost, surveyFolder } from '../data-folders/read-folder.ts';
+import { type ConnectedNode, connectToNodeHost, surveyDataFolder } from '../data-folders/read-folder.ts';
 import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
 import { desiredHostsOf } from '../install/cluster/planning.ts';
 import {
   type ClusterStep,
   type ClusterStepContext,
-  onAllHosts,
-  type ProvisioningParts,
+  createRolloutSteps,
+  type ProvisioningDeps,
   CLUSTER_WIDE_STEP,
 } from '../install/cluster/rollout.ts';
-import { stepName } from '../install/host/host-apply.ts';
+import { stepNameOnHost } from '../install/host/host-apply.ts';
 import { inspectHost } from '../install/host/inspect-host.ts';
 import type { HostStep } from '../install/plan/host-plan.ts';
 import { generationInConfig } from '../install/plan/set-aside.ts';
 import { previewStepsOf } from '../runner/admission.ts';
 import type { Change } from '../runner/change.ts';
-import { runOnNode, stopGeneration as stopOnHost } from './fence.ts';
+import { runOnNode, revertConfigAndStopNode as stopOnHost } from './fence.ts';
 import { clusterBeforeReseed, generationIdOfOrder } from './order.ts';
-import { continueGeneration, setLifecycleStep } from './phases.ts';
-import { planRollback } from './rollback.ts';
+import { continueGenerationSteps, setClusterLifecycleStep } from './phases.ts';
+import { planGenerationRollback } from './rollback.ts';
 
 interface Abandon {
   readonly clusterId: string;
   /** The cluster's stored restore or recovery request. */
-  readonly order: ReseedOrder;
+  readonly order: StoredReseedRequest;
   readonly signal: AbortSignal;
 }
 
-export interface AbandonFacts {
+export interface AbandonGenerationFacts {
   readonly cluster: StoredCluster;
   readonly members: readonly StoredMember[];
   /** Both are empty unless the generation has begun. `away`: names of the hosts that do not answer. */
@@ -51,22 +51,22 @@ export interface AbandonFacts {
 }
 
 /** Fails with `refused` if the generation has served or may have. */
-export const abandonGenerationChange: Change<Abandon, AbandonFacts, ProvisioningParts> = {
+export const abandonGenerationChange: Change<Abandon, AbandonGenerationFacts, ProvisioningDeps> = {
   name: 'abandonReseed',
-  async observe(parts, { clusterId, signal }) {
-    const cluster = parts.store.cluster(clusterId);
-    const members = parts.store.listMembers(clusterId);
+  async observe(deps, { clusterId, signal }) {
+    const cluster = deps.store.cluster(clusterId);
+    const members = deps.store.listMembers(clusterId);
     const asked = hasBegun(cluster) ? members : [];
-    const ends = await Promise.allSettled(asked.map((member) => connectToNodeHost(parts, { cluster, member }, signal)));
+    const ends = await Promise.allSettled(asked.map((member) => connectToNodeHost(deps, { cluster, member }, signal)));
     signal.throwIfAborted();
     const nodes = ends.flatMap((end) => (end.status === 'fulfilled' ? end.value : []));
     const away = asked.filter((_, at) => ends[at]?.status === 'rejected');
-    return { cluster, members, nodes, away: away.map(({ hostId }) => parts.hosts.get(hostId).name) };
+    return { cluster, members, nodes, away: away.map(({ hostId }) => deps.hosts.get(hostId).name) };
   },
   plan({ order }, facts) {
     const { cluster, members, nodes, away } = facts;
     const isBegun = hasBegun(cluster);
-    const back = planRollback(isBegun ? withAllFenced(order, members) : order);
+    const back = planGenerationRollback(isBegun ? withAllFenced(order, members) : order);
     const what = order.command.kind === 'recover' ? 'recovery' : 'restore';
     return {
       kind: 'membersChange',
@@ -85,7 +85,7 @@ export const abandonGenerationChange: Change<Abandon, AbandonFacts, Provisioning
 };
 
 /** Asks no host, because the steps do not depend on their answers. */
-export function previewAbandonment(cluster: StoredCluster): string[] {
+export function previewAbandonGeneration(cluster: StoredCluster): string[] {
   const { clusterId, order, lifecycle } = cluster;
   if (!order || lifecycle === 'destroying') return [];
   const { signal } = new AbortController();
@@ -103,12 +103,12 @@ function hasBegun(cluster: StoredCluster): boolean {
  * Treats all members as fenced: a node whose host was unreachable has fenced itself if it has since contacted the new
  * generation.
  */
-function withAllFenced(order: ReseedOrder, members: readonly StoredMember[]): ReseedOrder {
+function withAllFenced(order: StoredReseedRequest, members: readonly StoredMember[]): StoredReseedRequest {
   const others = members.filter(({ nodeId }) => !order.fenced.some((one) => one.nodeId === nodeId));
   return { ...order, fenced: [...order.fenced, ...others.map(({ nodeId }) => ({ nodeId, didRun: true }))] };
 }
 
-function insteadOfAbandoning({ command }: ReseedOrder, cluster: StoredCluster, hasMajority: boolean): Advice {
+function insteadOfAbandoning({ command }: StoredReseedRequest, cluster: StoredCluster, hasMajority: boolean): Advice {
   return command.kind === 'recover' || !hasMajority
     ? advice('Otherwise recover the cluster from the remaining nodes.', {
         kind: 'recoverCluster',
@@ -121,7 +121,7 @@ function insteadOfAbandoning({ command }: ReseedOrder, cluster: StoredCluster, h
       });
 }
 
-function cannotTell(order: ReseedOrder, { cluster, members, away }: AbandonFacts): FailureError {
+function cannotTell(order: StoredReseedRequest, { cluster, members, away }: AbandonGenerationFacts): FailureError {
   return new FailureError({
     kind: 'refused',
     message: `It is unknown whether the new data of ${cluster.name} has received writes: ${formatList(away)} cannot be reached. Nothing was changed.`,
@@ -136,7 +136,7 @@ function cannotTell(order: ReseedOrder, { cluster, members, away }: AbandonFacts
 }
 
 /** Checks the disks before and after the stop. If a write arrived in between, the nodes continue with the new data. */
-function stopGeneration(order: ReseedOrder, nodes: readonly ConnectedNode[]): ClusterStep[] {
+function stopGeneration(order: StoredReseedRequest, nodes: readonly ConnectedNode[]): ClusterStep[] {
   let isUsed = false;
   const inspect = (title: string): ClusterStep => ({
     title,
@@ -153,11 +153,11 @@ function stopGeneration(order: ReseedOrder, nodes: readonly ConnectedNode[]): Cl
     run: (work) => Promise.reject(hasServed(work, order)),
   });
   const stop = (work: ClusterStepContext, on: ConnectedNode) =>
-    work.run.step({ ...stepName(on.host, 'Stop node'), verb: 'stop' }, () => stopForGood(work, order, on));
+    work.run.step({ ...stepNameOnHost(on.host, 'Stop node'), verb: 'stop' }, () => stopForGood(work, order, on));
   return [
     inspect('Check for new writes'),
     refuse,
-    setLifecycleStep('provisioning'),
+    setClusterLifecycleStep('provisioning'),
     {
       title: 'Stop the nodes of the new generation',
       risk: 'stopsVoter',
@@ -165,23 +165,23 @@ function stopGeneration(order: ReseedOrder, nodes: readonly ConnectedNode[]): Cl
       run: (work) => mapHostsInParallel(nodes, async (on) => void (await stop(work, on))),
     },
     inspect('Check for writes that arrived before the stop'),
-    ...[...onAllHosts(continueGeneration()).steps, setLifecycleStep('provisioned')].map(ifUsed),
+    ...[...createRolloutSteps(continueGenerationSteps()).steps, setClusterLifecycleStep('provisioned')].map(ifUsed),
     refuse,
   ];
 }
 
 async function mayHaveServed(
   work: ClusterStepContext,
-  order: ReseedOrder,
+  order: StoredReseedRequest,
   nodes: readonly ConnectedNode[],
 ): Promise<boolean> {
-  const { parts, cluster, claim, log } = work;
+  const { deps, cluster, claim, log } = work;
   const { seed, hasServed: isKnown } = cluster.beginnings?.at(-1) ?? {};
   if (isKnown || seed === undefined) return true;
   const { found } = await claim.run.step({ ...CLUSTER_WIDE_STEP, step: 'Check for new writes' }, async () => {
     const reading = { signal: claim.run.signal, log };
     const survey = (on: ConnectedNode) =>
-      surveyFolder(parts, { on, path: on.dataDir }, reading).catch((error: unknown) => {
+      surveyDataFolder(deps, { on, path: on.dataDir }, reading).catch((error: unknown) => {
         throw isAbort(error) ? error : cannotRead(order, on, error);
       });
     const surveys = await Promise.all(nodes.map(survey));
@@ -194,7 +194,7 @@ async function mayHaveServed(
   return found;
 }
 
-function cannotRead(order: ReseedOrder, { cluster, host }: ConnectedNode, cause: unknown): FailureError {
+function cannotRead(order: StoredReseedRequest, { cluster, host }: ConnectedNode, cause: unknown): FailureError {
   const failure = failureOf(cause, { host: host.name });
   const message = `It is unknown whether the new data of ${cluster.name} has received writes, because it cannot be read on ${host.name}: ${failure.message}`;
   const nextStep = asNextStep(
@@ -204,7 +204,7 @@ function cannotRead(order: ReseedOrder, { cluster, host }: ConnectedNode, cause:
   return new FailureError({ ...failure, message, ...nextStep }, { cause });
 }
 
-function hasServed({ cluster: { name } }: ClusterStepContext, { command }: ReseedOrder): FailureError {
+function hasServed({ cluster: { name } }: ClusterStepContext, { command }: StoredReseedRequest): FailureError {
   return new FailureError({
     kind: 'refused',
     message: `The new data of ${name} has received writes, which would be lost by abandoning the change. The writes are kept.`,
@@ -222,21 +222,25 @@ function hasServed({ cluster: { name } }: ClusterStepContext, { command }: Resee
  * Restores the node's old configuration, with which it rejects the new generation's data. Resuming writes the new
  * configuration again.
  */
-async function stopForGood({ parts, cluster, claim, log }: ClusterStepContext, order: ReseedOrder, on: ConnectedNode) {
+async function stopForGood(
+  { deps, cluster, claim, log }: ClusterStepContext,
+  order: StoredReseedRequest,
+  on: ConnectedNode,
+) {
   const { member, place } = on;
   const reading = { signal: claim.run.signal, log };
   const node = place.node(member.nodeId);
-  const before = clusterBeforeReseed(parts.store, cluster, order);
+  const before = clusterBeforeReseed(deps.store, cluster, order);
   const members = before.nodes.filter(({ isLeaving }) => !isLeaving);
-  const desired = (await desiredHostsOf(parts, before.cluster, members)).find(
+  const desired = (await desiredHostsOf(deps, before.cluster, members)).find(
     (one) => one.member.nodeId === member.nodeId,
   );
   // A former member that the recovery has brought back has no configuration to return to.
   let configure: HostStep[] | null = null;
   if (desired) {
     const { steps, observed } = await inspectHost(
-      parts,
-      { ...desired, moved: members.filter(hasMoved).map(memberAddressOf) },
+      deps,
+      { ...desired, moved: members.filter(hasAddressChanged).map(memberAddressOf) },
       reading,
     );
     if (generationInConfig(observed.contents.get(node.config)) !== order.generation.number)
@@ -246,6 +250,6 @@ async function stopForGood({ parts, cluster, claim, log }: ClusterStepContext, o
   const { generation = { number: 1, startedAtUnixMs: cluster.createdAtUnixMs } } = before.cluster;
   const votedIn = desired && !isUnprovenGeneration(before.cluster) ? generation : undefined;
   const input = { node: on, steps: configure, votedIn, fence: claim.fence(place) };
-  await runOnNode(parts, { script: stopOnHost, input }, { ...reading, on, what: `stop ${member.name}` });
+  await runOnNode(deps, { script: stopOnHost, input }, { ...reading, on, what: `stop ${member.name}` });
   return { state: 'succeeded', detail: `${member.name} is stopped` } as const;
 }

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import { isOutdated, type OutdatedNode } from './fence-outdated.ts';
+import { isNodeGenerationOutdated, type OutdatedNode } from './fence-outdated.ts';
 
 /** `begun` and `served`: the newest generations that have. `runs`: the generation of the node's last sample. */
 function stops(at: { begun: number; served: number; hasStoodDown?: boolean; runs?: number }): boolean {
   const { begun, served, hasStoodDown, runs } = at;
   const member = { former: hasStoodDown === undefined ? undefined : { hasStoodDown } };
   const outdated = { cluster: { generation: { number: begun } }, member, generation: served } as OutdatedNode;
-  return isOutdated(outdated, runs === undefined ? null : { generation: runs });
+  return isNodeGenerationOutdated(outdated, runs === undefined ? null : { generation: runs });
 }
 
 it('stops nobody for a generation that has not served', () => {

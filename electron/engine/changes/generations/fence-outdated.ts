@@ -2,8 +2,8 @@
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { type RemoteReadOptions, connectToNodeHost } from '../data-folders/read-folder.ts';
-import type { ProvisioningParts } from '../install/cluster/rollout.ts';
-import { fenceData, runOnNode } from './fence.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
+import { fenceNodeData, runOnNode } from './fence.ts';
 
 export interface OutdatedNode {
   readonly cluster: StoredCluster;
@@ -13,7 +13,7 @@ export interface OutdatedNode {
 }
 
 /** `generation` is the newest that has served. A later, unserved generation may still need the node's data. Pure. */
-export function isOutdated(
+export function isNodeGenerationOutdated(
   { cluster, member, generation }: OutdatedNode,
   sample: Pick<NodeSample, 'generation'> | null,
 ): boolean {
@@ -29,17 +29,17 @@ export type FenceResult = 'stopped' | 'current' | 'rival';
 
 /** Can be repeated. Throws SshError, FailureError. */
 export async function fenceOutdatedNode(
-  parts: ProvisioningParts,
+  deps: ProvisioningDeps,
   outdated: OutdatedNode,
   reading: RemoteReadOptions,
 ): Promise<FenceResult> {
   const { cluster, generation } = outdated;
-  const on = await connectToNodeHost(parts, outdated, reading.signal);
+  const on = await connectToNodeHost(deps, outdated, reading.signal);
   const input = { node: on, generationId: `${cluster.clusterId}/${generation}/0`, fence: null, onlyBelow: generation };
   const what = `stop ${on.member.name} permanently`;
-  const hasStoodDown = await runOnNode(parts, { script: fenceData, input }, { ...reading, on, what });
-  const member = parts.store.getMember(on.member.nodeId);
+  const hasStoodDown = await runOnNode(deps, { script: fenceNodeData, input }, { ...reading, on, what });
+  const member = deps.store.getMember(on.member.nodeId);
   if (member?.former === undefined) return hasStoodDown ? 'stopped' : 'current';
-  parts.store.putMember({ ...member, former: hasStoodDown ? { hasStoodDown } : { hasStoodDown, isRival: true } });
+  deps.store.putMember({ ...member, former: hasStoodDown ? { hasStoodDown } : { hasStoodDown, isRival: true } });
   return hasStoodDown ? 'stopped' : 'rival';
 }

@@ -7,10 +7,10 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   firstStartPathOf,
   hostPaths,
-  setAsideFolder,
+  oldGenerationFolder,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { stepScript } from '../install/host/step-script.ts';
-import { fenceScript, rollBackScript } from './fence.ts';
+import { hostStepsScript } from '../install/host/step-script.ts';
+import { fenceScript, rollBackGenerationScript } from './fence.ts';
 
 const generationId = 'c-00000001/2/1700000000000';
 const at = { generationId, fence: null };
@@ -45,8 +45,14 @@ function nodeWithData() {
       node: paths,
       generation: 2,
     } as const;
-    const step = { resource, change: 'update', diff: null, why: '', to: setAsideFolder(paths.dataDir, 1) } as const;
-    run(stepScript([step], { place: 'home', runDir: paths.runDir }));
+    const step = {
+      resource,
+      change: 'update',
+      diff: null,
+      why: '',
+      to: oldGenerationFolder(paths.dataDir, 1),
+    } as const;
+    run(hostStepsScript([step], { place: 'home', runDir: paths.runDir }));
     fill(generationId);
     write(firstStartPathOf(paths, 2), 'born');
   };
@@ -62,7 +68,7 @@ describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs
     run(fenceScript({ ...at, node }));
     expect(files()).toContain(`${node.dataDir}/superseded: ${generationId}\n`);
     expect(files().filter((line) => line.includes('/superblock:'))).toEqual([]);
-    run(rollBackScript({ ...at, node, staysFenced: false }));
+    run(rollBackGenerationScript({ ...at, node, staysFenced: false }));
     expect(files()).toEqual(before);
   });
 
@@ -70,8 +76,8 @@ describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs
     const { node, run, files } = nodeWithData();
     run(fenceScript({ ...at, node }));
     const fenced = files();
-    run(rollBackScript({ ...at, node, generationId: 'c-00000001/2/5', staysFenced: false }));
-    run(rollBackScript({ ...at, node, staysFenced: true }));
+    run(rollBackGenerationScript({ ...at, node, generationId: 'c-00000001/2/5', staysFenced: false }));
+    run(rollBackGenerationScript({ ...at, node, staysFenced: true }));
     expect(files()).toEqual(fenced);
   });
 
@@ -80,7 +86,7 @@ describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs
       const { node, run, files, beginGeneration, env } = nodeWithData();
       const before = files();
       beginGeneration();
-      const script = rollBackScript({ ...at, node, staysFenced: false });
+      const script = rollBackGenerationScript({ ...at, node, staysFenced: false });
       const counted = `left=${allowed}\n${['mv', 'rm', 'rmdir'].map((name) => `${name}() { [ $((left -= 1)) -ge 0 ] || exit 99; command ${name} "$@"; }`).join('\n')}\nsync() { :; }\n`;
       const { status } = spawnSync('sh', [], { input: counted + script, env });
       run(`sync() { :; }\n${script}`);

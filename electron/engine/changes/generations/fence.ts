@@ -7,22 +7,30 @@ import { type GenerationId, parseGenerationId } from '../../../../cluster-node/s
 import {
   firstStartPathOf,
   type HostPaths,
-  SET_ASIDE_PREFIX,
-  setAsideFolder,
+  OLD_GENERATION_PREFIX,
+  oldGenerationFolder,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import {
+  FORMER_SUPERBLOCK_FILE,
+  SUPERSEDED_MARKER_FILE,
+} from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { asNodeUser } from '../../hosts/port/as-node-user.ts';
-import type { HostPort } from '../../hosts/port/host-port.ts';
-import { noOutput, type Script } from '../../hosts/port/script.ts';
+import type { HostAccess } from '../../hosts/port/host-port.ts';
+import { ignoreScriptOutput, type HostShellScript } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import type { ConnectedNode, RemoteReadOptions } from '../data-folders/read-folder.ts';
 import type { LockFence } from '../install/host/lock-fence.ts';
 import { scriptFailure } from '../install/host/script-failure.ts';
-import { hostScript, refuseSymlinkScript, stepScript, stopNodeScript } from '../install/host/step-script.ts';
+import {
+  exclusiveHostScript,
+  refuseSymlinkScript,
+  hostStepsScript,
+  stopNodeScript,
+} from '../install/host/step-script.ts';
 import { seedPath } from '../install/plan/desired.ts';
 import type { HostStep } from '../install/plan/host-plan.ts';
-import { parentOf } from '../install/plan/observed-host.ts';
+import { parentPathOf } from '../install/plan/observed-host.ts';
 
 interface Node {
   readonly place: HostPaths;
@@ -37,13 +45,13 @@ export interface FenceInput {
   readonly fence: LockFence | null;
 }
 
-const limits = { patienceMs: timeoutsMs.queuedScript };
+const limits = { patienceMs: progressTimeoutsMs.queuedScript };
 const FENCED = 'fenced';
 
 /** `what` is for the audit and for failures. Throws SshError, FailureError. */
 export function runOnNode<Input, Output>(
-  { port }: { readonly port: HostPort },
-  { script, input }: { readonly script: Script<Input, Output>; readonly input: Input },
+  { port }: { readonly port: HostAccess },
+  { script, input }: { readonly script: HostShellScript<Input, Output>; readonly input: Input },
   { on, what, signal, log }: RemoteReadOptions & { readonly on: ConnectedNode; readonly what: string },
 ): Promise<Output> {
   return port
@@ -52,7 +60,7 @@ export function runOnNode<Input, Output>(
 }
 
 /** A shell command that prints the generation number in this configuration file, or nothing for generation one. */
-export function configuredGeneration(config: string): string {
+export function configuredGenerationScript(config: string): string {
   return `cat ${shellQuote(config)} 2>/dev/null | tr -d ' \\n' | sed -n 's/.*"generation":{"number":\\([0-9]*\\).*/\\1/p'`;
 }
 
@@ -61,7 +69,7 @@ export function configuredGeneration(config: string): string {
  * between. `onlyBelow`: does nothing and returns false unless the node is configured for an earlier generation than
  * this.
  */
-export const fenceData: Script<FenceInput & { readonly onlyBelow?: number }, boolean> = {
+export const fenceNodeData: HostShellScript<FenceInput & { readonly onlyBelow?: number }, boolean> = {
   name: 'fenceData',
   effect: 'changes',
   limits,
@@ -75,7 +83,7 @@ export function fenceScript({ node, generationId, fence, onlyBelow }: FenceInput
   const guard =
     onlyBelow === undefined
       ? ''
-      : `own=$(${configuredGeneration(paths.config)})\n[ "\${own:-1}" -lt ${onlyBelow} ] || exit 0`;
+      : `own=$(${configuredGenerationScript(paths.config)})\n[ "\${own:-1}" -lt ${onlyBelow} ] || exit 0`;
   const lines = [
     guard,
     writeNote(node, generationId),
@@ -83,11 +91,11 @@ export function fenceScript({ node, generationId, fence, onlyBelow }: FenceInput
     inFoldersOf(node, [hideSuperblock(node)]),
     `echo ${FENCED}`,
   ];
-  return hostScript(lines, { place: place.name, fence });
+  return exclusiveHostScript(lines, { place: place.name, fence });
 }
 
 function inFoldersOf({ place, member, dataDir }: Node, lines: readonly string[]): string {
-  return asNodeUser(place.name, [place.node(member.nodeId).stateDir, parentOf(dataDir)], lines.join('\n'));
+  return asNodeUser(place.name, [place.node(member.nodeId).stateDir, parentPathOf(dataDir)], lines.join('\n'));
 }
 
 interface StopInput {
@@ -100,7 +108,7 @@ interface StopInput {
 }
 
 /** Restores the node's previous configuration, then stops the node. */
-export const stopGeneration: Script<StopInput> = {
+export const revertConfigAndStopNode: HostShellScript<StopInput> = {
   name: 'stopGeneration',
   effect: 'changes',
   limits,
@@ -108,11 +116,13 @@ export const stopGeneration: Script<StopInput> = {
     const { place, member } = node;
     const paths = place.node(member.nodeId);
     const at = { place: place.name, runDir: paths.runDir, fence };
-    const note = votedIn === undefined ? '' : hostScript([inFoldersOf(node, [noteLostData(node, votedIn)])], at);
-    const configure = steps === null ? hostScript([`rm -f -- ${shellQuote(paths.config)}`], at) : stepScript(steps, at);
-    return `${note}${configure}${hostScript([stopNodeScript(place.name, paths)], at)}`;
+    const note =
+      votedIn === undefined ? '' : exclusiveHostScript([inFoldersOf(node, [noteLostData(node, votedIn)])], at);
+    const configure =
+      steps === null ? exclusiveHostScript([`rm -f -- ${shellQuote(paths.config)}`], at) : hostStepsScript(steps, at);
+    return `${note}${configure}${exclusiveHostScript([stopNodeScript(place.name, paths)], at)}`;
   },
-  read: noOutput,
+  read: ignoreScriptOutput,
 };
 
 /** A first-start record whose incarnation matches no disk, so that the node detects that its data is lost. */
@@ -129,7 +139,7 @@ function noteLostData({ place, member, dataDir }: Node, votedIn: NonNullable<Sto
   const firstStart = shellQuote(firstStartPathOf(place.node(member.nodeId), votedIn.number));
   const text = shellQuote(lostDiskStartRecord(member.nodeId, votedIn.startedAtUnixMs));
   return `data=${shellQuote(dataDir)}
-for kept in ${firstStart} "$data/${FORMER_SUPERBLOCK}" "$data"/${SET_ASIDE_PREFIX}*/log; do [ ! -e "$kept" ] || exit 0; done
+for kept in ${firstStart} "$data/${FORMER_SUPERBLOCK_FILE}" "$data"/${OLD_GENERATION_PREFIX}*/log; do [ ! -e "$kept" ] || exit 0; done
 (umask 022; set -C; printf %s ${text} > ${firstStart})
 sync ${firstStart} "$(dirname ${firstStart})"`;
 }
@@ -137,7 +147,7 @@ sync ${firstStart} "$(dirname ${firstStart})"`;
 /** On a full disk, writing the fence file may fail. The missing superblock is then the only fence. */
 function writeNote(node: Node, generationId: string): string {
   const { dataDir } = node;
-  const note = shellQuote(`${dataDir}/${SUPERSEDED_FILE}`);
+  const note = shellQuote(`${dataDir}/${SUPERSEDED_MARKER_FILE}`);
   const write = `umask 022; set -C; rm -f -- ${note}; echo ${shellQuote(generationId)} > ${note} && sync ${note} ${shellQuote(dataDir)}`;
   return `${inFoldersOf(node, [write])} 2>/dev/null || true`;
 }
@@ -145,7 +155,7 @@ function writeNote(node: Node, generationId: string): string {
 function hideSuperblock({ dataDir }: Node): string {
   return `data=${shellQuote(dataDir)}
 if [ -f "$data/superblock" ]; then
-  mv -fT -- "$data/superblock" "$data/${FORMER_SUPERBLOCK}"
+  mv -fT -- "$data/superblock" "$data/${FORMER_SUPERBLOCK_FILE}"
   sync "$data"
 fi`;
 }
@@ -154,15 +164,15 @@ fi`;
  * Rolls one node back from a generation that acknowledged no write: deletes the generation's files, restores the
  * previous data, and removes the fence unless `staysFenced`. The script is safe to repeat or interrupt.
  */
-export const rollBackData: Script<FenceInput & { readonly staysFenced: boolean }> = {
+export const rollBackNodeGeneration: HostShellScript<FenceInput & { readonly staysFenced: boolean }> = {
   name: 'takeBackData',
   effect: 'changes',
   limits,
-  shell: rollBackScript,
-  read: noOutput,
+  shell: rollBackGenerationScript,
+  read: ignoreScriptOutput,
 };
 
-export function rollBackScript({
+export function rollBackGenerationScript({
   node,
   generationId,
   fence,
@@ -183,23 +193,23 @@ export function rollBackScript({
     staysFenced ? hideSuperblock(node) : unfence,
     'sync "$data"',
   ];
-  return hostScript([inFoldersOf(node, lines)], { place: place.name, fence });
+  return exclusiveHostScript([inFoldersOf(node, lines)], { place: place.name, fence });
 }
 
 /** The fence file was moved along with the data that was set aside. */
 function findSetAside({ dataDir }: Node, { number }: GenerationId): string {
-  return `aside=${shellQuote(setAsideFolder(dataDir, number - 1))}
-for note in "$data"/${SET_ASIDE_PREFIX}*/${SUPERSEDED_FILE}; do
+  return `aside=${shellQuote(oldGenerationFolder(dataDir, number - 1))}
+for note in "$data"/${OLD_GENERATION_PREFIX}*/${SUPERSEDED_MARKER_FILE}; do
   ! grep -sqxF -- "$id" "$note" || aside=\${note%/*}
 done
 aside=\${aside%.part}`;
 }
 
 /** Deletes the superblock last, because it identifies the files' generation. An interrupted first start leaves no superblock. */
-const deleteGeneration = `is_old() { [ -e "$data/superblock" ] || [ -e "$data/${FORMER_SUPERBLOCK}" ] || [ -e "$data/${SUPERSEDED_FILE}" ]; }
+const deleteGeneration = `is_old() { [ -e "$data/superblock" ] || [ -e "$data/${FORMER_SUPERBLOCK_FILE}" ] || [ -e "$data/${SUPERSEDED_MARKER_FILE}" ]; }
 if grep -sqaF -- "\\"$id\\"" "$data/superblock" || { [ -d "$aside" ] && ! is_old; }; then
   for entry in "$data"/*; do
-    case "\${entry##*/}" in superblock|recorder|${BACKUP_FOLDER}|lost+found|${SET_ASIDE_PREFIX}*) ;; *) rm -rf -- "$entry" ;; esac
+    case "\${entry##*/}" in superblock|recorder|${BACKUP_FOLDER}|lost+found|${OLD_GENERATION_PREFIX}*) ;; *) rm -rf -- "$entry" ;; esac
   done
   sync "$data"
   rm -f -- "$data/superblock"
@@ -212,15 +222,15 @@ fi`;
 const putBack = `if [ -d "$aside" ] && ! is_old; then mv -T -- "$aside" "$aside.part"; sync "$data"; fi
 if [ -d "$aside.part" ]; then
   for entry in "$aside.part"/*; do
-    case "\${entry##*/}" in superblock|${SUPERSEDED_FILE}) ;; *) [ ! -e "$entry" ] || mv -T -- "$entry" "$data/\${entry##*/}" ;; esac
+    case "\${entry##*/}" in superblock|${SUPERSEDED_MARKER_FILE}) ;; *) [ ! -e "$entry" ] || mv -T -- "$entry" "$data/\${entry##*/}" ;; esac
   done
   sync "$data"
-  for name in superblock ${SUPERSEDED_FILE}; do [ ! -e "$aside.part/$name" ] || mv -T -- "$aside.part/$name" "$data/$name"; done
+  for name in superblock ${SUPERSEDED_MARKER_FILE}; do [ ! -e "$aside.part/$name" ] || mv -T -- "$aside.part/$name" "$data/$name"; done
   rmdir -- "$aside.part"
 fi`;
 
 /** Removes the fence, unless it belongs to another generation. */
-const unfence = `if [ ! -s "$data/${SUPERSEDED_FILE}" ] || grep -qxF -- "$id" "$data/${SUPERSEDED_FILE}"; then
-  [ ! -f "$data/${FORMER_SUPERBLOCK}" ] || mv -T -- "$data/${FORMER_SUPERBLOCK}" "$data/superblock"
-  rm -f -- "$data/${SUPERSEDED_FILE}"
+const unfence = `if [ ! -s "$data/${SUPERSEDED_MARKER_FILE}" ] || grep -qxF -- "$id" "$data/${SUPERSEDED_MARKER_FILE}"; then
+  [ ! -f "$data/${FORMER_SUPERBLOCK_FILE}" ] || mv -T -- "$data/${FORMER_SUPERBLOCK_FILE}" "$data/superblock"
+  rm -f -- "$data/${SUPERSEDED_MARKER_FILE}"
 fi`;

@@ -15,8 +15,8 @@ export function describeSkippedRolloutHosts(rollout: Rollout): string {
   return remedies.map((remedy) => ` ${adviceText(remedy)}`).join('');
 }
 
-function adviceForAway({ parts, away, cluster }: Rollout): Advice[] {
-  if (away.length === 0 || isServing(parts.nodes.status(cluster.clusterId)) === false) return [];
+function adviceForAway({ deps, away, cluster }: Rollout): Advice[] {
+  if (away.length === 0 || isServing(deps.nodes.status(cluster.clusterId)) === false) return [];
   const hosts = formatList(away.map(({ desired }) => desired.host.name));
   const text = `${hosts} did not respond. The other nodes reject nodes that have the old data: apply the plan when ${away.length === 1 ? 'the host is' : 'the hosts are'} back.`;
   return [advice(text, { kind: 'applyPlan', cluster: cluster.name })];

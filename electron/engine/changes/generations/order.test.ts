@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { storedClusterSchema } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
-import { reseedOrderOf, orderReplacedBy } from './order.ts';
+import { reseedOrderOf, replacedReseedRequest } from './order.ts';
 
 it('returns to the order that a second recovery has replaced, and takes up one that had not begun', () => {
   const dir = mkdtempSync(join(tmpdir(), 'synod-order-'));
@@ -24,6 +24,6 @@ it('returns to the order that a second recovery has replaced, and takes up one t
   expect(order(2)).toEqual(first);
   store.putCluster({ ...cluster, order: first, generation: first.generation });
   const second = order(3);
-  expect([second.generation.number, orderReplacedBy(first)]).toEqual([3, undefined]);
-  expect(orderReplacedBy(second)).toEqual({ ...first, replaced: [] });
+  expect([second.generation.number, replacedReseedRequest(first)]).toEqual([3, undefined]);
+  expect(replacedReseedRequest(second)).toEqual({ ...first, replaced: [] });
 });

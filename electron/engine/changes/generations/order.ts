@@ -3,7 +3,7 @@ import { generationIdOf, nextGeneration } from '../../../../cluster-node/shared/
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
-import { withNewAddresses, type ReseedOrder, type StoredCluster } from '../../state/store/records.ts';
+import { withNewAddresses, type StoredReseedRequest, type StoredCluster } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 
 /** Stores nothing. Reuses a request that was interrupted before its generation began, with its fenced nodes. */
@@ -11,7 +11,7 @@ export function reseedOrderOf(
   store: FleetStore,
   clusterId: string,
   at: { command: ReseedCommand; nowUnixMs: number },
-): ReseedOrder {
+): StoredReseedRequest {
   const cluster = store.cluster(clusterId);
   const { command } = at;
   if (cluster.order && unfinishedReseed(cluster)?.stage === 'stopping') return { ...cluster.order, command };
@@ -26,22 +26,22 @@ export function reseedOrderOf(
   };
 }
 
-function withReplaced({ replaced = [], ...order }: ReseedOrder): NonNullable<ReseedOrder['replaced']> {
+function withReplaced({ replaced = [], ...order }: StoredReseedRequest): NonNullable<StoredReseedRequest['replaced']> {
   return [order, ...replaced];
 }
 
 /** The earlier request that becomes unfinished again when this request is abandoned. */
-export function orderReplacedBy({ replaced = [] }: ReseedOrder): ReseedOrder | undefined {
+export function replacedReseedRequest({ replaced = [] }: StoredReseedRequest): StoredReseedRequest | undefined {
   const [newest, ...others] = replaced;
   return newest && { ...newest, replaced: others };
 }
 
-export function generationIdOfOrder({ clusterId }: StoredCluster, { generation }: ReseedOrder): string {
+export function generationIdOfOrder({ clusterId }: StoredCluster, { generation }: StoredReseedRequest): string {
   return generationIdOf({ clusterId, generation });
 }
 
 /** The cluster and its nodes before the restore or recovery. Hosts that have moved since keep their new addresses. */
-export function clusterBeforeReseed(store: FleetStore, cluster: StoredCluster, order: ReseedOrder) {
+export function clusterBeforeReseed(store: FleetStore, cluster: StoredCluster, order: StoredReseedRequest) {
   const { nodes, ...fields } = order.before;
   const beginnings = cluster.beginnings?.filter(({ generation }) => generation < order.generation.number);
   const { generation, unmanaged } = fields;

@@ -10,12 +10,12 @@
 import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import type { StepResult } from '../../state/operations/operations.ts';
+import type { OperationStepResult } from '../../state/operations/operations.ts';
 import {
   foundingMemberFields,
   type GenerationStart,
   generationOf,
-  type ReseedOrder,
+  type StoredReseedRequest,
   type StoredCluster,
   type StoredHost,
   type StoredMember,
@@ -23,9 +23,9 @@ import {
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
 import { skipWipedHosts } from '../install/cluster/wiped.ts';
-import { checkHosts } from '../install/cluster/hosts-away.ts';
+import { checkHostsStep } from '../install/cluster/hosts-away.ts';
 import * as phase from '../install/cluster/phases.ts';
-import { desiredHostsOf, withVersions } from '../install/cluster/planning.ts';
+import { desiredHostsOf, withThisBuildVersions } from '../install/cluster/planning.ts';
 import {
   type ClusterStep,
   type ClusterStepContext,
@@ -34,8 +34,8 @@ import {
   stepNamesForHosts,
   CLUSTER_WIDE_STEP,
 } from '../install/cluster/rollout.ts';
-import { hostStepsOf, stepName } from '../install/host/host-apply.ts';
-import { fenceData, runOnNode } from './fence.ts';
+import { hostStepTitlesOf, stepNameOnHost } from '../install/host/host-apply.ts';
+import { fenceNodeData, runOnNode } from './fence.ts';
 import { generationIdOfOrder, reseedOrderOf } from './order.ts';
 
 /** Operators' scripts wait for this step by its name. */
@@ -63,12 +63,12 @@ interface Reseed {
 }
 
 /** The path on this computer at which the seed of the next generation must be. */
-export function nextSeedPath({ parts, cluster }: Pick<ClusterStepContext, 'parts' | 'cluster'>): string {
-  return parts.seeds.pathOf(cluster.clusterId, generationOf(cluster) + 1);
+export function nextSeedPath({ deps, cluster }: Pick<ClusterStepContext, 'deps' | 'cluster'>): string {
+  return deps.seeds.pathOf(cluster.clusterId, generationOf(cluster) + 1);
 }
 
 /** The steps up to the commit point, in order. Only the last two need the final seed file. */
-export function generationSteps({
+export function prepareGenerationSteps({
   command,
   hosts,
   place,
@@ -76,9 +76,9 @@ export function generationSteps({
   next,
   leftOut = [],
 }: Reseed): Record<StepName, RolloutStep> {
-  let order: ReseedOrder | undefined;
-  const orderIn = ({ parts, cluster }: Rollout) =>
-    (order ??= reseedOrderOf(parts.store, cluster.clusterId, { command, nowUnixMs: parts.clock() }));
+  let order: StoredReseedRequest | undefined;
+  const orderIn = ({ deps, cluster }: Rollout) =>
+    (order ??= reseedOrderOf(deps.store, cluster.clusterId, { command, nowUnixMs: deps.clock() }));
   return {
     /** Makes the following steps target the next generation. Stores nothing. */
     aim: {
@@ -86,7 +86,7 @@ export function generationSteps({
       risk: 'none',
       run: (rollout) => aim(rollout, orderIn(rollout), next()),
     },
-    check: { ...checkHosts(needs), rows: stepNamesForHosts(hosts, 'Connect', 'Check host') },
+    check: { ...checkHostsStep(needs), rows: stepNamesForHosts(hosts, 'Connect', 'Check host') },
     /** Changes nothing that a running node uses. */
     upload: {
       title: 'Upload the programs and the seed',
@@ -103,49 +103,49 @@ export function generationSteps({
     begin: {
       title: 'Store and record the next generation',
       risk: 'touchesData',
-      // Includes the per-host progress rows of `startGeneration`, which runs next.
-      rows: [BEGIN, ...stepNamesForHosts(hosts, ...hostStepsOf('present', place))],
+      // Includes the per-host progress rows of `startGenerationSteps`, which runs next.
+      rows: [BEGIN, ...stepNamesForHosts(hosts, ...hostStepTitlesOf('present', place))],
       run: (rollout) => beginGeneration(rollout, orderIn(rollout), next()),
     },
   };
 }
 
 /** Follows `begin`. `says`: the preview's lines for three of the steps. */
-export function startGeneration(says: Partial<Record<'setAside' | 'start' | 'serve', string>>): RolloutStep[] {
+export function startGenerationSteps(says: Partial<Record<'setAside' | 'start' | 'serve', string>>): RolloutStep[] {
   const saying = (line: string | undefined, step: RolloutStep) => (line === undefined ? step : { ...step, says: line });
   return [
     { title: 'Plan again', risk: 'none', run: ({ hosts }) => mapHostsInParallel(hosts, (one) => one.recheck()) },
     phase.issueCertificates,
-    saying(says.setAside, { ...phase.installFiles, risk: 'touchesData' }),
+    saying(says.setAside, { ...phase.installHostFiles, risk: 'touchesData' }),
     saying(says.start, phase.startNodes),
     phase.verifyHosts,
     phase.awaitQuorum,
     // This is the generation's first write, so it supersedes the previous generation.
-    saying(says.serve, phase.testWrite),
+    saying(says.serve, phase.testWriteStep),
     phase.markClusterServing,
   ];
 }
 
 /** The remaining steps after an interruption past `begin`. Nodes already in the new generation keep their data. */
-export function continueGeneration(says?: string): RolloutStep[] {
+export function continueGenerationSteps(says?: string): RolloutStep[] {
   return [
-    checkHosts('majority'),
+    checkHostsStep('majority'),
     skipWipedHosts,
-    setLifecycleStep('provisioning'),
-    ...startGeneration(says === undefined ? {} : { start: says }),
+    setClusterLifecycleStep('provisioning'),
+    ...startGenerationSteps(says === undefined ? {} : { start: says }),
   ];
 }
 
-export function setLifecycleStep(lifecycle: 'provisioning' | 'provisioned'): ClusterStep {
+export function setClusterLifecycleStep(lifecycle: 'provisioning' | 'provisioned'): ClusterStep {
   return {
     title: `Mark the cluster as ${lifecycle}`,
     risk: 'changesHost',
-    run: (work) => setLifecycle(work, lifecycle),
+    run: (work) => setClusterLifecycle(work, lifecycle),
   };
 }
 
-export function setLifecycle(
-  { parts: { store }, cluster }: ClusterStepContext,
+export function setClusterLifecycle(
+  { deps: { store }, cluster }: ClusterStepContext,
   lifecycle: StoredCluster['lifecycle'],
 ): void {
   // A new generation's nodes start with the pending settings applied.
@@ -153,32 +153,40 @@ export function setLifecycle(
   store.putCluster({ ...store.cluster(cluster.clusterId), lifecycle, ...applied });
 }
 
-async function fenceNodes(rollout: Rollout, order: ReseedOrder, leftOut: readonly StoredMember[]): Promise<void> {
-  const { parts, cluster, claim, run, log, hosts } = rollout;
+async function fenceNodes(
+  rollout: Rollout,
+  order: StoredReseedRequest,
+  leftOut: readonly StoredMember[],
+): Promise<void> {
+  const { deps, cluster, claim, run, log, hosts } = rollout;
   const ran = new Map([
     ...hosts.map(
       ({ desired: { member }, inspected }) =>
         [member, inspected.observed.services.get(member.nodeId)?.isRunning] as const,
     ),
     ...leftOut.map(
-      (member) => [member, parts.nodes.observations.node(member.nodeId)?.service.state === 'running'] as const,
+      (member) => [member, deps.nodes.observations.node(member.nodeId)?.service.state === 'running'] as const,
     ),
   ]);
   const fenced = [...ran]
     .map(([{ nodeId }, didRun = false]) => ({ nodeId, didRun }))
     .filter(({ nodeId }) => !order.fenced.some((one) => one.nodeId === nodeId));
   const stored = { ...order, fenced: [...order.fenced, ...fenced] };
-  parts.store.putCluster({ ...parts.store.cluster(cluster.clusterId), lifecycle: 'provisioning', order: stored });
+  deps.store.putCluster({ ...deps.store.cluster(cluster.clusterId), lifecycle: 'provisioning', order: stored });
   await claim.recordProgress();
-  const stop = async (member: StoredMember): Promise<StepResult> => {
-    const on = await connectToNodeHost(parts, { cluster, member }, run.signal);
+  const stop = async (member: StoredMember): Promise<OperationStepResult> => {
+    const on = await connectToNodeHost(deps, { cluster, member }, run.signal);
     const input = { node: on, generationId: generationIdOfOrder(cluster, order), fence: claim.guardOn(on) };
-    await runOnNode(parts, { script: fenceData, input }, { on, what: `stop ${member.name}`, signal: run.signal, log });
+    await runOnNode(
+      deps,
+      { script: fenceNodeData, input },
+      { on, what: `stop ${member.name}`, signal: run.signal, log },
+    );
     return { state: 'succeeded', detail: `${member.name} is stopped` };
   };
   await mapHostsInParallel([...ran.keys()], async (member) => {
-    await run.step({ ...stepName(parts.hosts.get(member.hostId), 'Stop node'), verb: 'stop' }, () =>
-      stop(member).catch((error: unknown): StepResult => {
+    await run.step({ ...stepNameOnHost(deps.hosts.get(member.hostId), 'Stop node'), verb: 'stop' }, () =>
+      stop(member).catch((error: unknown): OperationStepResult => {
         if (!leftOut.includes(member) || run.signal.aborted) throw error;
         return { state: 'skipped', detail: failureOf(error).message };
       }),
@@ -186,9 +194,9 @@ async function fenceNodes(rollout: Rollout, order: ReseedOrder, leftOut: readonl
   });
 }
 
-async function beginGeneration(rollout: Rollout, order: ReseedOrder, next: NextGeneration): Promise<void> {
-  const { parts, claim, run } = rollout;
-  const { store } = parts;
+async function beginGeneration(rollout: Rollout, order: StoredReseedRequest, next: NextGeneration): Promise<void> {
+  const { deps, claim, run } = rollout;
+  const { store } = deps;
   const { cluster, members } = await aim(rollout, order, next);
   await run.step(BEGIN, async () => {
     store.transaction(() => {
@@ -203,8 +211,8 @@ async function beginGeneration(rollout: Rollout, order: ReseedOrder, next: NextG
 }
 
 /** The members of the next generation are its founders, at their present addresses. */
-async function aim(rollout: Rollout, order: ReseedOrder, { nodeIds, isComplete, ...next }: NextGeneration) {
-  const { store, clock } = rollout.parts;
+async function aim(rollout: Rollout, order: StoredReseedRequest, { nodeIds, isComplete, ...next }: NextGeneration) {
+  const { store, clock } = rollout.deps;
   const { unmanaged: _, ...before } = store.cluster(rollout.cluster.clusterId);
   const takenBackTo = isComplete ? before.generation?.takenBackTo : next.seed.slot;
   const membersBefore = store.listMembers(before.clusterId).length;
@@ -222,7 +230,7 @@ async function aim(rollout: Rollout, order: ReseedOrder, { nodeIds, isComplete, 
     beganAtUnixMs: clock(),
     hasServed: false,
   };
-  const cluster = withVersions(rollout.parts, {
+  const cluster = withThisBuildVersions(rollout.deps, {
     ...before,
     founders: [],
     generation,
@@ -233,7 +241,7 @@ async function aim(rollout: Rollout, order: ReseedOrder, { nodeIds, isComplete, 
     .filter(({ nodeId, isLeaving }) => nodeIds?.includes(nodeId) ?? !isLeaving)
     .toSorted((one, other) => one.memberSlot - other.memberSlot)
     .map((member) => ({ ...member, ...foundingMemberFields, former: undefined }));
-  const desiredHosts = await desiredHostsOf(rollout.parts, cluster, members);
+  const desiredHosts = await desiredHostsOf(rollout.deps, cluster, members);
   const aimed = (some: Rollout['hosts']) =>
     some.filter((one) => {
       const desired = desiredHosts.find(({ member }) => member.nodeId === one.desired.member.nodeId);

@@ -11,7 +11,7 @@ import { describeUnfinishedReseed, unfinishedReseed } from '../../monitoring/sta
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
-import { generationIdOfOrder, reseedOrderOf, orderReplacedBy } from './order.ts';
+import { generationIdOfOrder, reseedOrderOf, replacedReseedRequest } from './order.ts';
 
 const captured = (name: string) =>
   readFileSync(join(import.meta.dirname, '../../../../test/fixtures/released/stored', name), 'utf8');
@@ -56,7 +56,7 @@ it('a restore continues with the generation for which it has fenced the nodes', 
 });
 
 it('an abandoned recovery returns to the restore that it has replaced', () => {
-  expect(orderReplacedBy(open(recovering).cluster.order!)?.command.kind).toBe('restore');
+  expect(replacedReseedRequest(open(recovering).cluster.order!)?.command.kind).toBe('restore');
 });
 
 it('a destruction that has deleted nothing knows what to go back to', () => {

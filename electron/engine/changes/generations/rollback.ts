@@ -1,21 +1,21 @@
 /** Rolls back a restore or recovery whose generation has acknowledged no write. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import type { StepResult } from '../../state/operations/operations.ts';
-import type { ReseedOrder, StoredMember } from '../../state/store/records.ts';
+import type { OperationStepResult } from '../../state/operations/operations.ts';
+import type { StoredReseedRequest, StoredMember } from '../../state/store/records.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
 import { desiredHostsOf } from '../install/cluster/planning.ts';
 import type { ClusterStep, ClusterStepContext } from '../install/cluster/rollout.ts';
-import { HostApply, stepName } from '../install/host/host-apply.ts';
-import { runOnNode, rollBackData } from './fence.ts';
-import { clusterBeforeReseed, generationIdOfOrder, orderReplacedBy } from './order.ts';
+import { HostApplier, stepNameOnHost } from '../install/host/host-apply.ts';
+import { runOnNode, rollBackNodeGeneration } from './fence.ts';
+import { clusterBeforeReseed, generationIdOfOrder, replacedReseedRequest } from './order.ts';
 
 /**
  * Restores the previous desired state and data, and starts the nodes that were running. An unreachable host remains in
  * the stored request. `sayLeft`: describes the remaining work with a leading space, or returns "".
  */
-export function planRollback(order: ReseedOrder): {
+export function planGenerationRollback(order: StoredReseedRequest): {
   steps: ClusterStep[];
   sayLeft: (work: ClusterStepContext) => string;
 } {
@@ -52,7 +52,7 @@ export function planRollback(order: ReseedOrder): {
     {
       title: 'End the order',
       risk: 'none',
-      run({ parts: { store }, cluster: { clusterId } }) {
+      run({ deps: { store }, cluster: { clusterId } }) {
         const still = { ...order, abandon: 'abandoned', fenced: order.fenced.filter(isLeft) } as const;
         const now = store.cluster(clusterId);
         const lifecycle = order.abandon === 'abandoned' ? now.lifecycle : order.before.lifecycle;
@@ -63,7 +63,7 @@ export function planRollback(order: ReseedOrder): {
         store.putCluster({
           ...now,
           lifecycle,
-          order: orderReplacedBy(order) ?? (left.length === 0 ? undefined : still),
+          order: replacedReseedRequest(order) ?? (left.length === 0 ? undefined : still),
         });
       },
     },
@@ -82,13 +82,13 @@ export function planRollback(order: ReseedOrder): {
   return { steps, sayLeft };
 }
 
-function membersOf({ parts }: ClusterStepContext, fenced: ReseedOrder['fenced']): StoredMember[] {
-  return fenced.flatMap(({ nodeId }) => parts.store.getMember(nodeId) ?? []);
+function membersOf({ deps }: ClusterStepContext, fenced: StoredReseedRequest['fenced']): StoredMember[] {
+  return fenced.flatMap(({ nodeId }) => deps.store.getMember(nodeId) ?? []);
 }
 
 async function storeBefore(
-  { parts: { store, seeds }, cluster: { clusterId }, claim }: ClusterStepContext,
-  order: ReseedOrder,
+  { deps: { store, seeds }, cluster: { clusterId }, claim }: ClusterStepContext,
+  order: StoredReseedRequest,
 ) {
   if (order.abandon === undefined) {
     const { cluster, nodes } = clusterBeforeReseed(store, store.cluster(clusterId), order);
@@ -102,10 +102,14 @@ async function storeBefore(
 }
 
 /** Returns false if this node's rollback failed. The other nodes are started regardless. */
-async function putBack({ parts, cluster, claim, log }: ClusterStepContext, order: ReseedOrder, member: StoredMember) {
+async function putBack(
+  { deps, cluster, claim, log }: ClusterStepContext,
+  order: StoredReseedRequest,
+  member: StoredMember,
+) {
   const { run } = claim;
-  const work = async (): Promise<StepResult> => {
-    const on = await connectToNodeHost(parts, { cluster, member }, run.signal);
+  const work = async (): Promise<OperationStepResult> => {
+    const on = await connectToNodeHost(deps, { cluster, member }, run.signal);
     const input = {
       node: on,
       generationId: generationIdOfOrder(cluster, order),
@@ -113,11 +117,11 @@ async function putBack({ parts, cluster, claim, log }: ClusterStepContext, order
       staysFenced: member.former?.hasStoodDown === true,
     };
     const what = `restore the previous data of ${member.name}`;
-    await runOnNode(parts, { script: rollBackData, input }, { on, what, signal: run.signal, log });
+    await runOnNode(deps, { script: rollBackNodeGeneration, input }, { on, what, signal: run.signal, log });
     return { state: 'succeeded', detail: `in ${on.dataDir}` };
   };
-  const { state } = await run.step(stepName(parts.hosts.get(member.hostId), 'Restore the previous data'), () =>
-    work().catch((error: unknown): StepResult => {
+  const { state } = await run.step(stepNameOnHost(deps.hosts.get(member.hostId), 'Restore the previous data'), () =>
+    work().catch((error: unknown): OperationStepResult => {
       if (run.signal.aborted || failureOf(error).kind === 'lockLost') throw error;
       return { state: 'skipped', detail: failureOf(error).message };
     }),
@@ -126,9 +130,9 @@ async function putBack({ parts, cluster, claim, log }: ClusterStepContext, order
 }
 
 async function start(
-  { parts, cluster: { clusterId }, claim, log }: ClusterStepContext,
+  { deps, cluster: { clusterId }, claim, log }: ClusterStepContext,
   member: StoredMember,
 ): Promise<void> {
-  const [desired] = await desiredHostsOf(parts, parts.store.cluster(clusterId), [member]);
-  if (desired) await new HostApply(parts, desired, { run: claim.run, log, fence: claim.fence }).startAsItIs();
+  const [desired] = await desiredHostsOf(deps, deps.store.cluster(clusterId), [member]);
+  if (desired) await new HostApplier(deps, desired, { run: claim.run, log, fence: claim.fence }).startAsItIs();
 }

@@ -7,7 +7,7 @@ import type { HostChangePreview } from '../../../contract/host-change.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { Failure } from '../../../contract/model.ts';
 import { duplicateHostsOf } from '../../hosts/registry/duplicate-host.ts';
-import type { GatheredFacts } from '../../hosts/registry/facts.ts';
+import type { GatheredHostFacts } from '../../hosts/registry/facts.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { blockingReseedAdvice } from '../../monitoring/status/unfinished.ts';
 import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
@@ -23,7 +23,7 @@ import {
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
 import { consentOf, needsEveryVoter } from '../runner/consent.ts';
 import { type HostMove, hostMoveTitle } from './host-move.ts';
-import { homeRefusals, homeWarnings, type HomeFolderChange } from './other-home.ts';
+import { homeFolderChangeRefusals, homeFolderChangeWarnings, type HomeFolderChange } from './other-home.ts';
 
 /** A cluster that has a node on the host. */
 export interface HostedCluster {
@@ -44,7 +44,7 @@ export interface HostedCluster {
 /** `unfit`: why the host's nodes cannot use the requested addresses. */
 export type LoginAttempt =
   | {
-      readonly facts: Pick<GatheredFacts['facts'], 'privilege'>;
+      readonly facts: Pick<GatheredHostFacts['facts'], 'privilege'>;
       readonly unfit: readonly Advice[];
       /** Missing: the home folder is the same, or no node is installed in it. */
       readonly otherHome?: HomeFolderChange | undefined;
@@ -78,7 +78,7 @@ export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview,
   const otherHome = refusals.length === 0 && homeFolderChangeIn(facts);
   const warnings = [
     ...(otherHome
-      ? homeWarnings(
+      ? homeFolderChangeWarnings(
           otherHome,
           wanted,
           clusters.map(({ cluster }) => cluster),
@@ -132,7 +132,10 @@ function refusalsOfLogin({ before, wanted, clusters, login }: HostChangeFacts): 
   }
   const { privilege } = login.facts;
   const places = new Set(clusters.map(({ cluster }) => cluster.place));
-  const refusals = [...login.unfit, ...(login.otherHome ? homeRefusals(login.otherHome, { before, wanted }) : [])];
+  const refusals = [
+    ...login.unfit,
+    ...(login.otherHome ? homeFolderChangeRefusals(login.otherHome, { before, wanted }) : []),
+  ];
   if (places.has('system') && privilege === 'none')
     refusals.push(
       `${wanted.user} cannot become root on ${before.name}, where nodes are installed in system directories.`,

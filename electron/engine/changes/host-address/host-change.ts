@@ -5,19 +5,24 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { LimitFunction } from 'p-limit';
 import type { HostChange, HostChangePreview } from '../../../contract/host-change.ts';
-import { hasOwnNetwork, nodeAddressesOf } from '../../../contract/host-network.ts';
+import { hasNetworkOverrides, nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { Operation } from '../../../contract/model.ts';
-import type { GatheredFacts } from '../../hosts/registry/facts.ts';
-import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
+import type { GatheredHostFacts } from '../../hosts/registry/facts.ts';
+import { unfinishedGenerationAdvice } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
-import type { StepResult } from '../../state/operations/operations.ts';
+import type { OperationStepResult } from '../../state/operations/operations.ts';
 import { withNewAddresses, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
-import { type ApplyFacts, type ApplyOptions, readApplyFacts, planApply } from '../clusters/provisioning.ts';
+import {
+  type ClusterApplyFacts,
+  type ClusterApplyOptions,
+  readClusterApplyFacts,
+  planApply,
+} from '../clusters/provisioning.ts';
 import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
 import { signingRefusalsForMove } from '../install/cluster/planned-cas.ts';
-import type { ProvisioningParts } from '../install/cluster/rollout.ts';
-import { stepName } from '../install/host/host-apply.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
+import { stepNameOnHost } from '../install/host/host-apply.ts';
 import { addressFindings } from '../install/plan/address-fitness.ts';
 import { objectionsToHost } from '../install/plan/fitness.ts';
 import { previewStepsOf } from '../runner/admission.ts';
@@ -25,15 +30,15 @@ import {
   type AcceptedRisks,
   type Change,
   sharedStepValue,
-  type ReadOnlyContext,
-  type StepContext,
+  type ReadOnlyChangeContext,
+  type ChangeStepContext,
 } from '../runner/change.ts';
-import { conflictRefusals, refuseConflict } from '../runner/conflicts.ts';
+import { conflictRefusals, refuseIfConflicting } from '../runner/conflicts.ts';
 import { refuseOutdatedConsent } from '../runner/consent.ts';
 import { oldConsoleRefusals } from '../runner/downgrade.ts';
 import { withPartialProgress } from '../runner/outcomes.ts';
 import { beginChange } from '../runner/runner.ts';
-import { stoppedOnPurpose } from '../runner/stopped-nodes.ts';
+import { nodesStoppedOnPurpose } from '../runner/stopped-nodes.ts';
 import {
   pendingClusterUpdate,
   type HostedCluster,
@@ -47,14 +52,14 @@ import {
 import { hostMovePreviewLines, type HostMove, hostMoveOf, portConflicts, hostMoveTitle } from './host-move.ts';
 import type { HomeFolderChange } from './other-home.ts';
 
-export interface HostChangeParts extends ProvisioningParts {
+export interface HostChangeDeps extends ProvisioningDeps {
   /** Host changes run one at a time, because each must see the operations that the previous change started. */
   readonly hostChanges: LimitFunction;
   /** Why peers would be unable to reach the host's nodes at the requested address. */
-  readonly closedPathsTo: (wanted: StoredHost, gathered: GatheredFacts) => Promise<string[]>;
+  readonly closedPathsTo: (wanted: StoredHost, gathered: GatheredHostFacts) => Promise<string[]>;
 }
 
-type Reader = ReadOnlyContext<HostChangeParts>;
+type Reader = ReadOnlyChangeContext<HostChangeDeps>;
 
 interface Order {
   readonly change: HostChange;
@@ -71,10 +76,10 @@ interface Followed {
 }
 
 interface Facts extends HostChangeFacts {
-  readonly clusters: readonly (HostedCluster & { readonly stored: ApplyFacts })[];
+  readonly clusters: readonly (HostedCluster & { readonly stored: ClusterApplyFacts })[];
 }
 
-interface FollowOrder extends Pick<ApplyOptions, 'says'> {
+interface FollowOrder extends Pick<ClusterApplyOptions, 'says'> {
   readonly clusterId: string;
   readonly title: string;
   /** The addresses or paths of the cluster's node have changed. */
@@ -82,9 +87,9 @@ interface FollowOrder extends Pick<ApplyOptions, 'says'> {
 }
 
 /** New addresses need an apply, which replaces certificates and tells all nodes. So does a new home folder. Otherwise only the record changes. */
-export const propagateHostChange: Change<FollowOrder, ApplyFacts, ProvisioningParts> = {
+export const propagateHostChange: Change<FollowOrder, ClusterApplyFacts, ProvisioningDeps> = {
   name: 'followHost',
-  observe: (parts, { clusterId }) => readApplyFacts(parts, clusterId),
+  observe: (deps, { clusterId }) => readClusterApplyFacts(deps, clusterId),
   plan({ title, moves, says }, facts) {
     if (moves) return planApply({ title, says, follows: true }, facts);
     return {
@@ -107,12 +112,12 @@ export const propagateHostChange: Change<FollowOrder, ApplyFacts, ProvisioningPa
 };
 
 /** Reserves no host, because a host that is rebooting may come back at another address. */
-const hostChange: Change<Order, Facts, HostChangeParts, null> = {
+const hostChange: Change<Order, Facts, HostChangeDeps, null> = {
   name: 'hostChange',
   observe,
   plan(order, facts) {
     const { wanted, clusters } = facts;
-    const row = stepName(wanted, 'Store the settings');
+    const row = stepNameOnHost(wanted, 'Store the settings');
     const done = `The new settings of ${wanted.name} are stored.`;
     const nextAction = advice(
       'Apply the plan of each cluster on this host.',
@@ -136,7 +141,7 @@ const hostChange: Change<Order, Facts, HostChangeParts, null> = {
           risk: 'none',
           says: `log in as ${describeLogin(wanted)}, and use the host key to verify that it is the same machine`,
           rows: [row],
-          run: ({ parts, run }) => run.step(row, () => storeHost(parts, order, facts)),
+          run: ({ deps, run }) => run.step(row, () => storeHost(deps, order, facts)),
         },
         {
           title: 'Let the clusters follow',
@@ -154,27 +159,27 @@ const hostChange: Change<Order, Facts, HostChangeParts, null> = {
 };
 
 /** Tries the new login and changes nothing. Throws FailureError `notFound`. */
-export async function previewHostChange(parts: Reader, change: HostChange): Promise<HostChangePreview> {
+export async function previewHostChange(deps: Reader, change: HostChange): Promise<HostChangePreview> {
   const order = { change, why: null };
-  const facts = await observe(parts, order);
+  const facts = await observe(deps, order);
   return { ...judgeHostChange(facts), runs: previewStepsOf(hostChange.plan(order, facts)) };
 }
 
 /** Returns once the host is stored. Throws FailureError `refused` with all reasons, `consentOutdated` and `busy`. */
-export function beginHostChange(parts: HostChangeParts, change: HostChange, whole?: Order['whole']): Promise<Followed> {
+export function beginHostChange(deps: HostChangeDeps, change: HostChange, whole?: Order['whole']): Promise<Followed> {
   const [followed, onFollowed] = sharedStepValue<Followed>();
-  return parts.hostChanges(async () => {
+  return deps.hostChanges(async () => {
     const order = { change, whole, onFollowed, why: whole?.asPart.why ?? null };
-    const { operationId } = await beginChange(parts, hostChange, { order, why: order.why });
-    const { failure } = await parts.operations.settled(operationId);
+    const { operationId } = await beginChange(deps, hostChange, { order, why: order.why });
+    const { failure } = await deps.operations.settled(operationId);
     if (failure !== null) throw new FailureError(failure);
     return followed();
   });
 }
 
-async function observe(parts: Reader, { change, whole }: Order): Promise<Facts> {
+async function observe(deps: Reader, { change, whole }: Order): Promise<Facts> {
   const askedBy = whole?.asPart.askedBy;
-  const { hosts, store } = parts;
+  const { hosts, store } = deps;
   const { hostId, secret: _secret, fingerprint: _fingerprint, consents: _consents, ...given } = change;
   const carried = store.listMembersOnHost(hostId).filter((member) => !member.isLeaving);
   const move = hostMoveOf(hosts.get(hostId), given, carried);
@@ -183,8 +188,8 @@ async function observe(parts: Reader, { change, whole }: Order): Promise<Facts> 
     .filter(({ lifecycle }) => lifecycle !== 'destroying');
   const at = { ...move, carried };
   const [login, observed] = await Promise.all([
-    tryLogin(parts, { ...at, clusters }, change),
-    Promise.all(clusters.map((cluster) => observeCluster(parts, cluster, { ...at, askedBy }))),
+    tryLogin(deps, { ...at, clusters }, change),
+    Promise.all(clusters.map((cluster) => observeCluster(deps, cluster, { ...at, askedBy }))),
   ]);
   return { ...at, login, clusters: observed, others: store.listHosts().filter((host) => host.hostId !== hostId) };
 }
@@ -192,18 +197,18 @@ async function observe(parts: Reader, { change, whole }: Order): Promise<Facts> 
 type Carrying = HostMove & { readonly carried: readonly StoredMember[] };
 
 async function observeCluster(
-  parts: Reader,
+  deps: Reader,
   cluster: StoredCluster,
   { askedBy, ...move }: Carrying & { readonly askedBy: string | undefined },
 ): Promise<Facts['clusters'][number]> {
   const { clusterId } = cluster;
-  const conflicts = conflictRefusals(parts.operations, { cluster, askedBy });
-  const hasKey = (await parts.keysOf(clusterId).authorityHere()).pair !== null;
-  const unsignable = move.moves && hasKey ? await whyUnsignable(parts, cluster, move) : [];
-  const away = await hostsAway(parts, cluster, move);
-  const status = parts.nodes.status(clusterId);
-  const stopped = stoppedOnPurpose(parts, clusterId);
-  const tooOld = oldConsoleRefusals(cluster, parts.resources.nodeBundleVersion);
+  const conflicts = conflictRefusals(deps.operations, { cluster, askedBy });
+  const hasKey = (await deps.keysOf(clusterId).authorityHere()).pair !== null;
+  const unsignable = move.moves && hasKey ? await whyUnsignable(deps, cluster, move) : [];
+  const away = await hostsAway(deps, cluster, move);
+  const status = deps.nodes.status(clusterId);
+  const stopped = nodesStoppedOnPurpose(deps, clusterId);
+  const tooOld = oldConsoleRefusals(cluster, deps.resources.nodeBundleVersion);
   return {
     cluster,
     status,
@@ -213,7 +218,7 @@ async function observeCluster(
     tooOld,
     away,
     stopped,
-    stored: readApplyFacts(parts, clusterId),
+    stored: readClusterApplyFacts(deps, clusterId),
   };
 }
 
@@ -222,17 +227,17 @@ async function observeCluster(
  * new certificates.
  */
 async function whyUnsignable(
-  parts: Reader,
+  deps: Reader,
   { clusterId, name, settings }: StoredCluster,
   { carried, wanted }: Carrying,
 ): Promise<Advice[]> {
   const before = carried.find((member) => member.clusterId === clusterId);
   if (before === undefined) return [];
-  const at = { tlsSans: settings?.tlsSans, cluster: name, nowUnixMs: parts.clock() };
-  return signingRefusalsForMove(await parts.keysOf(clusterId).issuer(), {
+  const at = { tlsSans: settings?.tlsSans, cluster: name, nowUnixMs: deps.clock() };
+  return signingRefusalsForMove(await deps.keysOf(clusterId).issuer(), {
     ...at,
     before,
-    moved: moved(parts, before, wanted),
+    moved: moved(deps, before, wanted),
   });
 }
 
@@ -242,9 +247,9 @@ function moved({ store }: Reader, member: StoredMember, wanted: StoredHost): Sto
 }
 
 /** Marks the cluster as incomplete until it is updated for the move, even if that update never starts. */
-function storeMove(parts: Reader, member: StoredMember, wanted: StoredHost): void {
-  const { store } = parts;
-  store.putMember(moved(parts, member, wanted));
+function storeMove(deps: Reader, member: StoredMember, wanted: StoredHost): void {
+  const { store } = deps;
+  store.putMember(moved(deps, member, wanted));
   const cluster = store.cluster(member.clusterId);
   const isPending = !member.isLeaving && !isDeepStrictEqual(nodeAddressesOf(member), nodeAddressesOf(wanted));
   if (isPending && cluster.lifecycle === 'provisioned') store.putCluster({ ...cluster, lifecycle: 'incomplete' });
@@ -252,7 +257,7 @@ function storeMove(parts: Reader, member: StoredMember, wanted: StoredHost): voi
 
 /** Contacts the cluster's other hosts, provided that the cluster can be updated now. */
 async function hostsAway({ hosts, store }: Reader, cluster: StoredCluster, move: HostMove): Promise<string[]> {
-  if (unfinishedGeneration(cluster) !== null) return [];
+  if (unfinishedGenerationAdvice(cluster) !== null) return [];
   const others = store.listMembers(cluster.clusterId).filter(({ hostId }) => hostId !== move.before.hostId);
   const away: string[] = [];
   await mapHostsInParallel(others, async ({ hostId }) => {
@@ -263,12 +268,12 @@ async function hostsAway({ hosts, store }: Reader, cluster: StoredCluster, move:
 
 type Placed = Carrying & { readonly clusters: readonly StoredCluster[] };
 
-async function tryLogin(parts: Reader, move: Placed, change: HostChange): Promise<LoginAttempt> {
+async function tryLogin(deps: Reader, move: Placed, change: HostChange): Promise<LoginAttempt> {
   const { secret = null, fingerprint = null } = change;
   try {
-    const gathered = await parts.hosts.tryOut({ wanted: move.wanted, secret, fingerprint });
-    const unfit = move.moves && move.clusters.length > 0 ? await unfitAddresses(parts, move, gathered) : [];
-    return { facts: gathered.facts, unfit, otherHome: await otherHomeOf(parts, move, gathered) };
+    const gathered = await deps.hosts.tryOut({ wanted: move.wanted, secret, fingerprint });
+    const unfit = move.moves && move.clusters.length > 0 ? await unfitAddresses(deps, move, gathered) : [];
+    return { facts: gathered.facts, unfit, otherHome: await otherHomeOf(deps, move, gathered) };
   } catch (error) {
     return { failure: failureOf(error) };
   }
@@ -277,7 +282,7 @@ async function tryLogin(parts: Reader, move: Placed, change: HostChange): Promis
 async function otherHomeOf(
   { hosts }: Reader,
   { before, carried, clusters }: Placed,
-  { facts, homeNodeIds = [] }: GatheredFacts,
+  { facts, homeNodeIds = [] }: GatheredHostFacts,
 ): Promise<HomeFolderChange | undefined> {
   const isInHome = clusters.some(({ place }) => place === 'home');
   if (!isInHome || before.facts === null || before.facts.home === facts.home) return undefined;
@@ -295,7 +300,7 @@ async function otherHomeOf(
 async function unfitAddresses(
   { hosts, closedPathsTo }: Reader,
   { before, wanted, carried, clusters }: Placed,
-  is: GatheredFacts,
+  is: GatheredHostFacts,
 ): Promise<Advice[]> {
   const [node, nodeBefore] = [nodeAddressesOf(wanted), nodeAddressesOf(before)];
   // After an interruption, a node may listen at either address.
@@ -305,7 +310,7 @@ async function unfitAddresses(
   // Test the peers' paths too, because logging in proves only the SSH address. That needs the current connection, which may
   // be gone if the login has changed.
   const isOtherPath = node.address !== nodeBefore.address || node.listenPeer !== nodeBefore.listenPeer;
-  const isTried = isOtherPath && hasOwnNetwork(wanted) && hosts.isReachable(before.hostId);
+  const isTried = isOtherPath && hasNetworkOverrides(wanted) && hosts.isReachable(before.hostId);
   return refusals.length === 0 && isTried ? closedPathsTo(wanted, is) : refusals;
 }
 
@@ -313,16 +318,16 @@ function consentFor({ consents }: HostChange, { clusterId }: StoredCluster) {
   return consents?.find((one) => one.clusterId === clusterId);
 }
 
-async function storeHost(parts: HostChangeParts, { change, whole }: Order, facts: Facts): Promise<StepResult> {
-  const { hosts, privileges, store, operations, nodes } = parts;
+async function storeHost(deps: HostChangeDeps, { change, whole }: Order, facts: Facts): Promise<OperationStepResult> {
+  const { hosts, privileges, store, operations, nodes } = deps;
   const { before, wanted, moves, clusters } = facts;
   for (const { cluster } of clusters)
     refuseOutdatedConsent(consentFor(change, cluster), nodes.status(cluster.clusterId));
   const isOtherLogin = wanted.user !== before.user || JSON.stringify(wanted.auth) !== JSON.stringify(before.auth);
   const secret = change.secret ?? (isOtherLogin ? null : undefined);
   const also = () => {
-    for (const { cluster } of clusters) refuseConflict(operations, { cluster, askedBy: whole?.asPart.askedBy });
-    for (const member of moves ? store.listMembersOnHost(before.hostId) : []) storeMove(parts, member, wanted);
+    for (const { cluster } of clusters) refuseIfConflicting(operations, { cluster, askedBy: whole?.asPart.askedBy });
+    for (const member of moves ? store.listMembersOnHost(before.hostId) : []) storeMove(deps, member, wanted);
   };
   await privileges.forget(before.hostId);
   await hosts.move(before.hostId, wanted, { also, ...(secret !== undefined && { secret }) });
@@ -346,18 +351,18 @@ function followOrder(facts: Facts, { clusterId, name }: StoredCluster): FollowOr
 }
 
 async function beginFollowing(
-  { parts, run }: StepContext<HostChangeParts, null>,
+  { deps, run }: ChangeStepContext<HostChangeDeps, null>,
   { change, whole }: Order,
   facts: Facts,
 ): Promise<Followed> {
   // Hosts that are reached through this host may have become reachable only now.
   const askAgain = async (one: HostedCluster) =>
-    one.away.length === 0 ? one : { ...one, away: await hostsAway(parts, one.cluster, facts) };
+    one.away.length === 0 ? one : { ...one, away: await hostsAway(deps, one.cluster, facts) };
   const now = await Promise.all(facts.clusters.map(askAgain));
   run.signal.throwIfAborted();
   const waits = now.map((one) => pendingClusterUpdate(facts, one)).map((behind) => (behind?.waits ? behind : null));
   const begin = ({ cluster }: HostedCluster) =>
-    beginChange(parts, propagateHostChange, {
+    beginChange(deps, propagateHostChange, {
       order: followOrder(facts, cluster),
       consent: consentFor(change, cluster),
       ...(cluster.clusterId === whole?.clusterId && whole.asPart),

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { listenAddressesOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { networkChangeSchema, nodeAddressesOf } from '../../../contract/host-network.ts';
-import type { GatheredFacts } from '../../hosts/registry/facts.ts';
+import { hostNetworkChangeSchema, nodeAddressesOf } from '../../../contract/host-network.ts';
+import type { GatheredHostFacts } from '../../hosts/registry/facts.ts';
 import {
   foundingMemberFields,
-  hasMoved,
+  hasAddressChanged,
   loggedAddressOf,
   withNewAddresses,
   type StoredMember,
@@ -72,12 +72,14 @@ test("the log's addresses are remembered, and clients' former ones until the nod
   const founder = memberOn(plain);
   const to = (clientAddress: string) => ({ address: founder.address, clientAddress });
   const first = withNewAddresses(founder, to('a'), true);
-  expect([hasMoved(first), loggedAddressOf(first)]).toStrictEqual([true, loggedAddressOf(founder)]);
+  expect([hasAddressChanged(first), loggedAddressOf(first)]).toStrictEqual([true, loggedAddressOf(founder)]);
   expect(withNewAddresses(first, to('a'), true).formerAddresses).toEqual([founder.address]);
   expect(withNewAddresses(first, to('b'), true).formerAddresses).toEqual(['a']);
   expect(withNewAddresses(first, to('b'), false).formerAddresses).toEqual(['a', founder.address]);
-  expect(hasMoved(withNewAddresses(first, { address: founder.address }, true))).toBe(false);
-  expect(hasMoved(withNewAddresses(founder, { address: founder.address, listenPeer: '::' }, true))).toBe(false);
+  expect(hasAddressChanged(withNewAddresses(first, { address: founder.address }, true))).toBe(false);
+  expect(hasAddressChanged(withNewAddresses(founder, { address: founder.address, listenPeer: '::' }, true))).toBe(
+    false,
+  );
   expect(loggedAddressOf(withNewAddresses({ ...founder, clientAddress: 'a' }, founder, true)).clientAddress).toBe('a');
 });
 
@@ -89,7 +91,7 @@ test.for([
   ['10.1.0.1', ['192.0.2.1', '10.1.0.1'], 1],
   ['0.0.0.0', ['192.0.2.1', '127.0.0.1'], 1],
 ] as const)('a move to %s with listeners on %j finds %i in the way', ([to, taken, count]) => {
-  const listeners: GatheredFacts['listeners'] = taken.map((address) => ({ address, port: 2379 }));
+  const listeners: GatheredHostFacts['listeners'] = taken.map((address) => ({ address, port: 2379 }));
   const [was, is] = [{ ownAddress: usable('192.0.2.1') }, { ownAddress: usable(to), listeners }];
   expect(portConflicts(memberOn(plain), { was, is })).toHaveLength(count);
 });
@@ -108,6 +110,6 @@ test.for([
 
 test('what is told must be one address that can be connected to', () => {
   const texts = ['0.0.0.0', '::', '0::0', 'a,b', 'db1:2380', 'https://db1', 'fe80::1%eth0', '1:2:3', '10.1', '$(id)'];
-  expect(texts.filter((peerAddress) => networkChangeSchema.safeParse({ peerAddress }).success)).toEqual([]);
-  expect(networkChangeSchema.parse({ listenPeer: '[::]' })).toEqual({ listenPeer: '::' });
+  expect(texts.filter((peerAddress) => hostNetworkChangeSchema.safeParse({ peerAddress }).success)).toEqual([]);
+  expect(hostNetworkChangeSchema.parse({ listenPeer: '[::]' })).toEqual({ listenPeer: '::' });
 });

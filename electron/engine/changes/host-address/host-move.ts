@@ -2,21 +2,21 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
   clientAddressOf,
-  isWildcard,
+  isWildcardAddress,
   listenAddressesOf,
 } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostChange } from '../../../contract/host-change.ts';
-import { networkFields, nodeAddressesOf } from '../../../contract/host-network.ts';
+import { hostNetworkFields, nodeAddressesOf } from '../../../contract/host-network.ts';
 import { hostAddressSchema } from '../../../contract/model.ts';
-import { type GatheredFacts, listenersOf } from '../../hosts/registry/facts.ts';
+import { type GatheredHostFacts, listenAddressChecksOf } from '../../hosts/registry/facts.ts';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';
 import type { ApplyPreviewLines } from '../clusters/provisioning.ts';
-import { type CheckFinding, failedCheck, blockingFinding } from '../install/plan/check-item.ts';
+import { type HostCheckFinding, failedCheck, blockingFinding } from '../install/plan/check-item.ts';
 
 type Given = Omit<HostChange, 'hostId' | 'secret' | 'fingerprint'>;
 
-type Bound = Pick<GatheredFacts, 'ownAddress' | 'ownClientAddress'>;
+type Bound = Pick<GatheredHostFacts, 'ownAddress' | 'ownClientAddress'>;
 
 export interface HostMove {
   readonly before: StoredHost;
@@ -27,10 +27,10 @@ export interface HostMove {
 
 /** `carried`: the host's nodes. */
 export function hostMoveOf(before: StoredHost, given: Given, carried: readonly StoredMember[]): HostMove {
-  const isOfNetwork = networkFields.some((field) => given[field] !== undefined);
+  const isOfNetwork = hostNetworkFields.some((field) => given[field] !== undefined);
   const said = Object.entries(given)
     .filter(([, value]) => value !== undefined)
-    .map(([field, value]) => [field, networkFields.some((one) => one === field) ? (value ?? undefined) : value]);
+    .map(([field, value]) => [field, hostNetworkFields.some((one) => one === field) ? (value ?? undefined) : value]);
   // After an adoption, the console's SSH address may differ from the node's address, which then stays unchanged.
   const other = carried.find(({ address }) => address !== nodeAddressesOf(before).address);
   const kept = isOfNetwork && other !== undefined && given.address === undefined && { peerAddress: other.address };
@@ -83,14 +83,14 @@ export function hostMovePreviewLines(member: StoredMember, host: StoredHost): Ap
  */
 export function portConflicts(
   member: StoredMember,
-  { was, is }: { was: Bound; is: Bound & Pick<GatheredFacts, 'listeners'> },
-): CheckFinding[] {
+  { was, is }: { was: Bound; is: Bound & Pick<GatheredHostFacts, 'listeners'> },
+): HostCheckFinding[] {
   return (['peer', 'client'] as const).flatMap((purpose) => {
     const port = purpose === 'peer' ? member.peerPort : member.clientPort;
-    const address = listenersOf(is)[purpose].resolved ?? '';
+    const address = listenAddressChecksOf(is)[purpose].resolved ?? '';
     const onPort = is.listeners.filter((one) => one.port === port);
-    const isTaken = onPort.length > 1 && (isWildcard(address) || onPort.some((one) => one.address === address));
-    if (!isTaken || address === listenersOf(was)[purpose].resolved) return [];
+    const isTaken = onPort.length > 1 && (isWildcardAddress(address) || onPort.some((one) => one.address === address));
+    if (!isTaken || address === listenAddressChecksOf(was)[purpose].resolved) return [];
     const nextStep = `Find the process (\`ss -ltnp 'sport = :${port}'\` on the host) and stop it, or choose another address.`;
     return [
       blockingFinding(

@@ -1,8 +1,8 @@
 /** Checks a new login whose home folder differs from the folder in which the host's nodes were installed. Pure. */
-import { HOST_ROOT } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { HOME_INSTALL_FOLDER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredHost } from '../../state/store/records.ts';
-import { quoteIfNeeded } from '../install/plan/obstacles.ts';
+import { shellQuoteIfNeeded } from '../install/plan/obstacles.ts';
 
 export interface HomeFolderChange {
   readonly was: string;
@@ -21,7 +21,7 @@ interface Logins {
 }
 
 /** Does not refuse a reinstalled host: it may have lost its nodes for good, and replacing them needs a working login. */
-export function homeRefusals(home: HomeFolderChange, { before, wanted }: Logins): Advice[] {
+export function homeFolderChangeRefusals(home: HomeFolderChange, { before, wanted }: Logins): Advice[] {
   const differs = `The nodes on ${before.name} are installed in ${home.was}, but the home directory of ${wanted.user} is ${home.is}.`;
   if (home.isOldInUse) return [`${differs} Log in as ${before.user}, or as another user with the same home directory.`];
   if (home.hasNodes || home.isReinstalled) return [];
@@ -30,7 +30,11 @@ export function homeRefusals(home: HomeFolderChange, { before, wanted }: Logins)
   ];
 }
 
-export function homeWarnings(home: HomeFolderChange, wanted: StoredHost, clusters: readonly StoredCluster[]): Advice[] {
+export function homeFolderChangeWarnings(
+  home: HomeFolderChange,
+  wanted: StoredHost,
+  clusters: readonly StoredCluster[],
+): Advice[] {
   if (home.hasNodes) return [];
   return [
     advice(
@@ -41,6 +45,6 @@ export function homeWarnings(home: HomeFolderChange, wanted: StoredHost, cluster
 }
 
 function describeMove({ was, is }: HomeFolderChange, { user }: StoredHost): string {
-  const [from, to] = [was, is].map((home) => quoteIfNeeded(`${home}/${HOST_ROOT}`));
-  return `run \`mv -T ${from} ${to} && chown -R ${quoteIfNeeded(`${user}:`)} ${to}\` as root on the host`;
+  const [from, to] = [was, is].map((home) => shellQuoteIfNeeded(`${home}/${HOME_INSTALL_FOLDER}`));
+  return `run \`mv -T ${from} ${to} && chown -R ${shellQuoteIfNeeded(`${user}:`)} ${to}\` as root on the host`;
 }

@@ -2,17 +2,17 @@
  * Sends a request to a cluster's client API, to one node after the other until one answers. A request may be executed
  * twice, so it must be a read, or a change that is only made if nothing has changed since.
  */
-import { NO_RESPONSE_ADVICE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import { NO_NODE_RESPONSE_ADVICE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { type EtcdChannel, EtcdClient } from '../../hosts/etcd/client.ts';
 import type { MemberRoute } from '../../hosts/registry/client-routes.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { advice, asNextStep, joinAdvice } from '../../state/failures/pure/advice.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 
 const TIMEOUTS = { callMs: 3000, connectMs: 2000, isPatient: true };
 /** For retrying a node that timed out although its samples show that it works. */
-const SLOW_TIMEOUTS = { callMs: timeoutsMs.start, connectMs: timeoutsMs.start, isPatient: true };
+const SLOW_TIMEOUTS = { callMs: progressTimeoutsMs.start, connectMs: progressTimeoutsMs.start, isPatient: true };
 /** Stop trying further nodes once the failed attempts that reached a node have taken this long in total. */
 const PATIENCE_MS = 6000;
 const UNCHANGED = 'Nothing was changed.';
@@ -124,7 +124,7 @@ function onlySilence({ cluster, unchanged = UNCHANGED }: NodesToAsk, reasons: re
   return new FailureError({
     kind: 'noAnswer',
     message: `No node of ${cluster} responded in time. ${reasons.join('; ')}. ${unchanged}`,
-    ...asNextStep(advice(NO_RESPONSE_ADVICE, { kind: 'showStatus', cluster })),
+    ...asNextStep(advice(NO_NODE_RESPONSE_ADVICE, { kind: 'showStatus', cluster })),
   });
 }
 

@@ -1,8 +1,13 @@
 /** The list of changes and reads at a time, against a real store behind its real API. */
 import { describe, expect, it, vi } from 'vitest';
 import { BEGAN_UNIX_MS, keyHistory } from '../../../../test/fixtures/key-history.ts';
-import { stampAuthorText, type ChangesRequest, changedKeysText, changeText } from '../../../contract/change-list.ts';
-import { readTime } from '../../../shared/times.ts';
+import {
+  stampAuthorText,
+  type KeyChangeListRequest,
+  changedKeysText,
+  describePutsAndDeletes,
+} from '../../../contract/change-list.ts';
+import { parseTimeInput } from '../../../shared/times.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import { failureOf } from '../../state/failures/failure.ts';
@@ -12,9 +17,9 @@ const any = { ...source, prefix: '', fromUnixMs: null, toUnixMs: null, by: '', o
 const second = (number: number) => BEGAN_UNIX_MS + number * 1000;
 
 type Store = Awaited<ReturnType<typeof keyHistory>>;
-const list = ({ kv }: Store, asked: Partial<ChangesRequest> = {}) =>
+const list = ({ kv }: Store, asked: Partial<KeyChangeListRequest> = {}) =>
   kv.changes({ ...any, upTo: null, limit: 50, ...asked });
-const revisions = async (store: Store, asked: Partial<ChangesRequest>) =>
+const revisions = async (store: Store, asked: Partial<KeyChangeListRequest>) =>
   (await list(store, asked)).changes.map(({ revision }) => revision);
 
 describe('the list of changes', () => {
@@ -25,7 +30,7 @@ describe('the list of changes', () => {
     store.put('motd');
     const lines = async (prefix: string) =>
       (await list(store, { prefix, limit: 2 })).changes.map((one) => [
-        changeText(one),
+        describePutsAndDeletes(one),
         changedKeysText(one),
         stampAuthorText(one.stamp),
       ]);
@@ -132,7 +137,7 @@ describe('the revision at a time', () => {
     store.compact(kept);
     const { message } = (await at(store, second(15))) as { message: string };
     const [, begin = ''] = /begins at (.*?)\. .* has been compacted/.exec(message) ?? [];
-    expect(await at(store, readTime(begin, { nowUnixMs: Date.now() }) as number)).toBe(kept);
+    expect(await at(store, parseTimeInput(begin, { nowUnixMs: Date.now() }) as number)).toBe(kept);
   });
 
   it('tells never recorded, not yet recorded, a gap and the future apart', async () => {

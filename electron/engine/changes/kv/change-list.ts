@@ -1,28 +1,32 @@
 /** Queries the history by revision and by time. Each request scans a bounded part of a node's history. */
 import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import type { ActivityBucket, ListedChange } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type {
+  WriteActivityBucket,
+  ListedKeyChange,
+} from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { KeySelection } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import type {
   WriteActivity,
-  ActivityRequest,
-  ChangeList,
-  ChangesRequest,
-  RevisionTime,
+  WriteActivityRequest,
+  KeyChangeList,
+  KeyChangeListRequest,
+  RevisionAtTimeRequest,
 } from '../../../contract/change-list.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { askNodes } from './ask-nodes.ts';
 import { rawKeyToText, rawPrefixToText } from './key-forms.ts';
-import { answeredBy, type NodeSelector } from './nodes-to-ask.ts';
-import { matchAllChanges, rawSelection, requirePatternSupport, selectedChanges } from './selection.ts';
+import { answeringNodeFields, type NodeSelector } from './nodes-to-ask.ts';
+import { EMPTY_CHANGE_FILTER, toRawKeySelection, requirePatternSupport, fetchSelectedKeyChanges } from './selection.ts';
 
 /** The caller's clock may be a little ahead of the engine's. */
 const AHEAD_MS = 2000;
 
-export async function listChanges(nodesFor: NodeSelector, asked: ChangesRequest): Promise<ChangeList> {
+export async function fetchKeyChangeList(nodesFor: NodeSelector, asked: KeyChangeListRequest): Promise<KeyChangeList> {
   const { value, member } = await askNodes(await nodesFor(asked), async (client) => {
-    const ask = (upTo: number | null, limit: number) => selectedChanges(client, { ...filterOf(asked), upTo, limit });
+    const ask = (upTo: number | null, limit: number) =>
+      fetchSelectedKeyChanges(client, { ...filterOf(asked), upTo, limit });
     const page = await ask(asked.upTo, asked.limit);
     while (page.next !== null && page.changes.length < asked.limit) {
       const { changes, next, hasUnrecorded, oldest, recordedFromUnixMs } = await ask(
@@ -35,34 +39,34 @@ export async function listChanges(nodesFor: NodeSelector, asked: ChangesRequest)
     }
     return page;
   });
-  return { ...answeredBy(member), ...value, changes: value.changes.map(asText) };
+  return { ...answeringNodeFields(member), ...value, changes: value.changes.map(asText) };
 }
 
 export async function writeActivityOf(
   nodesFor: NodeSelector,
-  asked: ActivityRequest,
+  asked: WriteActivityRequest,
   newest: number | null = null,
 ): Promise<WriteActivity> {
   const filter = filterOf(asked);
   const { value, member } = await askNodes(await nodesFor(asked), async (client) => {
     const ask = (upTo: number | null) => client.inspect('Activity', { ...filter, bucketMs: asked.bucketMs, upTo });
     await requirePatternSupport(client, filter);
-    const buckets: ActivityBucket[] = [];
+    const buckets: WriteActivityBucket[] = [];
     let largest: InspectionAnswer<'Activity'>['largest'] = null;
     for (let page = await ask(newest); ; page = await ask(page.next)) {
       buckets.push(...page.buckets);
       if ((page.largest?.deletes ?? 0) > (largest?.deletes ?? 0)) largest = page.largest;
       if (page.next !== null) continue;
-      const change = largest && (await changeAt(client, largest.revision, filter));
-      return { revision: page.revision, buckets: mergeBuckets(buckets.reverse()), largest: change };
+      const change = largest && (await keyChangeAtRevision(client, largest.revision, filter));
+      return { revision: page.revision, buckets: mergeActivityBuckets(buckets.reverse()), largest: change };
     }
   });
-  return { ...answeredBy(member), ...value };
+  return { ...answeringNodeFields(member), ...value };
 }
 
 /** Adds up the buckets of the same time, and keeps their order. */
-export function mergeBuckets(buckets: readonly ActivityBucket[]): ActivityBucket[] {
-  const sums = new Map<number, ActivityBucket>();
+export function mergeActivityBuckets(buckets: readonly WriteActivityBucket[]): WriteActivityBucket[] {
+  const sums = new Map<number, WriteActivityBucket>();
   for (const { atUnixMs, puts, deletes } of buckets) {
     const sum = sums.get(atUnixMs) ?? { puts: 0, deletes: 0 };
     sums.set(atUnixMs, { atUnixMs, puts: sum.puts + puts, deletes: sum.deletes + deletes });
@@ -71,17 +75,22 @@ export function mergeBuckets(buckets: readonly ActivityBucket[]): ActivityBucket
 }
 
 /** What one revision did to the selected keys. null: nothing, or the history does not have it. */
-export async function changeAt(
+export async function keyChangeAtRevision(
   client: EtcdClient,
   revision: number,
   keys: KeySelection & { serializable: boolean },
-): Promise<ListedChange | null> {
-  const { changes } = await selectedChanges(client, { ...keys, ...matchAllChanges, upTo: revision, limit: 1 });
+): Promise<ListedKeyChange | null> {
+  const { changes } = await fetchSelectedKeyChanges(client, {
+    ...keys,
+    ...EMPTY_CHANGE_FILTER,
+    upTo: revision,
+    limit: 1,
+  });
   return changes[0]?.revision === revision ? asText(changes[0]) : null;
 }
 
 /** Throws FailureError `noSuchRevision`. */
-export async function revisionAt(nodesFor: NodeSelector, asked: RevisionTime) {
+export async function revisionAt(nodesFor: NodeSelector, asked: RevisionAtTimeRequest) {
   const { atUnixMs: unixMs } = asked;
   const time = formatZonedTime(unixMs);
   if (unixMs > Date.now() + AHEAD_MS)
@@ -99,12 +108,12 @@ export async function revisionAt(nodesFor: NodeSelector, asked: RevisionTime) {
     const { oldest } = await client.inspect('Changes', { ...newest, serializable });
     throw unknownAt(at, { cluster: nodes.cluster, time, oldest });
   });
-  return { ...answeredBy(member), revision: value };
+  return { ...answeringNodeFields(member), revision: value };
 }
 
 function unknownAt(
   at: Exclude<InspectionAnswer<'RevisionAt'>, { kind: 'known' }>,
-  { cluster, time, oldest }: { cluster: string; time: string; oldest: ChangeList['oldest'] },
+  { cluster, time, oldest }: { cluster: string; time: string; oldest: KeyChangeList['oldest'] },
 ): FailureError {
   const kind = 'noSuchRevision';
   const byRevision = 'find the revision in the list of changes';
@@ -143,10 +152,17 @@ function unknownAt(
   });
 }
 
-function filterOf({ fromUnixMs, toUnixMs, by, onlyDeletions, asKnownBy, ...keys }: Omit<ActivityRequest, 'bucketMs'>) {
-  return { ...rawSelection(keys), fromUnixMs, toUnixMs, by, onlyDeletions, serializable: asKnownBy !== null };
+function filterOf({
+  fromUnixMs,
+  toUnixMs,
+  by,
+  onlyDeletions,
+  asKnownBy,
+  ...keys
+}: Omit<WriteActivityRequest, 'bucketMs'>) {
+  return { ...toRawKeySelection(keys), fromUnixMs, toUnixMs, by, onlyDeletions, serializable: asKnownBy !== null };
 }
 
-function asText(change: ListedChange): ListedChange {
+function asText(change: ListedKeyChange): ListedKeyChange {
   return { ...change, prefix: (change.isOneKey ? rawKeyToText : rawPrefixToText)(change.prefix) };
 }

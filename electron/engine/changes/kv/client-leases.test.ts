@@ -1,9 +1,9 @@
 import { createRouterClient } from '@orpc/server';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
-import { authorText } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
+import { encodeAuthor } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { keyHistory } from '../../../../test/fixtures/key-history.ts';
-import { type RevocationPreview, runRevocation } from '../../../contract/client-leases.ts';
+import { type LeaseRevocationPreview, runLeaseRevocation } from '../../../contract/client-leases.ts';
 import { GrpcChannel } from '../../hosts/etcd/grpc-channel.ts';
 import { leaseHandlers } from './kv-calls.ts';
 
@@ -13,10 +13,10 @@ async function leaking(count: number) {
   const store = await keyHistory();
   store.as('api.billing').grant(-1n);
   for (let id = 1; id <= count; id++) store.grant(BigInt(id));
-  const leases = createRouterClient(leaseHandlers(store.parts));
+  const leases = createRouterClient(leaseHandlers(store.deps));
   const preview = (by: string) => leases.previewRevokeBy({ clusterId, by });
-  const revoke = async ({ plan }: RevocationPreview, onStep = () => true) => {
-    for await (const progress of runRevocation((step) => leases.revokeBy(step), { clusterId, plan, why: 'leak' }))
+  const revoke = async ({ plan }: LeaseRevocationPreview, onStep = () => true) => {
+    for await (const progress of runLeaseRevocation((step) => leases.revokeBy(step), { clusterId, plan, why: 'leak' }))
       if (progress.isComplete || !onStep()) return progress;
     throw new Error('the revocation ended before it was complete');
   };
@@ -104,7 +104,7 @@ it.each(['a restore', 'learning a grantor'])('needs a new preview after %s', asy
   grant(2n);
   const shown = await preview('api');
   const { leases, appliedUpTo } = node.machine;
-  const author = authorText({ address: '10.0.0.7', certificate: null, user: 'api' });
+  const author = encodeAuthor({ address: '10.0.0.7', certificate: null, user: 'api' });
   if (change === 'a restore') Object.assign(node, { generation: 2 });
   else leases.attribute(2n, { author, grantedAt: appliedUpTo, existedAt: appliedUpTo });
   await expect(revoke(shown)).rejects.toMatchObject({ failure: { kind: 'consentOutdated' } });
@@ -159,19 +159,19 @@ it('says how far it got when the majority is lost', async () => {
 });
 
 it('reports a lower bound if the response to a batch was lost', async () => {
-  const { node, parts, preview, left } = await leaking(5000);
-  const nodesFor: typeof parts.nodesFor = async (asked) => ({
-    ...(await parts.nodesFor(asked)),
+  const { node, deps, preview, left } = await leaking(5000);
+  const nodesFor: typeof deps.nodesFor = async (asked) => ({
+    ...(await deps.nodesFor(asked)),
     isWorking: () => true,
   });
-  const leases = createRouterClient(leaseHandlers({ ...parts, nodesFor }));
+  const leases = createRouterClient(leaseHandlers({ ...deps, nodesFor }));
   const { plan } = await preview('api');
   vi.spyOn(node, 'propose').mockImplementationOnce(async (...call) => {
     await node.propose(...call);
     throw new NodeUnavailableError('timeout', true);
   });
   let outcome = '';
-  for await (const progress of runRevocation((step) => leases.revokeBy(step), { clusterId, plan, why: null }))
+  for await (const progress of runLeaseRevocation((step) => leases.revokeBy(step), { clusterId, plan, why: null }))
     outcome = progress.outcome;
   expect(outcome).toBe(
     'Revoked at least 904 leases of api. The preview showed 5,000 leases; the rest no longer exist.',

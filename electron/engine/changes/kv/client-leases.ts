@@ -1,25 +1,28 @@
 /** Previews and revokes the leases of one client. The nodes select them, so no list of ids is transferred. */
 import type { RevokedLeases } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
-import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { formatKeyCount } from '../../../contract/change-list.ts';
 import type {
-  RevocationPreview,
-  RevocationProgress,
-  RevocationRequest,
-  RevocationStep,
+  LeaseRevocationPreview,
+  LeaseRevocationProgress,
+  LeaseRevocationRequest,
+  LeaseRevocationStep,
 } from '../../../contract/client-leases.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askLeader, askNodes, underlyingRefusal } from './ask-nodes.ts';
 import { rawKeyToText } from './key-forms.ts';
-import type { DataParts } from './nodes-to-ask.ts';
+import type { KvDeps } from './nodes-to-ask.ts';
 
-const leaseCount = (count: number) => plural(count, 'lease');
+const leaseCount = (count: number) => pluralizeWithCommas(count, 'lease');
 const titleOf = (by: string) => `Revoke the leases of ${by}`;
 const unattributedNote = (count: number) =>
   count > 0 && `Not included: ${leaseCount(count)} whose grantor is unknown, as after an upgrade or a restore.`;
 
-export async function previewRevocation({ nodesFor }: DataParts, asked: RevocationRequest): Promise<RevocationPreview> {
+export async function previewLeaseRevocation(
+  { nodesFor }: KvDeps,
+  asked: LeaseRevocationRequest,
+): Promise<LeaseRevocationPreview> {
   const { by } = asked;
   const { value } = await askNodes(await nodesFor(asked), (client) =>
     client.inspect('GrantedLeases', { by, serializable: false }),
@@ -50,10 +53,10 @@ export async function previewRevocation({ nodesFor }: DataParts, asked: Revocati
   };
 }
 
-export async function revocationStep(
-  { nodesFor, audit }: DataParts,
-  step: RevocationStep,
-): Promise<RevocationProgress> {
+export async function runLeaseRevocationStep(
+  { nodesFor, audit }: KvDeps,
+  step: LeaseRevocationStep,
+): Promise<LeaseRevocationProgress> {
   const { plan, why, before } = step;
   const title = titleOf(plan.by);
   const nodes = await nodesFor({ ...step, why: why ?? title });
@@ -117,7 +120,7 @@ function causeOf(error: unknown, cluster: string): FailureFacts {
 
 function outcomeOf(
   verb: string,
-  { by, total }: RevocationStep['plan'],
+  { by, total }: LeaseRevocationStep['plan'],
   { revoked, remaining, unattributed, spared }: RevokedLeases,
 ): string {
   return [

@@ -6,7 +6,7 @@ import type { KvOperation } from '../../../../cluster-node/kv/command.ts';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   operatorLeafRequest,
 } from '../../state/certificates/certificates.ts';
@@ -30,7 +30,7 @@ const servers: ReturnType<typeof createClientServer>[] = [];
 let nodes: NodesToAsk;
 
 beforeAll(async () => {
-  const authority = await createAuthority('c-aaaaaaaa', Date.now());
+  const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
   const leaf = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), Date.now());
   const operator = await issueCertificate(authority, operatorLeafRequest(), Date.now());
   const tls = { ca: authority.certificate, cert: operator.certificate, key: operator.key };

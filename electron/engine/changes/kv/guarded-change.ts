@@ -15,7 +15,7 @@ import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type NodeResponse, askNodes, type NodesToAsk } from './ask-nodes.ts';
 
-export interface GuardedChange {
+export interface CompareAndSwapRequest {
   readonly key: Uint8Array;
   /** Revision of the value that the operator saw. 0: the key did not exist. */
   readonly seenRevision: number;
@@ -36,7 +36,7 @@ type Reply =
  * Returns the revision of the change. Throws FailureError `changedSince`, `changeUnknown`, and the errors of
  * `askNodes`.
  */
-export async function compareAndSwap(nodes: NodesToAsk, change: GuardedChange): Promise<number> {
+export async function compareAndSwap(nodes: NodesToAsk, change: CompareAndSwapRequest): Promise<number> {
   const answered = await askNodes({ ...nodes, mayChange: true }, (client) => ask(client, change));
   const { value: reply, isRepeated } = answered;
   if (reply.isDone) return Number(reply.revision);
@@ -44,9 +44,9 @@ export async function compareAndSwap(nodes: NodesToAsk, change: GuardedChange): 
   throw changedSince(answered, { change, found: reply.found });
 }
 
-async function ask(client: EtcdClient, { key, seenRevision, value }: GuardedChange): Promise<Reply> {
+async function ask(client: EtcdClient, { key, seenRevision, value }: CompareAndSwapRequest): Promise<Reply> {
   const response = await client.txn({
-    compare: [unchangedSince(key, seenRevision)],
+    compare: [modRevisionCompare(key, seenRevision)],
     success: [value === null ? deleteOp(key) : putKeepingLease(key, value, seenRevision > 0)],
     failure: [{ request: { $case: 'requestRange', value: RangeRequest.create({ key }) } }],
   });
@@ -58,7 +58,7 @@ async function ask(client: EtcdClient, { key, seenRevision, value }: GuardedChan
 }
 
 /** `modRevision` 0: the key does not exist. */
-export function unchangedSince(key: Uint8Array, modRevision: number): Compare {
+export function modRevisionCompare(key: Uint8Array, modRevision: number): Compare {
   const seen = { $case: 'modRevision', value: BigInt(modRevision) } as const;
   return { key, result: Comparison.EQUAL, target: Target.MOD, targetUnion: seen, rangeEnd: new Uint8Array(0) };
 }
@@ -78,13 +78,13 @@ export function deleteOp(key: Uint8Array): RequestOp {
   };
 }
 
-function isAsWanted(found: Found | null, { value }: GuardedChange): boolean {
+function isAsWanted(found: Found | null, { value }: CompareAndSwapRequest): boolean {
   return value === null ? found === null : found !== null && Buffer.compare(found.value, value) === 0;
 }
 
 function changedSince(
   { isRepeated }: NodeResponse<Reply>,
-  { change, found }: { change: GuardedChange; found: Found | null },
+  { change, found }: { change: CompareAndSwapRequest; found: Found | null },
 ): FailureError {
   const key = keyText(change.key);
   const now = found === null ? 'it is deleted' : `it was written at revision ${found.modRevision}`;

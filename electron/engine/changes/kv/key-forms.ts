@@ -15,5 +15,5 @@ export function rawPrefixToText(raw: string): string {
   return rawKeyToText(raw.replace(/([\xc2-\xf4]|[\xe0-\xf4][\x80-\xbf]|[\xf0-\xf4][\x80-\xbf]{2})$/, ''));
 }
 
-export const encodeCursor = (raw: string | null) => raw && Buffer.from(raw, 'latin1').toString('base64');
-export const decodeCursor = (cursor: string | null) => cursor && Buffer.from(cursor, 'base64').toString('latin1');
+export const encodeKeyCursor = (raw: string | null) => raw && Buffer.from(raw, 'latin1').toString('base64');
+export const decodeKeyCursor = (cursor: string | null) => cursor && Buffer.from(cursor, 'base64').toString('latin1');

@@ -12,7 +12,7 @@ import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { askNodes } from './ask-nodes.ts';
 import { keyTextToBytes, toRawKey } from './key-forms.ts';
-import { answeredBy, type NodeSelector } from './nodes-to-ask.ts';
+import { answeringNodeFields, type NodeSelector } from './nodes-to-ask.ts';
 
 /** Each version costs one request, which transfers its value. */
 const MAX_READ_ONE_BY_ONE = 20;
@@ -39,7 +39,7 @@ export async function versionsOfKey(nodesFor: NodeSelector, asked: KeyVersionsRe
     if (history.versions.length === 0 && asked.revision !== null) await rangeAt(client, asked, asked.revision);
     return history;
   });
-  return { ...answeredBy(member), ...value };
+  return { ...answeringNodeFields(member), ...value };
 }
 
 function rangeAt(client: EtcdClient, asked: Pick<KeyVersionsRequest, 'key' | 'asKnownBy'>, revision: number) {

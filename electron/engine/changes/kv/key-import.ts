@@ -7,12 +7,12 @@ import { pluralize } from '../../../../cluster-node/shared/contract/common/wordi
 import type { KeyValue } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
 import { RangeRequest, type RequestOp, TxnRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type {
-  ImportComparison,
-  ImportBatch,
-  ImportResult,
-  ImportPreviewRequest,
+  KeyImportPreview,
+  KeyImportBatch,
+  KeyImportResult,
+  KeyImportPreviewRequest,
   KeyValuePair,
-  ImportCounts,
+  KeyImportCounts,
 } from '../../../contract/key-file.ts';
 import { settingTexts } from '../../../contract/settings.ts';
 import { addImportCounts, totalKeyCount, emptyImportCounts } from '../../../shared/key-transfer.ts';
@@ -21,9 +21,9 @@ import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askNodes } from './ask-nodes.ts';
-import { unchangedSince, putKeepingLease } from './guarded-change.ts';
+import { modRevisionCompare, putKeepingLease } from './guarded-change.ts';
 import { keyTextToBytes } from './key-forms.ts';
-import type { DataParts, NodeSelector } from './nodes-to-ask.ts';
+import type { KvDeps, NodeSelector } from './nodes-to-ask.ts';
 
 /** A transaction may have 128 operations. */
 const KEYS_PER_TRANSACTION = 100;
@@ -36,7 +36,7 @@ const AGAIN = 'Import the same file again. Its preview shows what is left, and n
 interface Chunk {
   readonly pairs: KeyValuePair[];
   /** The counts from before a write that got no reply. If that write succeeded, a retry finds its keys already equal. */
-  sent: ImportCounts | null;
+  sent: KeyImportCounts | null;
 }
 
 interface Compared {
@@ -45,10 +45,13 @@ interface Compared {
   readonly value: Uint8Array;
   /** 0: the key is missing. */
   readonly modRevision: number;
-  readonly state: keyof ImportCounts;
+  readonly state: keyof KeyImportCounts;
 }
 
-export async function previewImport({ nodesFor }: DataParts, asked: ImportPreviewRequest): Promise<ImportComparison> {
+export async function previewKeyImportBatch(
+  { nodesFor }: KvDeps,
+  asked: KeyImportPreviewRequest,
+): Promise<KeyImportPreview> {
   reduceFullGcs();
   const nodes = await nodesFor(asked);
   const { value: parts } = await askNodes(nodes, async (client) => {
@@ -58,14 +61,14 @@ export async function previewImport({ nodesFor }: DataParts, asked: ImportPrevie
   });
   const all = parts.flatMap(({ keys }) => keys);
   for (const one of all) if (one.state !== 'same') refuseLarge(one, nodes);
-  const first = (state: keyof ImportCounts) =>
+  const first = (state: keyof KeyImportCounts) =>
     all.flatMap((one) => (one.state === state ? one.name : [])).slice(0, EXAMPLES);
   const revision = parts[0]?.revision ?? 1;
   const existed = all.map(({ state }) => state !== 'missing');
   return { revision, existed, tallies: talliesOf(all), missing: first('missing'), different: first('different') };
 }
 
-export async function importBatch({ nodesFor, audit }: DataParts, batch: ImportBatch): Promise<ImportResult> {
+export async function importKeyBatch({ nodesFor, audit }: KvDeps, batch: KeyImportBatch): Promise<KeyImportResult> {
   const nodes = await nodesFor(batch);
   const importId = batch.importId ?? newId('a');
   const title = `Import ${pluralize(batch.total, 'key')} from ${batch.fileName}`;
@@ -93,7 +96,7 @@ export async function importBatch({ nodesFor, audit }: DataParts, batch: ImportB
   return { importId, tallies, outcome };
 }
 
-function standing({ total, overwriteUpTo }: ImportBatch, tallies: ImportCounts): string {
+function standing({ total, overwriteUpTo }: KeyImportBatch, tallies: KeyImportCounts): string {
   const { missing, same, different } = tallies;
   const done =
     totalKeyCount(tallies) < total
@@ -127,7 +130,7 @@ async function write(
   client: EtcdClient,
   chunk: Chunk,
   { existed, overwriteUpTo }: { existed: ReadonlySet<string>; overwriteUpTo: number | null },
-): Promise<ImportCounts> {
+): Promise<KeyImportCounts> {
   for (let attempt = 1; ; attempt++) {
     const { keys } = await compare(client, chunk.pairs);
     const deleted = keys.find(({ name, state }) => state === 'missing' && existed.has(name));
@@ -147,7 +150,7 @@ async function write(
 
 function writeOf(keys: readonly Compared[]): TxnRequest {
   return {
-    compare: keys.map(({ key, modRevision }) => unchangedSince(key, modRevision)),
+    compare: keys.map(({ key, modRevision }) => modRevisionCompare(key, modRevision)),
     success: keys.map(({ key, value, modRevision }) => putKeepingLease(key, value, modRevision > 0)),
     failure: [],
   };
@@ -196,7 +199,7 @@ async function compare(
   return { revision: Number(header?.revision), keys };
 }
 
-function talliesOf(keys: readonly Compared[]): ImportCounts {
+function talliesOf(keys: readonly Compared[]): KeyImportCounts {
   const tallies = { ...emptyImportCounts };
   for (const { state } of keys) tallies[state] += 1;
   return tallies;

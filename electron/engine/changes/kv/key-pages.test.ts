@@ -3,7 +3,7 @@ import { createRouterClient } from '@orpc/server';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { partsFor, put } from '../../../../test/fixtures/fake-engine/keys.ts';
-import { exportParts } from '../../../shared/key-transfer.ts';
+import { exportKeyChunks } from '../../../shared/key-transfer.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import { kvHandlers } from './kv-calls.ts';
@@ -12,8 +12,8 @@ const now = { clusterId: 'c-aaaaaaaa', asKnownBy: null, revision: null };
 
 async function start() {
   const node = new SingleMachinePort();
-  const { parts, close } = await partsFor(node, () => undefined);
-  return { node, close, kv: createRouterClient(kvHandlers(parts)) };
+  const { deps, close } = await partsFor(node, () => undefined);
+  return { node, close, kv: createRouterClient(kvHandlers(deps)) };
 }
 
 let here: Awaited<ReturnType<typeof start>>;
@@ -70,7 +70,8 @@ it('exports in pages that follow the speed of the line, and tells how far it is'
       return page;
     };
     const reported: string[] = [];
-    for await (const { progress } of exportParts(read, { ...now, cluster: 'c', prefix: '' })) reported.push(progress);
+    for await (const { progress } of exportKeyChunks(read, { ...now, cluster: 'c', prefix: '' }))
+      reported.push(progress);
     return reported;
   };
   expect((await progressAt(500))[2]).toBe('33 of 100 keys, 19.6 KiB/s, 34 s left');

@@ -1,41 +1,41 @@
 /** Search, sizes and export: a node goes through the keys of a prefix, a bounded number for each request. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { InspectionRequest } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import type { ExportPage, ExportRequest } from '../../../contract/key-file.ts';
-import type { KeySearch, KeySize, KeySizes, KeySizesRequest, KeysFound } from '../../../contract/key-search.ts';
+import type { KeyExportPage, KeyExportRequest } from '../../../contract/key-file.ts';
+import type { KeySearch, KeySize, KeySizes, KeySizesRequest, KeySearchResult } from '../../../contract/key-search.ts';
 import { type EtcdClient, rangeOfPrefix } from '../../hosts/etcd/client.ts';
 import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { askNodes } from './ask-nodes.ts';
-import { keyTextToBytes, encodeCursor, toRawKey, decodeCursor, rawKeyToText } from './key-forms.ts';
-import { answeredBy, type NodeSelector } from './nodes-to-ask.ts';
+import { keyTextToBytes, encodeKeyCursor, toRawKey, decodeKeyCursor, rawKeyToText } from './key-forms.ts';
+import { answeringNodeFields, type NodeSelector } from './nodes-to-ask.ts';
 
 const AGAIN_MS = 1000;
 const MAX_FOLDERS = 200;
 const EXPORTED_AT_ONCE = 10_000;
 
-export async function findKeys(nodesFor: NodeSelector, search: KeySearch): Promise<KeysFound> {
+export async function findKeys(nodesFor: NodeSelector, search: KeySearch): Promise<KeySearchResult> {
   const { inValues, deleted, limit } = search;
   const request = { ...scanOf(search), text: toRawKey(search.text), inValues, deleted, limit, withValues: false };
   const { value, member } = await askNodes(await nodesFor(search), (client) => client.inspect('Find', request));
   const found = value.found.map(({ key, modRevision, version }) => ({ key: rawKeyToText(key), modRevision, version }));
-  return { ...answeredBy(member), ...value, found, next: encodeCursor(value.next) };
+  return { ...answeringNodeFields(member), ...value, found, next: encodeKeyCursor(value.next) };
 }
 
 /** Retries every page but the first, so that a running export survives a short outage. */
-export async function exportKeys(nodesFor: NodeSelector, asked: ExportRequest): Promise<ExportPage> {
+export async function exportKeys(nodesFor: NodeSelector, asked: KeyExportRequest): Promise<KeyExportPage> {
   for (let failedAtMs: number | undefined; ; await sleep(AGAIN_MS))
     try {
       return await exportPage(nodesFor, asked);
     } catch (error) {
       failedAtMs ??= performance.now();
       const mayPass = asked.from !== null && failureOf(error).kind === 'noAnswer';
-      if (!mayPass || performance.now() - failedAtMs > timeoutsMs.election) throw error;
+      if (!mayPass || performance.now() - failedAtMs > progressTimeoutsMs.election) throw error;
     }
 }
 
-async function exportPage(nodesFor: NodeSelector, asked: ExportRequest): Promise<ExportPage> {
+async function exportPage(nodesFor: NodeSelector, asked: KeyExportRequest): Promise<KeyExportPage> {
   if (asked.from !== null) reduceFullGcs();
   const nodes = await nodesFor(asked);
   const { value: page, member } = await askNodes(nodes, async (client) => {
@@ -52,13 +52,19 @@ async function exportPage(nodesFor: NodeSelector, asked: ExportRequest): Promise
     return { ...found, total: counted === null ? undefined : Number(counted.count) };
   });
   const pairs = page.found.map(({ key, value, lease }) => ({ key: rawKeyToText(key), value, lease }));
-  return { ...answeredBy(member), revision: page.revision, pairs, next: encodeCursor(page.next), total: page.total };
+  return {
+    ...answeringNodeFields(member),
+    revision: page.revision,
+    pairs,
+    next: encodeKeyCursor(page.next),
+    total: page.total,
+  };
 }
 
 export async function sizesOfKeys(nodesFor: NodeSelector, asked: KeySizesRequest): Promise<KeySizes> {
   const request = { ...scanOf({ ...asked, from: null }), delimiter: Buffer.from(asked.delimiter).toString('latin1') };
   const { value, member } = await askNodes(await nodesFor(asked), (client) => addUp(client, request));
-  return { ...answeredBy(member), ...value };
+  return { ...answeringNodeFields(member), ...value };
 }
 
 async function addUp(client: EtcdClient, request: InspectionRequest<'Sizes'>) {
@@ -93,6 +99,6 @@ function add(sum: KeySize, { keys, bytes }: KeySize): KeySize {
   return sum;
 }
 
-function scanOf({ prefix, from, revision, asKnownBy }: ExportRequest) {
-  return { prefix: toRawKey(prefix), from: decodeCursor(from), revision, serializable: asKnownBy !== null };
+function scanOf({ prefix, from, revision, asKnownBy }: KeyExportRequest) {
+  return { prefix: toRawKey(prefix), from: decodeKeyCursor(from), revision, serializable: asKnownBy !== null };
 }

@@ -2,22 +2,29 @@
 import { createHash } from 'node:crypto';
 import { formatLeaseId } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { KeyRestore } from '../../../contract/key-history.ts';
+import type { KeyRestoreRequest } from '../../../contract/key-history.ts';
 import { keyText } from '../../../contract/key-text.ts';
-import type { KeyDelete, KeyList, KeyListRequest, KeyPut, KeyRead, KeyReadRequest } from '../../../contract/kv.ts';
+import type {
+  KeyDeleteRequest,
+  KeyList,
+  KeyListRequest,
+  KeyPutRequest,
+  KeyReadResult,
+  KeyReadRequest,
+} from '../../../contract/kv.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askNodes } from './ask-nodes.ts';
-import { compareAndSwap, type GuardedChange } from './guarded-change.ts';
+import { compareAndSwap, type CompareAndSwapRequest } from './guarded-change.ts';
 import { keyTextToBytes } from './key-forms.ts';
 import { listKeys } from './list-keys.ts';
-import { answeredBy, type DataParts } from './nodes-to-ask.ts';
+import { answeringNodeFields, type KvDeps } from './nodes-to-ask.ts';
 
 type Reading = Pick<KeyListRequest, 'clusterId' | 'asKnownBy' | 'revision'>;
 
-export async function listKeyValues(parts: DataParts, request: KeyListRequest): Promise<KeyList> {
+export async function listKeyValues(deps: KvDeps, request: KeyListRequest): Promise<KeyList> {
   const { prefix, delimiter, from, limit } = request;
-  const { value, member } = await askNodes(await parts.nodesFor(request), (client) =>
+  const { value, member } = await askNodes(await deps.nodesFor(request), (client) =>
     listKeys(client, {
       prefix: keyTextToBytes(prefix),
       delimiter: delimiter === null ? null : Buffer.from(delimiter),
@@ -28,11 +35,11 @@ export async function listKeyValues(parts: DataParts, request: KeyListRequest): 
   );
   const { entries, keys, next } = value;
   const revision = Number(value.revision);
-  return { ...answeredBy(member), revision, entries: [...entries], keys, next: next && keyText(next) };
+  return { ...answeringNodeFields(member), revision, entries: [...entries], keys, next: next && keyText(next) };
 }
 
-export async function getKey(parts: DataParts, request: KeyReadRequest): Promise<KeyRead> {
-  const { value: response, member } = await askNodes(await parts.nodesFor(request), (client) =>
+export async function getKey(deps: KvDeps, request: KeyReadRequest): Promise<KeyReadResult> {
+  const { value: response, member } = await askNodes(await deps.nodesFor(request), (client) =>
     client.range({ key: keyTextToBytes(request.key), ...howToRead(request) }),
   );
   const [pair] = response.kvs;
@@ -45,22 +52,22 @@ export async function getKey(parts: DataParts, request: KeyReadRequest): Promise
     lease: pair.lease === 0n ? null : formatLeaseId(pair.lease),
   };
   const revision = request.revision ?? Number(response.header?.revision);
-  return { ...answeredBy(member), revision, found: found ?? null };
+  return { ...answeringNodeFields(member), revision, found: found ?? null };
 }
 
-export function putKey(parts: DataParts, order: KeyPut): Promise<{ revision: number }> {
-  return changeKey(parts, { ...order, kind: 'keyPut' }, Buffer.from(order.value, 'base64'));
+export function putKey(deps: KvDeps, order: KeyPutRequest): Promise<{ revision: number }> {
+  return changeKey(deps, { ...order, kind: 'keyPut' }, Buffer.from(order.value, 'base64'));
 }
 
-export async function restoreKey(parts: DataParts, order: KeyRestore): Promise<{ revision: number }> {
+export async function restoreKey(deps: KvDeps, order: KeyRestoreRequest): Promise<{ revision: number }> {
   const { key, revision } = order;
-  const { value: response } = await askNodes(await parts.nodesFor(order), (client) =>
+  const { value: response } = await askNodes(await deps.nodesFor(order), (client) =>
     client.range({ key: keyTextToBytes(key), revision: BigInt(revision) }),
   );
   const [pair] = response.kvs;
   if (pair !== undefined)
     return changeKey(
-      parts,
+      deps,
       { ...order, kind: 'keyRestore', title: `Restore ${key} as of revision ${pair.modRevision}` },
       pair.value,
     );
@@ -71,8 +78,8 @@ export async function restoreKey(parts: DataParts, order: KeyRestore): Promise<{
   });
 }
 
-export async function deleteKey(parts: DataParts, order: KeyDelete): Promise<{ revision: number }> {
-  if (order.confirmKey === order.key) return changeKey(parts, { ...order, kind: 'keyDelete' }, null);
+export async function deleteKey(deps: KvDeps, order: KeyDeleteRequest): Promise<{ revision: number }> {
+  if (order.confirmKey === order.key) return changeKey(deps, { ...order, kind: 'keyDelete' }, null);
   throw new FailureError({
     kind: 'notConfirmed',
     message: `To delete ${order.key}, confirm by typing the whole key. Nothing was changed.`,
@@ -81,17 +88,20 @@ export async function deleteKey(parts: DataParts, order: KeyDelete): Promise<{ r
 }
 
 async function changeKey(
-  parts: DataParts,
-  order: Omit<KeyPut, 'value'> & { readonly kind: 'keyPut' | 'keyDelete' | 'keyRestore'; readonly title?: string },
+  deps: KvDeps,
+  order: Omit<KeyPutRequest, 'value'> & {
+    readonly kind: 'keyPut' | 'keyDelete' | 'keyRestore';
+    readonly title?: string;
+  },
   value: Uint8Array | null,
 ): Promise<{ revision: number }> {
   const { kind, key, seenRevision, why } = order;
-  const nodes = await parts.nodesFor(order);
-  const change: GuardedChange = { key: keyTextToBytes(key), seenRevision, value };
+  const nodes = await deps.nodesFor(order);
+  const change: CompareAndSwapRequest = { key: keyTextToBytes(key), seenRevision, value };
   const title = order.title ?? `${value === null ? 'Delete' : seenRevision === 0 ? 'Create' : 'Write'} ${key}`;
   const about = { operationId: newId('a'), kind, title, cluster: nodes.cluster, why, plan: null };
   let revision = 0;
-  await parts.audit.of(about, async () => {
+  await deps.audit.of(about, async () => {
     revision = await compareAndSwap(nodes, change);
     const before = seenRevision === 0 ? 'the key did not exist' : `it was at revision ${seenRevision}`;
     return `${value === null ? 'Deleted' : describe(value)} at revision ${revision}; previously, ${before}.`;

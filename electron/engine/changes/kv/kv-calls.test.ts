@@ -6,9 +6,9 @@ import { MAX_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/clus
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { partsFor, put } from '../../../../test/fixtures/fake-engine/keys.ts';
 import type { AuditEntry } from '../../../contract/audit.ts';
-import { MAX_STORED_BYTES } from '../../../contract/kv.ts';
+import { MAX_STORED_VALUE_BYTES } from '../../../contract/kv.ts';
 import { validateKeyFile } from '../../../shared/key-file-reader.ts';
-import { exportParts, previewImport, runImport } from '../../../shared/key-transfer.ts';
+import { exportKeyChunks, previewKeyImport, runKeyImport } from '../../../shared/key-transfer.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import { askNodes } from './ask-nodes.ts';
@@ -21,9 +21,9 @@ const search = { ...now, prefix: '', text: '', inValues: false, deleted: false, 
 async function start(maxRequestBytes?: number) {
   const node = new SingleMachinePort();
   const audit: Partial<AuditEntry>[] = [];
-  const { parts, close } = await partsFor(node, (entry) => audit.push(entry), maxRequestBytes);
-  const [kv, leases] = [createRouterClient(kvHandlers(parts)), createRouterClient(leaseHandlers(parts))];
-  return { node, audit, parts, close, kv, leases };
+  const { deps, close } = await partsFor(node, (entry) => audit.push(entry), maxRequestBytes);
+  const [kv, leases] = [createRouterClient(kvHandlers(deps)), createRouterClient(leaseHandlers(deps))];
+  return { node, audit, deps, close, kv, leases };
 }
 
 let here: Awaited<ReturnType<typeof start>>;
@@ -212,13 +212,17 @@ describe('export and import', () => {
   const validated = (file: Uint8Array) =>
     validateKeyFile({ size: file.length, read: async (at, length) => file.subarray(at, at + length) });
   const plan = async (file: Uint8Array, withLeased = false) =>
-    previewImport((batch) => here.kv.previewImport(batch), { clusterId, file: await validated(file), withLeased });
+    previewKeyImport((batch) => here.kv.previewImport(batch), { clusterId, file: await validated(file), withLeased });
   const numbered = (length: number) =>
     fileOf(Array.from({ length }, (_, at) => ({ key: `k${at + 1000}`, value: 'v' })));
 
   async function exported(): Promise<Buffer> {
     let text = '';
-    for await (const part of exportParts((page) => here.kv.export(page), { ...now, cluster: 'orders', prefix: '' })) {
+    for await (const part of exportKeyChunks((page) => here.kv.export(page), {
+      ...now,
+      cluster: 'orders',
+      prefix: '',
+    })) {
       text += part.text;
       await write('written meanwhile', '');
     }
@@ -227,7 +231,7 @@ describe('export and import', () => {
 
   async function run(planned: Awaited<ReturnType<typeof plan>>, overwrite = false): Promise<string | undefined> {
     let outcome: string | undefined;
-    for await (const done of runImport((batch) => here.kv.import(batch), planned, { ...about, overwrite }))
+    for await (const done of runKeyImport((batch) => here.kv.import(batch), planned, { ...about, overwrite }))
       ({ outcome } = done);
     return outcome;
   }
@@ -270,7 +274,7 @@ describe('export and import', () => {
     await here.close();
     here = await start(MAX_REQUEST_BYTES);
     await run(await plan(file));
-    const { found } = await here.kv.get({ ...now, key: 'large', valueBytesUpTo: MAX_STORED_BYTES });
+    const { found } = await here.kv.get({ ...now, key: 'large', valueBytesUpTo: MAX_STORED_VALUE_BYTES });
     expect(found?.value === value.toString('base64')).toBe(true);
   });
 
@@ -347,7 +351,7 @@ describe('leases and locks', () => {
   });
 
   it("names a holder's client once the node has seen it use the lease", async () => {
-    await askNodes(await here.parts.nodesFor(now), (client) => client.renewLease(19n));
+    await askNodes(await here.deps.nodesFor(now), (client) => client.renewLease(19n));
     const holders = async () =>
       (await here.leases.locks({ ...window, placesUpTo: 0 })).locks.map(({ holder }) => holder.client?.address);
     await expect.poll(holders, { timeout: 20_000 }).toEqual(['127.0.0.1', undefined]);

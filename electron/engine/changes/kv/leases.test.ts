@@ -13,7 +13,7 @@ async function withLease() {
   const store = await keyHistory();
   store.grant(7n);
   store.put('shown', 'v', 7n);
-  const leases = createRouterClient(leaseHandlers(store.parts));
+  const leases = createRouterClient(leaseHandlers(store.deps));
   const order = { clusterId, lease, confirmLease: lease, why: null };
   const preview = async () => {
     const { revocation } = await leases.get({ clusterId, lease, asKnownBy: null });

@@ -9,9 +9,9 @@ import {
 import { pluralize, formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type LeaseList,
-  type LeaseRead,
-  type LeaseRequest,
-  type LeaseRevoke,
+  type LeaseReadResult,
+  type LeaseReadRequest,
+  type RevokeLeaseRequest,
   type LeasePageRequest,
   type LockList,
   type LockPageRequest,
@@ -23,7 +23,7 @@ import { FailureError } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askNodes, type NodesToAsk, underlyingRefusal } from './ask-nodes.ts';
 import { toRawKey, rawKeyToText } from './key-forms.ts';
-import { answeredBy, type DataParts } from './nodes-to-ask.ts';
+import { answeringNodeFields, type KvDeps } from './nodes-to-ask.ts';
 
 const MAX_KEYS = 200;
 const MAX_LOCKS = 10;
@@ -34,16 +34,16 @@ const RECORDED_KEYS = 5;
 const UNCHECKED =
   'Until the nodes are upgraded, keys that are attached to the lease after this preview are also deleted.';
 
-export async function listLeases(parts: DataParts, asked: LeasePageRequest): Promise<LeaseList> {
-  const { value, member } = await askNodes(await parts.nodesFor(asked), (client) =>
+export async function listLeases(deps: KvDeps, asked: LeasePageRequest): Promise<LeaseList> {
+  const { value, member } = await askNodes(await deps.nodesFor(asked), (client) =>
     client.inspect('Leases', { ...windowOf(asked), keysUpTo: 1 }),
   );
   const { revision, total, leases } = value;
-  return { ...answeredBy(member), revision, total, leases: leases.map(shownLease) };
+  return { ...answeringNodeFields(member), revision, total, leases: leases.map(shownLease) };
 }
 
-export async function listLocks(parts: DataParts, asked: LockPageRequest): Promise<LockList> {
-  const nodes = await parts.nodesFor(asked);
+export async function listLocks(deps: KvDeps, asked: LockPageRequest): Promise<LockList> {
+  const nodes = await deps.nodesFor(asked);
   const { value, member } = await askNodes(nodes, (client) =>
     client.inspect('Locks', { ...windowOf(asked), isWholeName: asked.isWholeName, placesUpTo: asked.placesUpTo }),
   );
@@ -51,7 +51,7 @@ export async function listLocks(parts: DataParts, asked: LockPageRequest): Promi
   const places = locks.flatMap(({ holder, queue }) => [holder, ...queue]);
   const clients = await clientsOf(nodes, [...new Set(places.map(({ lease }) => lease))]);
   for (const place of places) if (clients.has(place.lease)) place.client = clients.get(place.lease);
-  return { ...answeredBy(member), ...value, locks };
+  return { ...answeringNodeFields(member), ...value, locks };
 }
 
 /** Asks all nodes, because each knows only its own clients. One that is down or too old adds nothing. */
@@ -68,9 +68,9 @@ async function clientsOf(nodes: NodesToAsk, leases: string[]): Promise<ReadonlyM
   return clients;
 }
 
-export async function getLease(parts: DataParts, asked: LeaseRequest): Promise<LeaseRead> {
+export async function getLease(deps: KvDeps, asked: LeaseReadRequest): Promise<LeaseReadResult> {
   const only = { ...windowOf({ ...asked, text: '', offset: 0, limit: MAX_LEASE_ROWS }), lease: asked.lease };
-  const { value, member } = await askNodes(await parts.nodesFor(asked), (client) =>
+  const { value, member } = await askNodes(await deps.nodesFor(asked), (client) =>
     Promise.all([
       client.inspect('Leases', { ...only, keysUpTo: MAX_KEYS }),
       client.inspect('Locks', { ...only, isWholeName: false, placesUpTo: 1 }),
@@ -83,7 +83,7 @@ export async function getLease(parts: DataParts, asked: LeaseRequest): Promise<L
     .slice(0, MAX_LOCKS)
     .map(shownLock);
   const { revision, generation } = value[0];
-  const read = { ...answeredBy(member), revision, found, locks };
+  const read = { ...answeringNodeFields(member), revision, found, locks };
   if (found === null) return { ...read, revocation: { runs: [], warnings: [] } };
   const { runs, warnings } = revocationOf(found, locks, value[1].total - locks.length);
   if (generation === undefined) return { ...read, revocation: { runs, warnings: [...warnings, UNCHECKED] } };
@@ -91,8 +91,8 @@ export async function getLease(parts: DataParts, asked: LeaseRequest): Promise<L
 }
 
 export async function revokeLease(
-  parts: DataParts,
-  { clusterId, lease, confirmLease, plan, why }: LeaseRevoke,
+  deps: KvDeps,
+  { clusterId, lease, confirmLease, plan, why }: RevokeLeaseRequest,
 ): Promise<{ revision: number }> {
   if (confirmLease !== lease)
     throw new FailureError({
@@ -100,12 +100,12 @@ export async function revokeLease(
       message: `To revoke lease ${lease}, confirm by typing its ID. Nothing was changed.`,
       nextStep: 'Type the ID as it is shown.',
     });
-  const { found, locks } = await getLease(parts, { clusterId, lease, asKnownBy: null });
+  const { found, locks } = await getLease(deps, { clusterId, lease, asKnownBy: null });
   if (found === null) throw ended(lease);
-  const nodes = await parts.nodesFor({ clusterId });
+  const nodes = await deps.nodesFor({ clusterId });
   const about = { operationId: newId('a'), kind: 'leaseRevoke', title: `Revoke lease ${lease}`, why, plan: null };
   let revision = 0;
-  await parts.audit.of({ ...about, cluster: nodes.cluster }, async () => {
+  await deps.audit.of({ ...about, cluster: nodes.cluster }, async () => {
     const check = 'Once the cluster has a quorum, check whether the lease still exists. Revoking it again is safe.';
     const ask = (mayForward: boolean) =>
       askNodes({ ...nodes, mayChange: true, check }, (client) => revoke(client, { lease, plan, mayForward }));
@@ -130,7 +130,7 @@ export async function revokeLease(
 /** `revision` null: the lease stays, because the plan is outdated. */
 async function revoke(
   client: EtcdClient,
-  { lease, plan, mayForward }: Pick<LeaseRevoke, 'lease' | 'plan'> & { mayForward: boolean },
+  { lease, plan, mayForward }: Pick<RevokeLeaseRequest, 'lease' | 'plan'> & { mayForward: boolean },
 ): Promise<{ revision: number | null; wasGone: boolean }> {
   try {
     const revoked = plan

@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest';
 import { BEGAN_UNIX_MS, keyHistory } from '../../../../test/fixtures/key-history.ts';
-import { runUndo } from '../../../contract/key-undo.ts';
+import { runKeyUndo } from '../../../contract/key-undo.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
-import { matchAllChanges } from './selection.ts';
+import { EMPTY_CHANGE_FILTER } from './selection.ts';
 
 const source = { clusterId: 'c-aaaaaaaa', asKnownBy: null, prefix: '' };
 const since = { kind: 'since', atUnixMs: BEGAN_UNIX_MS, by: '', onlyDeletions: false } as const;
@@ -12,11 +12,11 @@ async function storeWith(keys: string[]) {
   for (const key of keys) store.put(key);
   store.clock.unixMs += 1000;
   const list = async (asked = {}) =>
-    (await store.kv.changes({ ...source, ...matchAllChanges, upTo: null, limit: 9, ...asked })).changes;
+    (await store.kv.changes({ ...source, ...EMPTY_CHANGE_FILTER, upTo: null, limit: 9, ...asked })).changes;
   const preview = (asked = {}) => store.kv.previewUndo({ ...source, target: since, seen: null, ...asked });
   const undo = async (asked = {}) => {
     const shown = await preview(asked);
-    for await (const _ of runUndo((step) => store.kv.undo(step), { ...source, plan: shown.plan, why: null }));
+    for await (const _ of runKeyUndo((step) => store.kv.undo(step), { ...source, plan: shown.plan, why: null }));
     return shown;
   };
   return { ...store, list, preview, undo, keys: () => Object.keys(store.content()) };
@@ -49,7 +49,7 @@ it("hides Synod's test keys unless they are asked for", async () => {
   const store = await storeWith(['a', 'synod-app', 'synod-drill/x/1', 'synod-drill/x/2', 'synod/verify/1']);
   const [, own, drill] = ['a', 'synod-app', 'synod-drill/', 'synod/'].map((prefix) => store.delPrefix(prefix));
   expect(await store.list({ onlyDeletions: true })).toMatchObject([{ prefix: 'synod-app' }, { prefix: 'a' }]);
-  expect((await store.kv.activity({ ...source, ...matchAllChanges, bucketMs: 1000 })).largest?.revision).toBe(own);
+  expect((await store.kv.activity({ ...source, ...EMPTY_CHANGE_FILTER, bucketMs: 1000 })).largest?.revision).toBe(own);
   expect(await store.list({ prefix: 'synod-drill/' })).toHaveLength(3);
   await store.undo();
   expect(store.keys()).toEqual(['a', 'synod-app']);

@@ -2,14 +2,14 @@
 import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import {
   commonPrefix,
-  maxExamples,
+  maxUndoExampleKeys,
   emptyUndoCounts,
   buildUndoCounts,
   type UndoCounts,
 } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { KeySelection } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import {
-  mergeSpans,
+  mergeRevisionSpans,
   onlyRevision,
   type RevisionSpans,
   formatRevisionSpans,
@@ -18,10 +18,10 @@ import { pluralize, formatBytes, formatList } from '../../../../cluster-node/sha
 import { stampAuthorText, formatKeyCount } from '../../../contract/change-list.ts';
 import {
   formatExampleKeys,
-  keysToWrite,
+  undoWriteCount,
   describeSkippedKeys,
-  type UndoPreview,
-  type UndoPreviewRequest,
+  type KeyUndoPreview,
+  type KeyUndoPreviewRequest,
 } from '../../../contract/key-undo.ts';
 import { settingTexts } from '../../../contract/settings.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
@@ -29,13 +29,13 @@ import { EtcdCallError, isUnknownMethod } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { askNodes } from './ask-nodes.ts';
-import { changeAt, revisionAt } from './change-list.ts';
+import { keyChangeAtRevision, revisionAt } from './change-list.ts';
 import { toRawKey, rawKeyToText, rawPrefixToText } from './key-forms.ts';
-import type { DataParts } from './nodes-to-ask.ts';
-import { rawSelection, requirePatternSupport, selectedChanges } from './selection.ts';
+import type { KvDeps } from './nodes-to-ask.ts';
+import { toRawKeySelection, requirePatternSupport, fetchSelectedKeyChanges } from './selection.ts';
 
 /** The kind of an undo's entries in the audit log. */
-export const UNDO_KIND = 'keysUndo';
+export const KEY_UNDO_AUDIT_KIND = 'keysUndo';
 /** From this size on, the preview shows how many bytes the undo writes. */
 const MUCH_BYTES = 16 * 2 ** 20;
 const TITLED_SPANS = 3;
@@ -43,16 +43,19 @@ const TITLED_PATTERNS = 5;
 /** Each step sends the selected changes' revisions, which must fit the lowest request limit that a cluster can set. */
 const MAX_PICKED = 20_000;
 
-type Since = Extract<UndoPreviewRequest['target'], { kind: 'since' }>;
+type Since = Extract<KeyUndoPreviewRequest['target'], { kind: 'since' }>;
 
-export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoPreviewRequest): Promise<UndoPreview> {
+export async function previewKeyUndo(
+  { nodesFor, audit }: KvDeps,
+  asked: KeyUndoPreviewRequest,
+): Promise<KeyUndoPreview> {
   const { target } = asked;
   const timeQuery = target.kind === 'since' && { ...asked, ...target, asKnownBy: null };
   const after = timeQuery ? (await revisionAt(nodesFor, timeQuery)).revision : 0;
   const nodes = await nodesFor(asked);
   const { cluster, maxRequestBytes: requestBytes } = nodes;
   // A revision that the operator names is undone whole, even if it is one of Synod's own tests.
-  const keys = rawSelection({ ...asked, ...(target.kind === 'revisions' && { hidesTestKeys: false }) });
+  const keys = toRawKeySelection({ ...asked, ...(target.kind === 'revisions' && { hidesTestKeys: false }) });
   const { value } = await askNodes(nodes, async (client, { name }) => {
     await requirePatternSupport(client, keys);
     const { header } = await client.range({ key: Uint8Array.of(0), countOnly: true });
@@ -71,7 +74,7 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoPre
         nextStep: 'Specify the revision shown in the earlier preview, or omit it.',
       });
     const only = onlyRevision(spans);
-    const change = only === null ? null : await changeAt(client, only, { ...keys, serializable: false });
+    const change = only === null ? null : await keyChangeAtRevision(client, only, { ...keys, serializable: false });
     // Narrow the prefix, so that undoing one change to a few keys does not scan all other keys.
     const prefix = change !== null && change.prefix.length > asked.prefix.length ? change.prefix : asked.prefix;
     const found = await tally(client, { ...keys, prefix: toRawKey(prefix), spans, seen, requestBytes });
@@ -79,10 +82,10 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoPre
   });
   const { seen, spans, authors, hasUnrecorded, change, tallies, common, bytes, weaknesses } = value;
   const title = titleOf(asked);
-  const total = keysToWrite(tallies);
+  const total = undoWriteCount(tallies);
   const period = target.kind === 'since' && { fromUnixMs: target.atUnixMs, toUnixMs: Infinity };
   const earlier = period && total > 0 && asked.seen === null ? audit.during({ cluster, ...period, limit: 1000 }) : [];
-  const covered = earlier.find(({ kind }) => kind === UNDO_KIND);
+  const covered = earlier.find(({ kind }) => kind === KEY_UNDO_AUDIT_KIND);
   const prefix = common === null ? asked.prefix : rawPrefixToText(common);
   return {
     title,
@@ -126,7 +129,7 @@ async function spansSince(
   client: EtcdClient,
   { atUnixMs, by, onlyDeletions }: Since,
   { keys, after, seen }: { keys: KeySelection; after: number; seen: number },
-): Promise<{ spans: RevisionSpans; hasUnrecorded: boolean; authors: NonNullable<UndoPreview['authors']> }> {
+): Promise<{ spans: RevisionSpans; hasUnrecorded: boolean; authors: NonNullable<KeyUndoPreview['authors']> }> {
   if (by === '' && !onlyDeletions)
     return { spans: after < seen ? [[after + 1, seen]] : [], hasUnrecorded: false, authors: [] };
   const filter = { ...keys, by, onlyDeletions, fromUnixMs: atUnixMs, toUnixMs: null, serializable: false };
@@ -134,7 +137,7 @@ async function spansSince(
   const counts = new Map<string, number>();
   let hasUnrecorded = false;
   for (let upTo: number | null = seen; upTo !== null && upTo > after; ) {
-    const page: InspectionAnswer<'Changes'> = await selectedChanges(client, { ...filter, upTo, limit: 1000 });
+    const page: InspectionAnswer<'Changes'> = await fetchSelectedKeyChanges(client, { ...filter, upTo, limit: 1000 });
     if (page.oldest.revision > after + 1) throw compacted(after + 1);
     for (const { revision, stamp } of page.changes.filter((change) => change.revision > after)) {
       picked.push([revision, revision]);
@@ -151,7 +154,7 @@ async function spansSince(
     upTo = page.next;
   }
   return {
-    spans: mergeSpans(picked),
+    spans: mergeRevisionSpans(picked),
     hasUnrecorded,
     authors: Array.from(counts, ([name, changes]) => ({ name, changes })),
   };
@@ -195,11 +198,11 @@ async function tally(
 export function addRawUndoCounts(sum: UndoCounts, raw: UndoCounts): UndoCounts {
   return buildUndoCounts((fate) => ({
     count: sum[fate].count + raw[fate].count,
-    keys: [...sum[fate].keys, ...raw[fate].keys.map(rawKeyToText)].slice(0, maxExamples(fate)),
+    keys: [...sum[fate].keys, ...raw[fate].keys.map(rawKeyToText)].slice(0, maxUndoExampleKeys(fate)),
   }));
 }
 
-function titleOf({ target, prefix, match = [] }: UndoPreviewRequest): string {
+function titleOf({ target, prefix, match = [] }: KeyUndoPreviewRequest): string {
   const patterns = match.slice(0, TITLED_PATTERNS).join(' or ') + (match.length > TITLED_PATTERNS ? ' or others' : '');
   const keys = match.length === 0 ? prefix : `${prefix || 'keys'} matching ${patterns}`;
   if (target.kind === 'since') {

@@ -6,22 +6,27 @@
 import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { emptyUndoCounts } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import {
-  mergeSpans,
+  mergeRevisionSpans,
   type RevisionSpans,
   formatRevisionSpans,
 } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { formatKeyCount } from '../../../contract/change-list.ts';
-import { skippedKeyCount, type UndoPlan, type UndoProgress, type UndoStep } from '../../../contract/key-undo.ts';
-import { nextPageBytes } from '../../../shared/key-transfer.ts';
+import {
+  skippedKeyCount,
+  type KeyUndoPlan,
+  type KeyUndoProgress,
+  type KeyUndoStep,
+} from '../../../contract/key-undo.ts';
+import { nextTransferPageBytes } from '../../../shared/key-transfer.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askLeader } from './ask-nodes.ts';
-import { encodeCursor, decodeCursor } from './key-forms.ts';
-import type { DataParts } from './nodes-to-ask.ts';
-import { rawSelection, requirePatternSupport } from './selection.ts';
-import { UNDO_KIND, addRawUndoCounts } from './undo-preview.ts';
+import { encodeKeyCursor, decodeKeyCursor } from './key-forms.ts';
+import type { KvDeps } from './nodes-to-ask.ts';
+import { toRawKeySelection, requirePatternSupport } from './selection.ts';
+import { KEY_UNDO_AUDIT_KIND, addRawUndoCounts } from './undo-preview.ts';
 import { withoutLeasedKeys, writeUndoPage } from './undo-write.ts';
 
 type Answer = InspectionAnswer<'Undo'>;
@@ -30,13 +35,19 @@ type Answer = InspectionAnswer<'Undo'>;
 const FIRST_PAGE_BYTES = 384 * 1024;
 const AGAIN = 'run the same undo again. It writes only the remaining keys.';
 
-export async function undoStep({ nodesFor, audit }: DataParts, step: UndoStep): Promise<UndoProgress> {
+export async function runKeyUndoStep({ nodesFor, audit }: KvDeps, step: KeyUndoStep): Promise<KeyUndoProgress> {
   const { plan, why } = step;
   // The recorded reason distinguishes an undo from other writes in the list of changes.
   const nodes = await nodesFor({ ...step, why: why ?? plan.title });
   const before = step.before ?? beginning();
-  const about = { operationId: before.undoId, kind: UNDO_KIND, title: plan.title, cluster: nodes.cluster, why };
-  const noted = (progress: UndoProgress) =>
+  const about = {
+    operationId: before.undoId,
+    kind: KEY_UNDO_AUDIT_KIND,
+    title: plan.title,
+    cluster: nodes.cluster,
+    why,
+  };
+  const noted = (progress: KeyUndoProgress) =>
     standing(plan, progress) +
     (progress.revisions.length > 0 ? ` Its revisions: ${formatRevisionSpans(progress.revisions)}.` : '');
   if (step.before === null) audit.progress(about, { result: 'unknown', outcome: noted(before) });
@@ -55,24 +66,24 @@ export async function undoStep({ nodesFor, audit }: DataParts, step: UndoStep): 
   }
 }
 
-function beginning(): UndoProgress {
+function beginning(): KeyUndoProgress {
   const nothing = { tallies: emptyUndoCounts(), written: 0, revisions: [], undecided: [], wroteAt: null, outcome: '' };
   return { ...nothing, undoId: newId('a'), next: '', pageBytes: FIRST_PAGE_BYTES };
 }
 
 async function advance(
   client: EtcdClient,
-  before: UndoProgress,
+  before: KeyUndoProgress,
   {
     plan: { prefix, match, hidesTestKeys = false, spans, seen, isAtomic },
     requestBytes,
-  }: { plan: UndoPlan; requestBytes: number },
-): Promise<UndoProgress> {
+  }: { plan: KeyUndoPlan; requestBytes: number },
+): Promise<KeyUndoProgress> {
   if (spans.length === 0 || before.next === null) return { ...before, next: null };
   const beganAtMs = performance.now();
   const where = {
-    ...rawSelection({ prefix, match, hidesTestKeys }),
-    from: decodeCursor(before.next),
+    ...toRawKeySelection({ prefix, match, hidesTestKeys }),
+    from: decodeKeyCursor(before.next),
     serializable: false,
   };
   await requirePatternSupport(client, where);
@@ -85,14 +96,14 @@ async function advance(
   const { own, undecided } = decide([...before.undecided, ...page.undoneAt]);
   return {
     ...before,
-    next: encodeCursor(page.next),
+    next: encodeKeyCursor(page.next),
     tallies: addRawUndoCounts(before.tallies, page.tallies),
     written: before.written + keys,
-    revisions: mergeSpans([...before.revisions, ...own, ...(wroteAt === null ? [] : [spanOf(wroteAt)])]),
+    revisions: mergeRevisionSpans([...before.revisions, ...own, ...(wroteAt === null ? [] : [spanOf(wroteAt)])]),
     undecided,
     // Reading a transaction back can take several steps.
     wroteAt: wroteAt ?? (page.next === null ? null : before.wroteAt),
-    pageBytes: keys === 0 ? before.pageBytes : nextPageBytes(page.bytes, performance.now() - beganAtMs),
+    pageBytes: keys === 0 ? before.pageBytes : nextTransferPageBytes(page.bytes, performance.now() - beganAtMs),
   };
 }
 
@@ -112,7 +123,7 @@ function decide(found: Answer['undoneAt']): { own: RevisionSpans; undecided: Ans
   };
 }
 
-function standing({ total }: UndoPlan, { next, written, tallies }: UndoProgress): string {
+function standing({ total }: KeyUndoPlan, { next, written, tallies }: KeyUndoProgress): string {
   if (next !== null)
     return `The undo has written ${Math.min(written, total).toLocaleString('en-US')} of ${formatKeyCount(total)}.`;
   const parts = [

@@ -1,18 +1,25 @@
 /** Writes one page of an undo. Keys that have changed since it was planned are not written; the next page leaves them out. */
 import { RangeRequest, type RequestOp } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { type InspectionAnswer, MAX_SHOWN_BYTES } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import { undoGroups } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
-import type { WrittenKeys } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
+import {
+  type InspectionAnswer,
+  MAX_LISTED_KEY_VALUE_BYTES,
+} from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { groupUndoWrites } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { WriteIfUnchangedResult } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
-import { deleteOp, putOp, unchangedSince } from './guarded-change.ts';
+import { deleteOp, putOp, modRevisionCompare } from './guarded-change.ts';
 
 type Page = InspectionAnswer<'Undo'>;
 type Write = Page['writes'][number];
 
-const NOTHING: WrittenKeys = { written: 0, revision: 0 };
+const NOTHING: WriteIfUnchangedResult = { written: 0, revision: 0 };
 
-export async function writeUndoPage(client: EtcdClient, page: Page, isAtomic: boolean): Promise<WrittenKeys> {
+export async function writeUndoPage(
+  client: EtcdClient,
+  page: Page,
+  isAtomic: boolean,
+): Promise<WriteIfUnchangedResult> {
   const { writes, revision } = page;
   if (writes.length === 0) return NOTHING;
   if (!isAtomic) return writeCompared(client, writes);
@@ -25,18 +32,18 @@ export async function writeUndoPage(client: EtcdClient, page: Page, isAtomic: bo
  * If the history was compacted after the page was planned, reports that nothing was written. Planning the page again
  * then fails if the earlier values are gone.
  */
-function planAgain(error: unknown): WrittenKeys {
+function planAgain(error: unknown): WriteIfUnchangedResult {
   if (error instanceof EtcdCallError && error.refusal === 'compacted') return NOTHING;
   throw error;
 }
 
 /** For clusters with 0.4.0 nodes. If one key has changed, no key in its group is written. */
-async function writeCompared(client: EtcdClient, writes: readonly Write[]): Promise<WrittenKeys> {
-  const groups = undoGroups(writes);
+async function writeCompared(client: EtcdClient, writes: readonly Write[]): Promise<WriteIfUnchangedResult> {
+  const groups = groupUndoWrites(writes);
   const success = groups.map((group) =>
     nested(
       group.map(operationOf),
-      group.map((one) => unchangedSince(keyOf(one), one.modRevision)),
+      group.map((one) => modRevisionCompare(keyOf(one), one.modRevision)),
     ),
   );
   const { header, responses } = await client.txn({ compare: [], success, failure: [] });
@@ -56,20 +63,20 @@ export async function withoutLeasedKeys(client: EtcdClient, page: Page): Promise
       request: { $case: 'requestRange', value: RangeRequest.create({ key: keyOf(one), keysOnly: true }) },
     }),
   );
-  const success = undoGroups(reads).map((group) => nested(group));
+  const success = groupUndoWrites(reads).map((group) => nested(group));
   const { responses } = await client.txn({ compare: [], success, failure: [] });
   const isLeased = responses
     .flatMap(({ response }) => (response?.$case === 'responseTxn' ? response.value.responses : []))
     .map(({ response }) => response?.$case === 'responseRange' && response.value.kvs.some(({ lease }) => lease !== 0n));
   const writes = page.writes.filter(({ lease }, at) => lease === null && !isLeased[at]);
   if (writes[0] === first) return { ...page, writes };
-  const liveLease = { count: 1, keys: [first.key.slice(0, MAX_SHOWN_BYTES)] };
+  const liveLease = { count: 1, keys: [first.key.slice(0, MAX_LISTED_KEY_VALUE_BYTES)] };
   return { ...page, writes, next: `${first.key}\0`, tallies: { ...page.tallies, liveLease } };
 }
 
 const keyOf = ({ key }: Write) => Buffer.from(key, 'latin1');
 
-function nested(success: RequestOp[], compare: ReturnType<typeof unchangedSince>[] = []): RequestOp {
+function nested(success: RequestOp[], compare: ReturnType<typeof modRevisionCompare>[] = []): RequestOp {
   return { request: { $case: 'requestTxn', value: { compare, success, failure: [] } } };
 }
 

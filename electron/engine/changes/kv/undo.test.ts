@@ -7,7 +7,12 @@ import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.t
 import type { UndoCounts } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { RevisionSpans } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { BEGAN_UNIX_MS, keyHistory } from '../../../../test/fixtures/key-history.ts';
-import { runUndo, type UndoPlan, type UndoProgress, type UndoPreviewRequest } from '../../../contract/key-undo.ts';
+import {
+  runKeyUndo,
+  type KeyUndoPlan,
+  type KeyUndoProgress,
+  type KeyUndoPreviewRequest,
+} from '../../../contract/key-undo.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 
@@ -17,19 +22,19 @@ const since = { kind: 'since', atUnixMs: BEGAN_UNIX_MS + 1000, by: '', onlyDelet
 
 afterEach(() => vi.restoreAllMocks());
 
-function preview({ kv }: Store, what: number | RevisionSpans, more: Partial<UndoPreviewRequest> = {}) {
+function preview({ kv }: Store, what: number | RevisionSpans, more: Partial<KeyUndoPreviewRequest> = {}) {
   const spans: RevisionSpans = typeof what === 'number' ? [[what, what]] : what;
   return kv.previewUndo({ clusterId, prefix: '', seen: null, target: { kind: 'revisions', spans }, ...more });
 }
 
 /** `between` runs after each step. If it returns 'stop', the undo is interrupted. */
-async function run({ kv }: Store, plan: UndoPlan, between: () => unknown = () => {}): Promise<UndoProgress> {
-  const steps: UndoProgress[] = [];
-  for await (const step of runUndo((order) => kv.undo(order), { clusterId, plan, why: 'ticket 7' })) {
+async function run({ kv }: Store, plan: KeyUndoPlan, between: () => unknown = () => {}): Promise<KeyUndoProgress> {
+  const steps: KeyUndoProgress[] = [];
+  for await (const step of runKeyUndo((order) => kv.undo(order), { clusterId, plan, why: 'ticket 7' })) {
     steps.push(step);
     if (between() === 'stop') break;
   }
-  return steps.at(-1) as UndoProgress;
+  return steps.at(-1) as KeyUndoProgress;
 }
 
 const undo = async (store: Store, what: number | RevisionSpans) => run(store, (await preview(store, what)).plan);

@@ -7,16 +7,16 @@ import { hostPaths, type InstallMode } from '../../../../cluster-node/shared/con
 import type { Remedy } from '../../../contract/remedies.ts';
 import type { AgentTarget } from '../../hosts/agents/agent-session.ts';
 import { agentTarget } from '../../hosts/agents/agents.ts';
-import { type HostReader, loginFor } from '../../hosts/port/host-port.ts';
-import { hasFolder } from '../../hosts/port/probes.ts';
+import { type HostReader, loginForInstallMode } from '../../hosts/port/host-port.ts';
+import { hasFolderScript } from '../../hosts/port/probes.ts';
 import type { HostRegistry } from '../../hosts/registry/hosts.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import { type FoundNode, findClusters } from '../adoption/found-on-host.ts';
+import { type ScannedNode, findClusters } from '../adoption/found-on-host.ts';
 
-export interface HostNodesParts {
+export interface HostNodesDeps {
   readonly store: FleetStore;
   readonly hosts: Pick<HostRegistry, 'get'>;
   readonly port: HostReader;
@@ -46,7 +46,7 @@ export interface HostNodes {
 
 /** Checks both installation modes on the host. Throws FailureError `notFound`, and the reason of `signal`. */
 export async function nodesOnHost(
-  { store, hosts, port }: HostNodesParts,
+  { store, hosts, port }: HostNodesDeps,
   hostId: string,
   signal = new AbortController().signal,
 ): Promise<HostNodes> {
@@ -57,11 +57,14 @@ export async function nodesOnHost(
     const { home } = host.facts ?? (await port.gather(hostId, signal)).facts;
     const inspect = async (place: InstallMode) => {
       const input = { place: hostPaths(place, home), withKeys: false };
-      const { nodes } = await port.read(findClusters, input, { login: loginFor({ place }, host), signal });
+      const { nodes } = await port.read(findClusters, input, { login: loginForInstallMode({ place }, host), signal });
       found.push(...nodes.map((node) => unlistedNode(node, host, place)));
     };
     await inspect('home');
-    hasSystem = await port.read(hasFolder, hostPaths('system').nodesDir, { login: { hostId, asRoot: false }, signal });
+    hasSystem = await port.read(hasFolderScript, hostPaths('system').nodesDir, {
+      login: { hostId, asRoot: false },
+      signal,
+    });
     if (hasSystem) await inspect('system');
   } catch (error) {
     signal.throwIfAborted();
@@ -78,7 +81,7 @@ export async function nodesOnHost(
   };
 }
 
-function unlistedNode(node: FoundNode, host: StoredHost, place: InstallMode): UnlistedNode {
+function unlistedNode(node: ScannedNode, host: StoredHost, place: InstallMode): UnlistedNode {
   const { nodeId, config, runtimeVersion, releaseVersion } = node;
   const name = config && [config.joining, ...config.members].find((one) => one?.nodeId === nodeId)?.name;
   return {

@@ -1,11 +1,11 @@
 /** Operators assume that a removed host is empty, so nodes that this console does not know require confirmation. */
 import type { HostRemovalPreview } from '../../../contract/host-removal.ts';
-import { type HostNodesParts, nodesOnHost, describeHostNodes } from './host-nodes.ts';
+import { type HostNodesDeps, nodesOnHost, describeHostNodes } from './host-nodes.ts';
 
-export async function previewRemoval(parts: HostNodesParts, hostId: string): Promise<HostRemovalPreview> {
-  const found = await nodesOnHost(parts, hostId);
+export async function previewHostRemoval(deps: HostNodesDeps, hostId: string): Promise<HostRemovalPreview> {
+  const found = await nodesOnHost(deps, hostId);
   // If the fleet lists one machine twice, each entry also finds the other's nodes. Ignore those: they stay in the fleet.
-  const unlisted = found.unlisted.filter(({ nodeId }) => parts.store.getMember(nodeId) === null);
+  const unlisted = found.unlisted.filter(({ nodeId }) => deps.store.getMember(nodeId) === null);
   return {
     unlisted: [
       ...unlisted.map(({ title }) => title),

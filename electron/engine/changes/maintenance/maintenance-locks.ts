@@ -7,43 +7,43 @@ import {
   acquireMaintenanceLocks,
 } from '../../../../cluster-node/shared/contract/services/host-locks.ts';
 import {
-  LOCK_CALL_TIMEOUT_MS,
-  type LockRefusal,
-  type LockResult,
-  type LockRequest,
+  MAINTENANCE_CALL_TIMEOUT_MS,
+  type MaintenanceLockRefusal,
+  type MaintenanceLockResult,
+  type MaintenanceLockRequest,
 } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';
-import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { asNextStep, joinAdvice } from '../../state/failures/pure/advice.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import type { OperationManager, StepReport } from '../../state/operations/operations.ts';
+import type { OperationManager, StepProgressReporter } from '../../state/operations/operations.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { requestMaintenanceLock } from '../runner/ask-for-lock.ts';
-import { conflictOf } from '../runner/conflicts.ts';
-import { awaitReports } from '../runner/follow.ts';
+import { findConflictingOperation } from '../runner/conflicts.ts';
+import { awaitHostReports } from '../runner/follow.ts';
 import { adviceAboutUnlistedNode, type HostNodes, type UnlistedNode } from './host-nodes.ts';
 import { unlistedNodeLock } from './unlisted-node.ts';
 
-export interface LockParts {
+export interface MaintenanceLockDeps {
   readonly store: FleetStore;
-  readonly nodes: NodePort;
+  readonly nodes: NodeAccess;
   readonly agents: Pick<AgentPool, 'visit'>;
   readonly operations: Pick<OperationManager, 'running'>;
   /** Throws while another console changes the cluster. */
   readonly refuseWhileHeld: (cluster: StoredCluster) => Promise<void>;
 }
 
-export interface LockWaitOptions {
+export interface MaintenanceLockWaitOptions {
   readonly waitMs: number;
   readonly signal: AbortSignal;
-  readonly report: StepReport;
+  readonly report: StepProgressReporter;
 }
 
-const failures: Readonly<Record<LockRefusal['kind'], readonly [FailureKind, nextStep: string]>> = {
+const failures: Readonly<Record<MaintenanceLockRefusal['kind'], readonly [FailureKind, nextStep: string]>> = {
   held: ['busy', 'Wait for it to finish.'],
   wouldLoseQuorum: ['wouldLoseQuorum', 'Bring back the nodes that are not working.'],
   degraded: ['degraded', 'Bring back the nodes that are not working, or allow a degraded cluster.'],
@@ -58,15 +58,15 @@ const failures: Readonly<Record<LockRefusal['kind'], readonly [FailureKind, next
 };
 
 export class MaintenanceLocks {
-  readonly #parts: LockParts;
+  readonly #deps: MaintenanceLockDeps;
   readonly #members: readonly StoredMember[];
   readonly #unlisted: readonly UnlistedNode[];
   readonly #down = new Set<UnlistedNode>();
   /** The name of the cluster that last refused the lock, or its node if the store does not know the cluster. */
   #refusedBy: string | UnlistedNode | undefined;
 
-  constructor(parts: LockParts, { members, unlisted }: Pick<HostNodes, 'members' | 'unlisted'>) {
-    this.#parts = parts;
+  constructor(deps: MaintenanceLockDeps, { members, unlisted }: Pick<HostNodes, 'members' | 'unlisted'>) {
+    this.#deps = deps;
     this.#members = members;
     this.#unlisted = unlisted;
   }
@@ -79,24 +79,24 @@ export class MaintenanceLocks {
   }
 
   /** Returns false if the host was in maintenance already. Throws FailureError. */
-  async take(request: LockRequest, waiting: LockWaitOptions): Promise<boolean> {
+  async take(request: MaintenanceLockRequest, waiting: MaintenanceLockWaitOptions): Promise<boolean> {
     const isChanged = await this.#insist((locks) => acquireMaintenanceLocks(locks, request), waiting);
     await this.#awaitReports(true, waiting);
     return isChanged;
   }
 
   /** Returns false if the host was not in maintenance. Throws FailureError. */
-  async release(isForced: boolean, waiting: LockWaitOptions): Promise<boolean> {
+  async release(isForced: boolean, waiting: MaintenanceLockWaitOptions): Promise<boolean> {
     const isChanged = await this.#insist((locks) => releaseMaintenanceLocks(locks, isForced), waiting);
     await this.#awaitReports(false, waiting);
     return isChanged;
   }
 
   async #insist(
-    attempt: (locks: NodeMaintenanceLock[]) => Promise<LockResult>,
-    { waitMs, signal, report }: LockWaitOptions,
+    attempt: (locks: NodeMaintenanceLock[]) => Promise<MaintenanceLockResult>,
+    { waitMs, signal, report }: MaintenanceLockWaitOptions,
   ) {
-    const { agents, nodes } = this.#parts;
+    const { agents, nodes } = this.#deps;
     const locks = [
       ...this.#members.map((member) => this.#noting(this.#lockOf(member), nodes.status(member.clusterId).cluster.name)),
       ...this.#unlisted.map((node) =>
@@ -108,7 +108,7 @@ export class MaintenanceLocks {
     ];
     const result = await retryLockCall(() => attempt(locks), {
       waitMs,
-      nowMs: this.#parts.nodes.clock,
+      nowMs: this.#deps.nodes.clock,
       pause: ({ reason }) => {
         report.progress(0, reason);
         return sleep(500 + 1000 * Math.random(), undefined, { signal });
@@ -132,7 +132,7 @@ export class MaintenanceLocks {
   }
 
   #noting(lock: NodeMaintenanceLock, by: string | UnlistedNode): NodeMaintenanceLock {
-    const noted = (result: LockResult) => {
+    const noted = (result: MaintenanceLockResult) => {
       if (result.kind !== 'done') this.#refusedBy = by;
       return result;
     };
@@ -140,18 +140,18 @@ export class MaintenanceLocks {
   }
 
   /** Waits for the nodes to report the lock, so that a status right after the operation is up to date. */
-  async #awaitReports(isHeld: boolean, { signal }: LockWaitOptions): Promise<void> {
+  async #awaitReports(isHeld: boolean, { signal }: MaintenanceLockWaitOptions): Promise<void> {
     for (const { clusterId, nodeId } of this.#members)
-      await awaitReports(
-        this.#parts.nodes,
+      await awaitHostReports(
+        this.#deps.nodes,
         { clusterId, signal },
         (now) => (maintenanceOf(now)?.nodeId === nodeId) === isHeld,
       );
   }
 
   #lockOf(member: StoredMember): NodeMaintenanceLock {
-    const { agents } = this.#parts.nodes;
-    const about = { forNodeId: member.nodeId, timeoutMs: LOCK_CALL_TIMEOUT_MS } as const;
+    const { agents } = this.#deps.nodes;
+    const about = { forNodeId: member.nodeId, timeoutMs: MAINTENANCE_CALL_TIMEOUT_MS } as const;
     return {
       take: async (request) =>
         (await this.#obstacleIn(member.clusterId)) ??
@@ -164,8 +164,8 @@ export class MaintenanceLocks {
   }
 
   /** Finds obstacles to maintenance that only the console knows about. */
-  async #obstacleIn(clusterId: string): Promise<LockRefusal | null> {
-    const { store, nodes, operations, refuseWhileHeld } = this.#parts;
+  async #obstacleIn(clusterId: string): Promise<MaintenanceLockRefusal | null> {
+    const { store, nodes, operations, refuseWhileHeld } = this.#deps;
     const cluster = store.cluster(clusterId);
     const { members } = nodes.status(clusterId);
     const old = members.find(({ sample }) => sample !== null && sample.maintenance === undefined);
@@ -174,7 +174,7 @@ export class MaintenanceLocks {
         kind: 'tooOld',
         reason: `${old.name} of ${cluster.name} runs a release that does not support maintenance.`,
       };
-    const running = conflictOf(operations, { cluster });
+    const running = findConflictingOperation(operations, { cluster });
     if (running) return { kind: 'held', reason: `${cluster.name} is busy with another operation: ${running.title}.` };
     return refuseWhileHeld(cluster).then(
       () => null,
@@ -183,7 +183,10 @@ export class MaintenanceLocks {
   }
 
   /** Asks the node itself if it works, or else another. */
-  #ask({ clusterId, nodeId }: StoredMember, call: (asked: MemberStatus) => Promise<LockResult>): Promise<LockResult> {
-    return requestMaintenanceLock(this.#parts.nodes.status(clusterId), call, (one) => one.nodeId === nodeId);
+  #ask(
+    { clusterId, nodeId }: StoredMember,
+    call: (asked: MemberStatus) => Promise<MaintenanceLockResult>,
+  ): Promise<MaintenanceLockResult> {
+    return requestMaintenanceLock(this.#deps.nodes.status(clusterId), call, (one) => one.nodeId === nodeId);
   }
 }

@@ -3,15 +3,15 @@ import { formatDuration } from '../../../../cluster-node/shared/contract/common/
 import type { HostRegistry } from '../../hosts/registry/hosts.ts';
 import {
   type Change,
-  type ReadOnlyContext,
-  type RunnerContext,
+  type ReadOnlyChangeContext,
+  type ChangeRunnerContext,
   type ChangeStep,
-  type StepContext,
+  type ChangeStepContext,
 } from '../runner/change.ts';
 import { type HostNodes, hiddenNodesError, nodesOnHost, describeHostNodes } from './host-nodes.ts';
-import { MaintenanceLocks, type LockParts } from './maintenance-locks.ts';
+import { MaintenanceLocks, type MaintenanceLockDeps } from './maintenance-locks.ts';
 
-export type MaintenanceParts = RunnerContext & LockParts & { readonly hosts: HostRegistry };
+export type MaintenanceDeps = ChangeRunnerContext & MaintenanceLockDeps & { readonly hosts: HostRegistry };
 
 interface Order {
   readonly hostId: string;
@@ -19,12 +19,12 @@ interface Order {
   readonly why: string | null;
 }
 
-const observe = (parts: ReadOnlyContext<MaintenanceParts>, { hostId }: Order) => nodesOnHost(parts, hostId);
+const observe = (deps: ReadOnlyChangeContext<MaintenanceDeps>, { hostId }: Order) => nodesOnHost(deps, hostId);
 
 const onHost = (hostId: string) =>
   ({ cluster: null, lock: 'ignore', touches: { reserves: [hostId], changes: [] } }) as const;
 
-export const enterMaintenance: Change<Order & { readonly forMs: number }, HostNodes, MaintenanceParts, null> = {
+export const enterMaintenance: Change<Order & { readonly forMs: number }, HostNodes, MaintenanceDeps, null> = {
   name: 'enterMaintenance',
   observe,
   plan({ hostId, forMs, waitMs }, found) {
@@ -44,15 +44,15 @@ export const enterMaintenance: Change<Order & { readonly forMs: number }, HostNo
       return { ...about, steps: [], outcome: () => [none, ...remarks].join(' ') };
     }
     const row = { hostId, host, step: 'Enter maintenance' };
-    const enter: ChangeStep<StepContext<MaintenanceParts, null>> = {
+    const enter: ChangeStep<ChangeStepContext<MaintenanceDeps, null>> = {
       title: row.step,
       risk: 'changesHost',
       says: `${host}: take the maintenance lock of its clusters for ${formatDuration(forMs)}, and transfer leadership away from its nodes`,
       rows: [row],
-      async run({ parts, run }) {
+      async run({ deps, run }) {
         await run.step(row, async (report) => {
           const waiting = { waitMs, report, signal: run.signal };
-          const locks = new MaintenanceLocks(parts, found);
+          const locks = new MaintenanceLocks(deps, found);
           const isNew = await locks.take({ forMs, allowsDegraded: true }, waiting);
           remarks.push(...locks.remarks);
           const detail = isNew ? null : 'the host was already in maintenance; the later deadline applies';
@@ -66,7 +66,7 @@ export const enterMaintenance: Change<Order & { readonly forMs: number }, HostNo
   },
 };
 
-export const endMaintenance: Change<Order & { readonly isForced: boolean }, HostNodes, MaintenanceParts, null> = {
+export const endMaintenance: Change<Order & { readonly isForced: boolean }, HostNodes, MaintenanceDeps, null> = {
   name: 'endMaintenance',
   observe,
   plan({ hostId, isForced, waitMs }, found) {
@@ -75,14 +75,14 @@ export const endMaintenance: Change<Order & { readonly isForced: boolean }, Host
     const remarks = [...warnings];
     const row = { hostId, host, step: 'End maintenance' };
     let wasHeld = false;
-    const end: ChangeStep<StepContext<MaintenanceParts, null>> = {
+    const end: ChangeStep<ChangeStepContext<MaintenanceDeps, null>> = {
       title: row.step,
       risk: 'changesHost',
       says: `${host}: release the maintenance lock${isForced ? '' : ' once its nodes have caught up'}`,
       rows: [row],
-      run: ({ parts, run }) =>
+      run: ({ deps, run }) =>
         run.step(row, async (report) => {
-          const locks = new MaintenanceLocks(parts, found);
+          const locks = new MaintenanceLocks(deps, found);
           wasHeld = await locks.release(isForced, { waitMs, report, signal: run.signal });
           remarks.push(...locks.remarks);
           return { state: wasHeld ? 'succeeded' : 'unchanged', detail: null };

@@ -5,7 +5,7 @@ import { FailureError } from '../../state/failures/failure.ts';
 import { sha256 } from '../install/host/inspect-host.ts';
 import { fleetContext } from '../runner/fleet-under-test.ts';
 import { beginChange } from '../runner/runner.ts';
-import { type RebootHost, type RebootParts, rebootChange } from './reboot.ts';
+import { type RebootTarget, type RebootDeps, rebootChange } from './reboot.ts';
 
 const own = { bootId: 'own-boot', machineId: 'own-machine', hostname: 'laptop' };
 
@@ -18,7 +18,7 @@ function fleet(second: Partial<MachineIdentity> & { isOfLab?: boolean; isInMaint
     nowMs: 0,
     boots: true,
   };
-  const hostNamed = (name: string): RebootHost => {
+  const hostNamed = (name: string): RebootTarget => {
     const seen = {
       bootId: name,
       machineId: name,
@@ -51,7 +51,7 @@ function fleet(second: Partial<MachineIdentity> & { isOfLab?: boolean; isInMaint
     };
   };
   const hosts = { a: hostNamed('a'), b: hostNamed('b'), c: hostNamed('c') };
-  const parts: RebootParts = {
+  const deps: RebootDeps = {
     ...fleetContext(),
     hostOf: (hostId) => hosts[hostId.at(-1) as keyof typeof hosts],
     ownIdentity: () => own,
@@ -61,12 +61,12 @@ function fleet(second: Partial<MachineIdentity> & { isOfLab?: boolean; isInMaint
   const reboot = async (names = ['a', 'b', 'c']) => {
     const hostIds = names.map(idOf);
     const order = { hostIds, command: 'upgrade', forMs: 60_000, waitMs: 60_000, allowsDegraded: false, why: null };
-    const { operationId } = await beginChange(parts, rebootChange, { order, why: order.why });
-    const { failure, steps } = await parts.operations.settled(operationId);
+    const { operationId } = await beginChange(deps, rebootChange, { order, why: order.why });
+    const { failure, steps } = await deps.operations.settled(operationId);
     if (failure !== null) throw new FailureError(failure);
     return steps.map(({ host, step }) => `${host}: ${step}`);
   };
-  return { state, reboot, store: parts.store };
+  return { state, reboot, store: deps.store };
 }
 
 const whole = (...names: string[]) =>

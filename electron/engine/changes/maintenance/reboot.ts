@@ -2,21 +2,21 @@
 
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { RebootRequest } from '../../../contract/maintenance.ts';
-import { type MachineIdentity, isSameInstallation } from '../../state/computer/identity.ts';
+import { type MachineIdentity, isSameOsInstallation } from '../../state/computer/identity.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
 import type { UnfinishedChange } from '../../state/store/records.ts';
 import { sha256 } from '../install/host/inspect-host.ts';
 import {
   type Change,
-  type ReadOnlyContext,
-  type RunnerContext,
+  type ReadOnlyChangeContext,
+  type ChangeRunnerContext,
   type ChangeStep,
-  type StepContext,
+  type ChangeStepContext,
 } from '../runner/change.ts';
 import { mapStepErrors } from '../runner/outcomes.ts';
-import type { MaintenanceLocks, LockWaitOptions } from './maintenance-locks.ts';
+import type { MaintenanceLocks, MaintenanceLockWaitOptions } from './maintenance-locks.ts';
 
-export interface RebootHost {
+export interface RebootTarget {
   readonly hostId: string;
   readonly name: string;
   /** The host is a lab host that Synod created on this computer. */
@@ -36,9 +36,9 @@ export interface RebootHost {
   startNodes(): Promise<void>;
 }
 
-export interface RebootParts extends RunnerContext {
+export interface RebootDeps extends ChangeRunnerContext {
   /** Contacts no host. Throws FailureError `notFound`. */
-  readonly hostOf: (hostId: string, signal?: AbortSignal) => RebootHost;
+  readonly hostOf: (hostId: string, signal?: AbortSignal) => RebootTarget;
   readonly ownIdentity: () => MachineIdentity;
   /** Between two attempts to reach a host. */
   readonly pause: (signal: AbortSignal) => Promise<void>;
@@ -50,26 +50,26 @@ const CONTINUED_WITHIN_MS = 86_400_000;
 /** Only a preview contacts the hosts in advance. A run contacts each host in that host's steps. */
 type Order = RebootRequest & { readonly isPreview?: true };
 type Progress = NonNullable<UnfinishedChange['progress']>;
-type HostFacts = Pick<RebootHost, 'hostId' | 'name' | 'isInMaintenance'> & { readonly remarks: readonly string[] };
-type RebootStep = ChangeStep<StepContext<RebootParts, null>>;
+type HostFacts = Pick<RebootTarget, 'hostId' | 'name' | 'isInMaintenance'> & { readonly remarks: readonly string[] };
+type RebootStep = ChangeStep<ChangeStepContext<RebootDeps, null>>;
 
 /** What a step on a host works with. */
-interface OnHost extends LockWaitOptions {
-  readonly parts: RebootParts;
-  readonly host: RebootHost;
+interface OnHost extends MaintenanceLockWaitOptions {
+  readonly deps: RebootDeps;
+  readonly host: RebootTarget;
 }
 
-export const rebootChange: Change<Order, { hosts: HostFacts[]; before: Progress }, RebootParts, null> = {
+export const rebootChange: Change<Order, { hosts: HostFacts[]; before: Progress }, RebootDeps, null> = {
   name: 'reboot',
-  observe: async (parts, order) => ({
+  observe: async (deps, order) => ({
     hosts: await Promise.all(
       [...new Set(order.hostIds)].map(async (hostId) => {
-        const host = parts.hostOf(hostId);
+        const host = deps.hostOf(hostId);
         const remarks = order.isPreview ? await host.remarks() : [];
         return { hostId, name: host.name, isInMaintenance: host.isInMaintenance, remarks };
       }),
     ),
-    before: progressOf(parts, order),
+    before: progressOf(deps, order),
   }),
   plan(order, { hosts, before }) {
     const done = hosts.filter(({ hostId }) => before[hostId]?.isDone);
@@ -95,7 +95,7 @@ export const rebootChange: Change<Order, { hosts: HostFacts[]; before: Progress 
   },
 };
 
-function progressOf({ store, clock }: ReadOnlyContext<RebootParts>, order: RebootRequest): Progress {
+function progressOf({ store, clock }: ReadOnlyChangeContext<RebootDeps>, order: RebootRequest): Progress {
   const [stored] = store.listUnfinishedChanges(keyOf(order));
   return stored?.progress && clock() - stored.atUnixMs < CONTINUED_WITHIN_MS ? stored.progress : {};
 }
@@ -114,10 +114,10 @@ function stepsOn({ hostId, name }: HostFacts, { waitMs }: RebootRequest) {
       risk: 'changesHost',
       says: `${name}: ${title.toLowerCase()}`,
       rows: [row],
-      run: ({ parts, run }) =>
+      run: ({ deps, run }) =>
         run.step(row, async (report) => {
           const { signal } = run;
-          const detail = await action({ parts, host: parts.hostOf(hostId, signal), report, waitMs, signal });
+          const detail = await action({ deps, host: deps.hostOf(hostId, signal), report, waitMs, signal });
           return { state: 'succeeded', detail: detail ?? null };
         }),
     };
@@ -187,8 +187,8 @@ function continued(step: RebootStep, left: readonly HostFacts[]): RebootStep {
  * Returns the host's boot id. Refuses the console's own computer under any name or address, and any container that has
  * this computer's boot id.
  */
-function bootIdOf({ parts, host: { name, isOfLab } }: OnHost, seen: MachineIdentity): string {
-  const own = parts.ownIdentity();
+function bootIdOf({ deps, host: { name, isOfLab } }: OnHost, seen: MachineIdentity): string {
+  const own = deps.ownIdentity();
   const nextStep = 'Omit this host. To reboot it manually, put it into maintenance first.';
   if (seen.bootId === null)
     throw new FailureError({
@@ -196,7 +196,7 @@ function bootIdOf({ parts, host: { name, isOfLab } }: OnHost, seen: MachineIdent
       message: `${name} reports no boot id, so its reboot could not be verified.`,
       nextStep,
     });
-  if (isOfLab || seen.bootId === own.bootId || isSameInstallation(seen, own))
+  if (isOfLab || seen.bootId === own.bootId || isSameOsInstallation(seen, own))
     throw new FailureError({
       kind: 'ownComputer',
       message: `${name} is the computer that this console runs on. Synod does not reboot it.`,
@@ -207,10 +207,10 @@ function bootIdOf({ parts, host: { name, isOfLab } }: OnHost, seen: MachineIdent
 
 /** Waits until the host answers with another boot id than `oldBootId`. */
 async function awaitHost(
-  { parts, host, waitMs, report, signal }: OnHost,
+  { deps, host, waitMs, report, signal }: OnHost,
   oldBootId: string | null,
 ): Promise<MachineIdentity> {
-  const { clock, pause } = parts;
+  const { clock, pause } = deps;
   const untilMs = clock() + waitMs;
   for (;;) {
     let problem = 'It has not gone down.';

@@ -2,8 +2,8 @@
 import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { NodeMaintenanceLock } from '../../../../cluster-node/shared/contract/services/host-locks.ts';
 import {
-  LOCK_CALL_TIMEOUT_MS,
-  type LockResult,
+  MAINTENANCE_CALL_TIMEOUT_MS,
+  type MaintenanceLockResult,
 } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { AgentSession } from '../../hosts/agents/agent-session.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';
@@ -32,12 +32,12 @@ async function isDown(agent: Agent, { nodeId }: UnlistedNode): Promise<boolean> 
 }
 
 /** Throws FailureError, AgentError. */
-export function isUnlistedDown(agents: Visitor, node: UnlistedNode): Promise<boolean> {
+export function isUnlistedNodeDown(agents: Visitor, node: UnlistedNode): Promise<boolean> {
   return visit(agents, node, (agent) => isDown(agent, node));
 }
 
 /** Does nothing if the node is running. Throws FailureError, AgentError. */
-export function startUnlisted(agents: Visitor, node: UnlistedNode): Promise<void> {
+export function startUnlistedNode(agents: Visitor, node: UnlistedNode): Promise<void> {
   return visit(agents, node, async (agent) => {
     if (await isDown(agent, node)) await agent.call('start', { nodeId: node.nodeId });
   });
@@ -49,15 +49,19 @@ export function startUnlisted(agents: Visitor, node: UnlistedNode): Promise<void
  */
 export function unlistedNodeLock(agents: Visitor, node: UnlistedNode, onDown: () => void): NodeMaintenanceLock {
   const { nodeId, title, host } = node;
-  const about = { nodeId, forNodeId: nodeId, timeoutMs: LOCK_CALL_TIMEOUT_MS } as const;
-  const ask = (call: (agent: Agent) => Promise<LockResult>, ifDown: LockResult, unknown: string) =>
+  const about = { nodeId, forNodeId: nodeId, timeoutMs: MAINTENANCE_CALL_TIMEOUT_MS } as const;
+  const ask = (
+    call: (agent: Agent) => Promise<MaintenanceLockResult>,
+    ifDown: MaintenanceLockResult,
+    unknown: string,
+  ) =>
     visit(agents, node, (agent) =>
       call(agent).catch(async (error: unknown) => {
         if (failureOf(error).kind !== 'notRunning' || !(await isDown(agent, node))) throw error;
         if (ifDown.kind === 'done') onDown();
         return ifDown;
       }),
-    ).catch((error: unknown): LockResult => {
+    ).catch((error: unknown): MaintenanceLockResult => {
       const { kind, message } = failureOf(error);
       return kind === 'badRequest'
         ? { kind: 'tooOld', reason: `${title} runs a release that does not support maintenance.` }

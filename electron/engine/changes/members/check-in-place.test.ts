@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { parseProbedDisks, probeScript } from './check-in-place.ts';
+import { parseProbedDisks, diskWriteProbeScript } from './check-in-place.ts';
 
 describe.skipIf(process.platform !== 'linux')('the test of the disks before a replacement', () => {
   let root = '';
@@ -11,7 +11,7 @@ describe.skipIf(process.platform !== 'linux')('the test of the disks before a re
   /** `sync`: shell code that stands in for the program. */
   const probed = (sync: string | null, withinSeconds = 10) => {
     const folders = { old: at('old'), new: at('new') };
-    const script = probeScript({ folders, oldDataDir: at('old/data'), withinSeconds });
+    const script = diskWriteProbeScript({ folders, oldDataDir: at('old/data'), withinSeconds });
     const input = sync === null ? script : `sync() { ${sync}; }\n${script}`;
     return parseProbedDisks(execFileSync('sh', ['-s'], { input, encoding: 'utf8', timeout: 30_000 }));
   };

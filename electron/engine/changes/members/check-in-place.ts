@@ -1,22 +1,22 @@
 /** Checks whether a new node can run in place of an old one, while the old one is still there. */
-import { dataDirOn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { loginFor } from '../../hosts/port/host-port.ts';
-import type { Script } from '../../hosts/port/script.ts';
+import { dataDirUnder } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { loginForInstallMode } from '../../hosts/port/host-port.ts';
+import type { HostShellScript } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { memberById } from '../../monitoring/status/cluster-status.ts';
 import { asFailureBeforeChanges, FailureError } from '../../state/failures/failure.ts';
 import { portsOf, type StoredMember } from '../../state/store/records.ts';
 import type { ClusterStep, ClusterStepContext } from '../install/cluster/rollout.ts';
-import { stepName } from '../install/host/host-apply.ts';
+import { stepNameOnHost } from '../install/host/host-apply.ts';
 import { inspectHost, hostPathsOf } from '../install/host/inspect-host.ts';
 import { desiredNewMemberHost } from './newcomer.ts';
 import type { NamedHost } from './work.ts';
 
 const DISK_ANSWERS_WITHIN_SECONDS = 15;
-export const probeDisks: Script<ProbeRequest, ProbedDisks> = {
+export const probeDisks: HostShellScript<ProbeRequest, ProbedDisks> = {
   name: 'probeDisks',
   effect: 'changes',
-  shell: probeScript,
+  shell: diskWriteProbeScript,
   read: parseProbedDisks,
 };
 
@@ -25,7 +25,7 @@ export function checkInPlaceReplacement(
   leaving: StoredMember,
   coming: () => StoredMember,
 ): ClusterStep {
-  const row = stepName(host, 'Check for the new node');
+  const row = stepNameOnHost(host, 'Check for the new node');
   return {
     title: row.step,
     risk: 'none',
@@ -40,17 +40,17 @@ export function checkInPlaceReplacement(
 
 /** Throws FailureError, SshError. */
 async function refuseUnfit(work: ClusterStepContext, leaving: StoredMember, coming: StoredMember): Promise<void> {
-  const { parts, cluster, run, log } = work;
+  const { deps, cluster, run, log } = work;
   const { signal } = run;
   const desired = await desiredNewMemberHost(work, coming);
-  const gathered = await parts.hosts.gather(coming.hostId, signal, { again: true });
+  const gathered = await deps.hosts.gather(coming.hostId, signal, { again: true });
   const { stateDir, dataDir } = hostPathsOf(cluster, gathered.facts.home).node(leaving.nodeId);
   const folders = { old: leaving.dataFolder ?? stateDir, new: coming.dataFolder ?? stateDir };
-  const oldDataDir = leaving.dataFolder === null ? dataDir : dataDirOn(leaving.dataFolder, leaving.nodeId);
-  const { hanging, isNewWritable, freedBytes } = await parts.port.run(
+  const oldDataDir = leaving.dataFolder === null ? dataDir : dataDirUnder(leaving.dataFolder, leaving.nodeId);
+  const { hanging, isNewWritable, freedBytes } = await deps.port.run(
     probeDisks,
     { folders, oldDataDir, withinSeconds: DISK_ANSWERS_WITHIN_SECONDS },
-    { login: loginFor(cluster, desired.host), signal, log, what: 'test the data disks' },
+    { login: loginForInstallMode(cluster, desired.host), signal, log, what: 'test the data disks' },
   );
   if (hanging !== null)
     throw new FailureError({
@@ -63,7 +63,7 @@ async function refuseUnfit(work: ClusterStepContext, leaving: StoredMember, comi
     });
   const ports = mayListen(work, leaving) ? portsOf(leaving, cluster) : [];
   const { obstacle } = await inspectHost(
-    parts,
+    deps,
     { ...desired, freed: { ports, bytes: freedBytes } },
     { gathered, signal },
   );
@@ -78,8 +78,8 @@ async function refuseUnfit(work: ClusterStepContext, leaving: StoredMember, comi
 }
 
 /** If the node is known not to run, a listener on its ports is another program. */
-function mayListen({ parts, cluster }: ClusterStepContext, { nodeId }: StoredMember): boolean {
-  const service = memberById(parts.nodes.status(cluster.clusterId), nodeId)?.service;
+function mayListen({ deps, cluster }: ClusterStepContext, { nodeId }: StoredMember): boolean {
+  const service = memberById(deps.nodes.status(cluster.clusterId), nodeId)?.service;
   return !service || service.state === 'running' || service.state === 'unknown';
 }
 
@@ -103,7 +103,7 @@ interface ProbedDisks {
  * that waits for a hanging disk cannot be ended. It deletes its empty file as soon as the disk answers.
  * Returns a script for `sh -s`.
  */
-export function probeScript({ folders, oldDataDir, withinSeconds }: ProbeRequest): string {
+export function diskWriteProbeScript({ folders, oldDataDir, withinSeconds }: ProbeRequest): string {
   const [old, next, data] = [folders.old, folders.new, oldDataDir].map(shellQuote);
   return `write() {
   [ -d "$1" ] || exit 0

@@ -3,13 +3,13 @@ import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/con
 import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Labels } from '../../../contract/labels.ts';
-import type { MembersChange, QuorumAtStage } from '../../../contract/members.ts';
+import type { MembershipChange, QuorumAtStage } from '../../../contract/members.ts';
 import { type ClusterStatus, isServing, memberById } from '../../monitoring/status/cluster-status.ts';
-import { emptySiteWarning } from '../../monitoring/status/leader-site.ts';
+import { emptyLeaderSiteWarning } from '../../monitoring/status/leader-site.ts';
 import { lostQuorumAdvice } from '../../monitoring/status/lost-quorum.ts';
 import { maintenanceCautions } from '../../monitoring/status/maintenance.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
-import { hangingDisks } from '../../monitoring/status/node-words.ts';
+import { describeHangingDisks } from '../../monitoring/status/node-words.ts';
 import { refusedDataAdvice } from '../../monitoring/status/refused-data.ts';
 import {
   type LabelledVoter,
@@ -21,12 +21,12 @@ import { type Advice, advice, asLossWarning, joinAdvice, remediesOf } from '../.
 import type { StoredMember } from '../../state/store/records.ts';
 import { settingLossWarnings, settingRefusals } from '../install/cluster/new-settings.ts';
 import { consentOf } from '../runner/consent.ts';
-import { hasOtherPorts } from './newcomer.ts';
+import { memberPortsDiffer } from './newcomer.ts';
 
 const IN_USE_WITHIN_MS = 60_000;
 
-export interface MembersSituation {
-  readonly change: MembersChange;
+export interface MembershipChangeContext {
+  readonly change: MembershipChange;
   readonly status: ClusterStatus;
   /** The member that leaves or moves. null: a node is only added. */
   readonly member: StoredMember | null;
@@ -44,7 +44,7 @@ export interface MembersSituation {
   readonly doubts?: readonly string[];
 }
 
-export function consequencesOf(input: MembersSituation) {
+export function membershipConsequencesOf(input: MembershipChangeContext) {
   const quorums = quorumsOf(input);
   const worst = Math.min(...quorums.map(({ tolerates }) => tolerates));
   // A node that is installed or moved gets the pending settings.
@@ -56,7 +56,7 @@ export function consequencesOf(input: MembersSituation) {
   const survival = isMove ? [] : domainToleranceOf(voters);
   const placing = [
     ...domainLossWarnings(survival, 'Afterwards'),
-    ...emptySiteWarning(input.status.cluster.settings?.leaderSite, voters),
+    ...emptyLeaderSiteWarning(input.status.cluster.settings?.leaderSite, voters),
   ];
   return {
     title: titleOf(input),
@@ -79,13 +79,13 @@ export function consequencesOf(input: MembersSituation) {
   };
 }
 
-function votersAfter({ change, status, member, begun, hosts, comingLabels }: MembersSituation): LabelledVoter[] {
+function votersAfter({ change, status, member, begun, hosts, comingLabels }: MembershipChangeContext): LabelledVoter[] {
   const others = new Set([change.kind === 'move' ? null : member, begun].map((one) => one?.memberSlot));
   const staying = labelledVoters(status).filter(({ memberSlot }) => !others.has(memberSlot));
   return hosts.coming === null ? staying : [...staying, { name: hosts.coming, labels: comingLabels, works: true }];
 }
 
-function titleOf({ change, status, member, hosts }: MembersSituation): string {
+function titleOf({ change, status, member, hosts }: MembershipChangeContext): string {
   const { name } = status.cluster;
   const who = member?.name ?? 'a node';
   switch (change.kind) {
@@ -102,7 +102,7 @@ function titleOf({ change, status, member, hosts }: MembersSituation): string {
   }
 }
 
-function quorumsOf(input: MembersSituation): QuorumAtStage[] {
+function quorumsOf(input: MembershipChangeContext): QuorumAtStage[] {
   const { change, status, member } = input;
   const voters = status.voters.length;
   const working = status.working.length;
@@ -133,7 +133,7 @@ function quorumsOf(input: MembersSituation): QuorumAtStage[] {
   }
 }
 
-function refusalsOf(input: MembersSituation, quorums: readonly QuorumAtStage[]): Advice[] {
+function refusalsOf(input: MembershipChangeContext, quorums: readonly QuorumAtStage[]): Advice[] {
   const { change, status, member } = input;
   if (change.kind === 'move') return moveRefusals(input, change.dataFolder);
   const { name } = status.cluster;
@@ -172,7 +172,7 @@ function refusalsOf(input: MembersSituation, quorums: readonly QuorumAtStage[]):
 }
 
 /** An unfinished move must be completed to its original destination before the data can move elsewhere. */
-function moveRefusals({ status, member, hosts }: MembersSituation, to: string | null): Advice[] {
+function moveRefusals({ status, member, hosts }: MembershipChangeContext, to: string | null): Advice[] {
   if (member === null || hosts.present === null) return [];
   const { moving, dataFolder, name } = member;
   const say = (folder: string | null) => folder ?? 'its default directory';
@@ -189,7 +189,10 @@ function moveRefusals({ status, member, hosts }: MembersSituation, to: string | 
 }
 
 /** A node in maintenance may go down at any moment, so a change must not make the quorum need it. */
-function besideMaintenance({ status, member }: MembersSituation, [now, ...later]: readonly QuorumAtStage[]): Advice[] {
+function besideMaintenance(
+  { status, member }: MembershipChangeContext,
+  [now, ...later]: readonly QuorumAtStage[],
+): Advice[] {
   const [held] = maintenanceCautions(status);
   const holder = status.members.find(({ nodeId }) => held?.nodeIds.includes(nodeId) && nodeId !== member?.nodeId);
   if (!held || !holder || !status.working.includes(holder.memberSlot)) return [];
@@ -198,7 +201,7 @@ function besideMaintenance({ status, member }: MembersSituation, [now, ...later]
   return [advice(text, ...(held.remedies ?? []))];
 }
 
-function warningsOf(input: MembersSituation, quorums: readonly QuorumAtStage[]): Advice[] {
+function warningsOf(input: MembershipChangeContext, quorums: readonly QuorumAtStage[]): Advice[] {
   const { status, member, change, hosts } = input;
   const [now] = quorums;
   const during = quorums.find(({ when }) => when === 'during');
@@ -231,31 +234,31 @@ function warningsOf(input: MembersSituation, quorums: readonly QuorumAtStage[]):
     warnings.push(
       `Clients use ${member.name}. Clients whose only endpoint is ${clientEndpointOf(member)} will lose access to the cluster.`,
     );
-  warnings.push(...optionsOf(input), ...hangingDisks(status), ...(input.doubts ?? []));
+  warnings.push(...optionsOf(input), ...describeHangingDisks(status), ...(input.doubts ?? []));
   const unheard = unheardOf(status, member);
   if (unheard !== null) warnings.push(unheard);
   return warnings;
 }
 
 /** The new node of an earlier attempt, if it is a member already. */
-function joinedNode({ status, begun }: MembersSituation): StoredMember | null {
+function joinedNode({ status, begun }: MembershipChangeContext): StoredMember | null {
   return status.members.some(({ nodeId, standing }) => nodeId === begun?.nodeId && standing !== 'outside')
     ? begun
     : null;
 }
 
-function lateOptions(input: MembersSituation): string[] {
+function lateOptions(input: MembershipChangeContext): string[] {
   const { change } = input;
   const node = joinedNode(input);
   if (node === null || !('hostId' in change)) return [];
-  if ((change.dataFolder ?? node.dataFolder) === node.dataFolder && !hasOtherPorts(node, change)) return [];
+  if ((change.dataFolder ?? node.dataFolder) === node.dataFolder && !memberPortsDiffer(node, change)) return [];
   return [
     `${node.name} has already joined, with ports ${node.peerPort} and ${node.clientPort} and its data in ${describeDataFolder(node.dataFolder)}. Continue with these settings. Afterwards, you can move the node to change its directory, or replace it to change its ports.`,
   ];
 }
 
 /** Warns if the new node's data folder is not the folder that the operator may expect. */
-function optionsOf(input: MembersSituation): Advice[] {
+function optionsOf(input: MembershipChangeContext): Advice[] {
   const { change, member, begun } = input;
   if (!('hostId' in change) || joinedNode(input) !== null) return [];
   const goTo = `The new node will store its data in ${describeDataFolder(change.dataFolder)}`;
@@ -276,13 +279,13 @@ function optionsOf(input: MembersSituation): Advice[] {
 }
 
 /** True if the only voter is replaced on another host. The new node must then vote before the old one leaves. */
-export function replacesOnlyVoter({ change, status, member }: MembersSituation): boolean {
+export function replacesOnlyVoter({ change, status, member }: MembershipChangeContext): boolean {
   const isOnly = status.voters.length === 1 && status.voters[0] === member?.memberSlot;
   return change.kind === 'replace' && isOnly && !isInPlaceReplacement(change, member);
 }
 
 /** True if the new node is on the same host as the one that it replaces. */
-export function isInPlaceReplacement(change: MembersChange, member: StoredMember | null): member is StoredMember {
+export function isInPlaceReplacement(change: MembershipChange, member: StoredMember | null): member is StoredMember {
   return change.kind === 'replace' && change.hostId === member?.hostId;
 }
 

@@ -1,6 +1,6 @@
 /** Forgets a host that will never answer again, with its nodes, if no cluster needs them any longer. */
 import type { AgentPool } from '../../hosts/agents/agents.ts';
-import { hostInUseError, isRemovedMember, cleanUpAdvice } from '../../hosts/registry/host-in-use.ts';
+import { hostInUseError, isRemovedMember, adviceToCleanUpNode } from '../../hosts/registry/host-in-use.ts';
 import type { NodeReader } from '../../monitoring/live/node-port.ts';
 import { blockingReseedAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -10,7 +10,7 @@ import type { FleetStore } from '../../state/store/store.ts';
 import { refuseIfUnfinished } from '../runner/conflicts.ts';
 import { rememberOrphanedNodes } from './returned-host.ts';
 
-export interface GoneHostParts {
+export interface ForgetNodesDeps {
   readonly hosts: {
     readonly get: (hostId: string) => StoredHost;
     /** Rejects if the host does not answer. */
@@ -25,10 +25,10 @@ export interface GoneHostParts {
 
 /** Throws FailureError `notConfirmed`, `hostInUse`, `hostAnswers`. */
 export async function forgetNodesOn(
-  parts: GoneHostParts,
+  deps: ForgetNodesDeps,
   { hostId, confirmName }: { hostId: string; confirmName: string | null },
 ): Promise<void> {
-  const { hosts, store, nodes, agents, forgetCluster } = parts;
+  const { hosts, store, nodes, agents, forgetCluster } = deps;
   const host = hosts.get(hostId);
   const members = store.listMembersOnHost(hostId);
   const counted = members.find((member) => !isRemovedMember(store, member));
@@ -42,7 +42,7 @@ export async function forgetNodesOn(
       message: `Files would stay on ${host.name} permanently, and its name was not typed to confirm that.`,
       nextStep: `Type ${host.name} to confirm.`,
     });
-  await refuseWhereItAnswers(parts, host, members);
+  await refuseWhereItAnswers(deps, host, members);
   await agents.detach(hostId);
   rememberOrphanedNodes(store, host, members);
   for (const { nodeId, clusterId } of members) {
@@ -54,7 +54,7 @@ export async function forgetNodesOn(
 }
 
 async function refuseWhereItAnswers(
-  { hosts, store }: Pick<GoneHostParts, 'hosts' | 'store'>,
+  { hosts, store }: Pick<ForgetNodesDeps, 'hosts' | 'store'>,
   { hostId, name }: StoredHost,
   members: readonly StoredMember[],
 ): Promise<void> {
@@ -63,7 +63,7 @@ async function refuseWhereItAnswers(
     () => false,
   );
   if (!hasAnswered) return;
-  const remedies = members.map((member) => cleanUpAdvice(store, member));
+  const remedies = members.map((member) => adviceToCleanUpNode(store, member));
   const remove = advice('The host has no Synod files. Remove it from the fleet in the usual way.', {
     kind: 'removeHost',
     host: name,

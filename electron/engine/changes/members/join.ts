@@ -3,23 +3,23 @@
  * it has caught up. A failure in between does not affect the cluster.
  */
 import { posix } from 'node:path';
-import { dataDirOn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { loginFor } from '../../hosts/port/host-port.ts';
+import { dataDirUnder } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { loginForInstallMode } from '../../hosts/port/host-port.ts';
 import { memberById } from '../../monitoring/status/cluster-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { loggedAddressOf, type StoredMember } from '../../state/store/records.ts';
-import { captureBaseline } from '../install/cluster/phases.ts';
+import { captureBaselinesOfHosts } from '../install/cluster/phases.ts';
 import {
   type ClusterStep,
   type ClusterStepContext,
   stepNamesForHosts,
   CLUSTER_WIDE_STEP,
 } from '../install/cluster/rollout.ts';
-import { HostApply, hostStepsOf, stepName } from '../install/host/host-apply.ts';
+import { HostApplier, hostStepTitlesOf, stepNameOnHost } from '../install/host/host-apply.ts';
 import { requireCatchUp } from '../runner/catch-up.ts';
 import { sharedStepValue } from '../runner/change.ts';
 import { catchUpTargetSlot } from '../runner/follow.ts';
-import { incomingMemberOf, type MembersFacts } from './facts.ts';
+import { incomingMemberOf, type MembershipFacts } from './facts.ts';
 import { removeEmptyFolders } from './move-scripts.ts';
 import { desiredNewMemberHost, newMemberOf } from './newcomer.ts';
 import { memberIn, reconfigureMembers } from './reconfigure.ts';
@@ -35,12 +35,12 @@ export interface JoinSteps
 }
 
 /** The steps for the new node. `sequences.ts` puts them in order. */
-export function joinSteps(facts: MembersFacts): JoinSteps {
+export function joinSteps(facts: MembershipFacts): JoinSteps {
   const { change, host } = incomingMemberOf(facts);
   const [node, setNode] = sharedStepValue<StoredMember>();
-  const [apply, setApply] = sharedStepValue<HostApply>();
-  const rows = stepNamesForHosts([host], ...hostStepsOf('present', facts.cluster.place));
-  const catchUp = stepName(host, 'Catch up');
+  const [apply, setApply] = sharedStepValue<HostApplier>();
+  const rows = stepNamesForHosts([host], ...hostStepTitlesOf('present', facts.cluster.place));
+  const catchUp = stepNameOnHost(host, 'Catch up');
   const begun = memberById(facts.status, facts.begun?.nodeId);
   const isTakenIn = begun !== undefined && begun.standing !== 'outside';
   const isRunning = begun?.alive === true;
@@ -65,8 +65,8 @@ export function joinSteps(facts: MembersFacts): JoinSteps {
       says: `${host.name}: put runtime, program, configuration and certificates of a new node there`,
       isDone: isRunning || (begun?.fresh === true && (isTakenIn || 'ifStored')),
       rows: rows.slice(2, -2),
-      async run({ parts, cluster }) {
-        const keys = parts.keysOf(cluster.clusterId);
+      async run({ deps, cluster }) {
+        const keys = deps.keysOf(cluster.clusterId);
         await keys.ensure();
         await apply().planWith({ keys: await keys.ofNode(node()) });
         await apply().put();
@@ -86,7 +86,7 @@ export function joinSteps(facts: MembersFacts): JoinSteps {
       says: `${host.name}: ${isRunning ? 'wait until the new node' : 'start the new node, and wait until it'} has caught up`,
       isDone: isRunning && votes,
       rows: [...rows.slice(-2), catchUp],
-      async run({ parts: { nodes }, cluster: { clusterId }, run }) {
+      async run({ deps: { nodes }, cluster: { clusterId }, run }) {
         await apply().start();
         await apply().verify();
         const wanted = {
@@ -111,12 +111,12 @@ export function joinSteps(facts: MembersFacts): JoinSteps {
 }
 
 /** Checks the node's host, and records its state for the comparison after a removal. Throws FailureError. */
-async function checked(work: ClusterStepContext, member: StoredMember): Promise<HostApply> {
-  const { parts, claim, run, log } = work;
+async function checked(work: ClusterStepContext, member: StoredMember): Promise<HostApplier> {
+  const { deps, claim, run, log } = work;
   const at = { run, log, fence: claim.fence, isMidway: claim.isTaken };
-  const apply = new HostApply(parts, await desiredNewMemberHost(work, member), at);
+  const apply = new HostApplier(deps, await desiredNewMemberHost(work, member), at);
   await apply.check();
-  await captureBaseline(parts, [apply]);
+  await captureBaselinesOfHosts(deps, [apply]);
   return apply;
 }
 
@@ -153,7 +153,7 @@ function promote(work: ClusterStepContext, { memberSlot, nodeId, name }: StoredM
  * If locking throws FailureError, the node's stored entry is rolled back.
  */
 async function enlistMember(work: ClusterStepContext, member: StoredMember): Promise<void> {
-  const { store } = work.parts;
+  const { store } = work.deps;
   const before = store.getMember(member.nodeId);
   putMember(work, member);
   try {
@@ -168,14 +168,19 @@ async function enlistMember(work: ClusterStepContext, member: StoredMember): Pro
 
 /** Removes the empty folders that an earlier attempt made in another data folder, if that disk allows it. */
 async function tidy(
-  { parts, cluster, run, log }: ClusterStepContext,
+  { deps, cluster, run, log }: ClusterStepContext,
   member: StoredMember,
   folder: string,
 ): Promise<void> {
   const { signal } = run;
-  const data = dataDirOn(folder, member.nodeId);
+  const data = dataDirUnder(folder, member.nodeId);
   const paths = [data, posix.dirname(data), posix.dirname(posix.dirname(data))];
-  await parts.port
-    .run(removeEmptyFolders, paths, { login: loginFor(cluster, member), signal, log, what: `clean up ${folder}` })
+  await deps.port
+    .run(removeEmptyFolders, paths, {
+      login: loginForInstallMode(cluster, member),
+      signal,
+      log,
+      what: `clean up ${folder}`,
+    })
     .catch(() => signal.throwIfAborted());
 }

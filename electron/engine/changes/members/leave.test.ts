@@ -3,7 +3,7 @@ import { failureOf } from '../../state/failures/failure.ts';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { cluster, nodes } from '../install/cluster/nodes-under-test.ts';
 import type { ClusterStepContext } from '../install/cluster/rollout.ts';
-import type { MembersFacts } from './facts.ts';
+import type { MembershipFacts } from './facts.ts';
 import { leaveSteps } from './leave.ts';
 
 it.for([
@@ -15,16 +15,16 @@ it.for([
   async ([former, isOld, kind]) => {
     const host = { ...nodes[1]!.host, facts: { home: '/home/ops' } };
     const member = { ...nodes[1]!.member, isLeaving: true, former };
-    const parts = {
+    const deps = {
       nodes: new ScriptedCluster({ voters: 3 }),
       hosts: { get: () => host, isReachable: () => true },
       port: { connect() {}, run: async () => isOld },
       store: { getMember: () => member, putMember() {} },
     };
-    const { handOver } = leaveSteps({ cluster, member, hosts: { present: host.name } } as unknown as MembersFacts, {
+    const { handOver } = leaveSteps({ cluster, member, hosts: { present: host.name } } as unknown as MembershipFacts, {
       ifNotCleaned: 'fail',
     });
-    const end = Promise.resolve(handOver.run({ parts, cluster, run: {} } as unknown as ClusterStepContext));
+    const end = Promise.resolve(handOver.run({ deps, cluster, run: {} } as unknown as ClusterStepContext));
     expect(
       await end.then(
         () => null,

@@ -1,9 +1,9 @@
 /** Removes a node: first from the configuration, so that the cluster no longer needs it, then from its host. */
 import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { forgetHostAdvice } from '../../hosts/registry/host-in-use.ts';
+import { adviceToForgetHost } from '../../hosts/registry/host-in-use.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import {
   type Advice,
   advice,
@@ -14,20 +14,20 @@ import {
   adviceText,
 } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
-import { successorOf, runFailover } from '../actions/hand-over.ts';
+import { leaderSuccessorOf, runFailover } from '../actions/hand-over.ts';
 import { fenceOutdatedNode } from '../generations/fence-outdated.ts';
-import { desiredRemoval, verifyHostClean } from '../install/cluster/removal.ts';
+import { desiredHostAfterRemoval, verifyHostClean } from '../install/cluster/removal.ts';
 import {
   type ClusterStep,
   type ClusterStepContext,
   stepNamesForHosts,
   CLUSTER_WIDE_STEP,
 } from '../install/cluster/rollout.ts';
-import { HostApply, hostStepsOf } from '../install/host/host-apply.ts';
+import { HostApplier, hostStepTitlesOf } from '../install/host/host-apply.ts';
 import { sharedStepValue } from '../runner/change.ts';
 import { changesSinceConsent, consentOutdatedError, currentConsent } from '../runner/consent.ts';
-import { awaitReports, waitForStatus } from '../runner/follow.ts';
-import { type MembersFacts, outgoingMemberOf } from './facts.ts';
+import { awaitHostReports, waitForStatus } from '../runner/follow.ts';
+import { type MembershipFacts, outgoingMemberOf } from './facts.ts';
 import { memberIn, reconfigureMembers } from './reconfigure.ts';
 import { currentCluster, putMember } from './work.ts';
 
@@ -47,7 +47,7 @@ interface Leaving extends Record<'handOver' | 'remove' | 'clean' | 'forget', Clu
 }
 
 /** The steps for the node that leaves. A replaced node's host may be dead, so its failed cleanup is only reported. */
-export function leaveSteps(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: 'fail' | 'report' }): Leaving {
+export function leaveSteps(facts: MembershipFacts, { ifNotCleaned }: { ifNotCleaned: 'fail' | 'report' }): Leaving {
   const { member, host } = outgoingMemberOf(facts);
   const { cluster } = facts;
   const [cleaning, setCleaning] = sharedStepValue<Cleaning>();
@@ -60,7 +60,7 @@ export function leaveSteps(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned
       checkConsent: (work) => checkConsent(work, member),
       says: `transfer leadership if ${member.name} is the leader`,
       isDone: isOut,
-      run: (work) => refuseNewRival(work, member).then(() => handOver(work, member)),
+      run: (work) => refuseNewRival(work, member).then(() => handOverLeadership(work, member)),
     },
     remove: {
       title: REMOVE.step,
@@ -76,7 +76,7 @@ export function leaveSteps(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned
       title: 'Delete the old node',
       risk: 'touchesData',
       says: `${host.name}: stop ${member.name} and delete it with its data, if the host is reachable`,
-      rows: stepNamesForHosts([host], ...hostStepsOf('gone', cluster.place)),
+      rows: stepNamesForHosts([host], ...hostStepTitlesOf('gone', cluster.place)),
       async run(work) {
         try {
           setCleaning({ proof: await takeOff(work, { ...member, isLeaving: true }), left: null });
@@ -92,14 +92,14 @@ export function leaveSteps(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned
       title: 'Forget the old node',
       risk: 'none',
       applies: () => cleaning().left === null,
-      run: ({ parts }) => parts.store.removeMember(member.nodeId),
+      run: ({ deps }) => deps.store.removeMember(member.nodeId),
     },
   };
 }
 
 /** If the node leads, hands leadership over first. After a FailureError, it is still a member. */
 export async function leaveCluster(work: ClusterStepContext, member: StoredMember): Promise<void> {
-  await handOver(work, member);
+  await handOverLeadership(work, member);
   await remove(work, member);
 }
 
@@ -116,7 +116,7 @@ function remove(work: ClusterStepContext, member: StoredMember): Promise<void> {
  * A removal needs no maintenance lock: the node stops only after it has lost its vote, and the leader refuses a removal
  * that would break the quorum.
  */
-async function checkConsent({ parts, run, consent }: ClusterStepContext, member: StoredMember) {
+async function checkConsent({ deps, run, consent }: ClusterStepContext, member: StoredMember) {
   if (consent === undefined) return;
   const { clusterId } = consent;
   const changesIn = (now: ClusterStatus) => {
@@ -125,14 +125,14 @@ async function checkConsent({ parts, run, consent }: ClusterStepContext, member:
     return changesSinceConsent({ ...consent, members: facts.members }, facts, now);
   };
   // If another console stops a node, the audit log shows that before the samples or the leader do.
-  const sinceUnixMs = parts.nodes.clock();
+  const sinceUnixMs = deps.nodes.clock();
   const isStopUnseen = ({ members, stops }: ClusterStatus) =>
     members.some(
       ({ nodeId, observation }) =>
         stops?.has(nodeId) && consent.serving.includes(nodeId) && (observation?.observedAtUnixMs ?? 0) <= sinceUnixMs,
     );
-  const status = await awaitReports(
-    parts.nodes,
+  const status = await awaitHostReports(
+    deps.nodes,
     { clusterId, signal: run.signal },
     (now) => changesIn(now).length === 0 && !isStopUnseen(now),
   );
@@ -141,31 +141,38 @@ async function checkConsent({ parts, run, consent }: ClusterStepContext, member:
 }
 
 /** A fenced former member is not monitored, but another console may since have recovered the cluster on that node. */
-async function refuseNewRival({ parts, cluster, run }: ClusterStepContext, member: StoredMember): Promise<void> {
-  if (!member.former?.hasStoodDown || !parts.hosts.isReachable(member.hostId)) return;
+async function refuseNewRival({ deps, cluster, run }: ClusterStepContext, member: StoredMember): Promise<void> {
+  if (!member.former?.hasStoodDown || !deps.hosts.isReachable(member.hostId)) return;
   const outdated = { cluster, member, generation: generationOf(cluster) };
   // Ignore a host that does not answer here. Deleting the node's files reports that later.
-  if ((await fenceOutdatedNode(parts, outdated, { signal: run.signal }).catch(() => null)) !== 'rival') return;
+  if ((await fenceOutdatedNode(deps, outdated, { signal: run.signal }).catch(() => null)) !== 'rival') return;
   const change = `Another console has recovered ${cluster.name} on ${member.name}, which may have accepted writes since then.`;
-  throw consentOutdatedError(parts.nodes.status(cluster.clusterId), [change], `${member.name} was not removed.`);
+  throw consentOutdatedError(deps.nodes.status(cluster.clusterId), [change], `${member.name} was not removed.`);
 }
 
 /** Hands over again if the node has become leader again meanwhile. */
-export async function handOver({ parts, run, cluster }: ClusterStepContext, member: StoredMember): Promise<void> {
+export async function handOverLeadership(
+  { deps, run, cluster }: ClusterStepContext,
+  member: StoredMember,
+): Promise<void> {
   const { clusterId } = cluster;
-  const wait = { clusterId, timeoutMs: timeoutsMs.reports, signal: run.signal };
-  for (let tries = 1; parts.nodes.status(clusterId).leader?.memberSlot === member.memberSlot; tries++) {
-    const before = parts.nodes.status(clusterId);
+  const wait = { clusterId, timeoutMs: progressTimeoutsMs.reports, signal: run.signal };
+  for (let tries = 1; deps.nodes.status(clusterId).leader?.memberSlot === member.memberSlot; tries++) {
+    const before = deps.nodes.status(clusterId);
     // A node that has just become a voter may not have reported that yet.
-    const heir = await waitForStatus(parts.nodes, wait, (now) => successorOf(now, member.memberSlot)?.nodeId ?? null);
+    const heir = await waitForStatus(
+      deps.nodes,
+      wait,
+      (now) => leaderSuccessorOf(now, member.memberSlot)?.nodeId ?? null,
+    );
     if (heir === null) throw noHeir(member);
     try {
-      await runFailover(parts.nodes, run, { clusterId, target: heir });
+      await runFailover(deps.nodes, run, { clusterId, target: heir });
       return;
     } catch (error) {
       const hasMoved = error instanceof FailureError && ['notLeader', 'transferFailed'].includes(error.failure.kind);
       if (!hasMoved || tries === HAND_OVERS) throw error;
-      await waitForStatus(parts.nodes, wait, (now) =>
+      await waitForStatus(deps.nodes, wait, (now) =>
         now.leader !== null && now.leader.ballot !== before.leader?.ballot ? now : null,
       );
     }
@@ -183,7 +190,7 @@ function noHeir({ name }: StoredMember): FailureError {
 /** Like `takeOff`, then forgets the node. */
 export async function cleanUpMember(work: ClusterStepContext, member: StoredMember): Promise<void> {
   await takeOff(work, member);
-  work.parts.store.removeMember(member.nodeId);
+  work.deps.store.removeMember(member.nodeId);
 }
 
 export function retryRemovalAdvice(cluster: StoredCluster, member: StoredMember): Advice {
@@ -196,20 +203,20 @@ export function retryRemovalAdvice(cluster: StoredCluster, member: StoredMember)
 
 /** Removes the node's files. Returns one sentence that proves it, or "". Throws FailureError `notCleaned`. */
 async function takeOff(work: ClusterStepContext, member: StoredMember): Promise<string> {
-  const { parts, claim, run, log, cluster } = work;
-  const desired = desiredRemoval(parts, currentCluster(work), member);
-  const apply = new HostApply(parts, desired, { run, log, fence: claim.fenceOfLeaving, isMidway: true });
+  const { deps, claim, run, log, cluster } = work;
+  const desired = desiredHostAfterRemoval(deps, currentCluster(work), member);
+  const apply = new HostApplier(deps, desired, { run, log, fence: claim.fenceOfLeaving, isMidway: true });
   try {
     await apply.check();
     await apply.remove();
     await apply.verify();
-    const proof = await verifyHostClean(parts, apply);
+    const proof = await verifyHostClean(deps, apply);
     return proof === null ? '' : ` ${proof}`;
   } catch (error) {
     if (run.signal.aborted) throw error;
     const failure = failureOf(error);
     const { hostId, name } = desired.host;
-    const otherwise = parts.hosts.isReachable(hostId) ? [] : [forgetHostAdvice(name)];
+    const otherwise = deps.hosts.isReachable(hostId) ? [] : [adviceToForgetHost(name)];
     throw new FailureError(
       {
         ...failure,

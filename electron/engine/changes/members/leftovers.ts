@@ -5,7 +5,7 @@
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { HostPlan } from '../../../contract/plan.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { shouldServe, startedMembers } from '../install/cluster/phases.ts';
@@ -14,7 +14,7 @@ import type { ClusterContext } from '../install/host/context.ts';
 import { waitWhileProgressing } from '../runner/progress-monitor.ts';
 import { describeDataFolder } from './consequences.ts';
 import { cleanUpMember, leaveCluster } from './leave.ts';
-import { withObservedMove, desiredHostOf, finishMove, undoMove } from './move-folders.ts';
+import { withObservedDataMove, desiredHostOf, finishDataMove, undoDataMove } from './move-folders.ts';
 import { putMember } from './work.ts';
 
 const abandonedIn = (store: FleetStore, clusterId: string) =>
@@ -25,8 +25,8 @@ export function leftoverMembers(store: FleetStore, clusterId: string): StoredMem
   return [...store.listMembers(clusterId).filter(({ moving }) => moving !== null), ...abandonedIn(store, clusterId)];
 }
 
-/** The preview's lines for `putMovedDataBack` and `removeLeftovers`. */
-export function describeLeftovers(leftovers: readonly StoredMember[]): Record<'putBack' | 'remove', string[]> {
+/** The preview's lines for `revertUnfinishedDataMoves` and `removeLeftoverMembers`. */
+export function describeLeftoverMembers(leftovers: readonly StoredMember[]): Record<'putBack' | 'remove', string[]> {
   const isUndone = ({ isAbandoned, moving }: StoredMember) => !isAbandoned && !moving?.isCopied;
   return {
     putBack: leftovers
@@ -43,11 +43,15 @@ export function describeLeftovers(leftovers: readonly StoredMember[]): Record<'p
 }
 
 /** The plan with one more step for each leftover. */
-export function withLeftovers(plan: ClusterPlan, parts: ClusterContext, { clusterId }: StoredCluster): ClusterPlan {
-  const left = leftoverMembers(parts.store, clusterId);
+export function withLeftoverMemberSteps(
+  plan: ClusterPlan,
+  deps: ClusterContext,
+  { clusterId }: StoredCluster,
+): ClusterPlan {
+  const left = leftoverMembers(deps.store, clusterId);
   const hosts = new Map(plan.hosts.map((host) => [host.hostId, host]));
   for (const member of left) {
-    const { hostId, name } = parts.hosts.get(member.hostId);
+    const { hostId, name } = deps.hosts.get(member.hostId);
     const known = hosts.get(hostId) ?? { hostId, host: name, steps: [], hints: [] };
     hosts.set(hostId, { ...known, steps: [...known.steps, stepFor(member)] });
   }
@@ -64,50 +68,50 @@ function stepFor({ name, moving, isAbandoned }: StoredMember): HostPlan['steps']
   return { ...step, change: 'update', why };
 }
 
-export const countLeftovers: RolloutStep = {
+export const countLeftoverMembers: RolloutStep = {
   title: 'Count the leftovers',
   risk: 'none',
-  run: (rollout) => (rollout.changes += leftoverMembers(rollout.parts.store, rollout.cluster.clusterId).length),
+  run: (rollout) => (rollout.changes += leftoverMembers(rollout.deps.store, rollout.cluster.clusterId).length),
 };
 
-export const putMovedDataBack: RolloutStep = {
+export const revertUnfinishedDataMoves: RolloutStep = {
   title: 'Put half moved data back',
   risk: 'touchesData',
   async run(work) {
     for (const one of work.hosts.filter(({ desired }) => desired.member.moving?.isCopied === false)) {
-      const member = await withObservedMove(work, one.desired.member);
+      const member = await withObservedDataMove(work, one.desired.member);
       if (member.moving?.isCopied) {
         putMember(work, member);
         one.aimAt(await desiredHostOf(work, member));
-      } else await undoMove(work, member);
+      } else await undoDataMove(work, member);
       await one.recheck();
     }
   },
 };
 
-export const removeLeftovers: RolloutStep = {
+export const removeLeftoverMembers: RolloutStep = {
   title: 'Remove abandoned nodes and old copies',
   risk: 'touchesData',
   applies: shouldServe,
   async run(work) {
-    const { parts, cluster, run } = work;
-    const wait = { clusterId: cluster.clusterId, timeoutMs: timeoutsMs.start, signal: run.signal };
+    const { deps, cluster, run } = work;
+    const wait = { clusterId: cluster.clusterId, timeoutMs: progressTimeoutsMs.start, signal: run.signal };
     // Keep the old copy until this node works with the new copy. A quorum is no proof: the other nodes may form it.
     for (const member of startedMembers(work).filter(({ moving }) => moving?.isCopied)) {
       const works = await waitWhileProgressing(
-        parts.nodes,
+        deps.nodes,
         wait,
         ({ working }) => working.includes(member.memberSlot) || null,
       );
-      if (works) await finishMove(work, member);
+      if (works) await finishDataMove(work, member);
     }
-    for (const member of abandonedIn(parts.store, cluster.clusterId)) {
+    for (const member of abandonedIn(deps.store, cluster.clusterId)) {
       await leaveCluster(work, member);
       // Treat it as an ordinary removed node from now on, so that a dead host does not block later applies.
       const { isAbandoned: _, ...removed } = member;
       await cleanUpMember(work, removed).catch((error: unknown) => {
         if (run.signal.aborted) throw error;
-        parts.store.putMember(removed);
+        deps.store.putMember(removed);
         run.recommend(failureOf(error).remedies);
       });
     }

@@ -1,27 +1,27 @@
 import { describe, expect, it } from 'vitest';
-import type { MembersChange } from '../../../contract/members.ts';
+import type { MembershipChange } from '../../../contract/members.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStanding } from '../../monitoring/status/member-status.ts';
 import { type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { foundingMemberFields, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { previewOfPlan } from '../runner/admission.ts';
-import type { MembersFacts } from './facts.ts';
-import { membersChanges } from './members.ts';
+import type { MembershipFacts } from './facts.ts';
+import { membershipChangesByKind } from './members.ts';
 
 const clusterId = 'c-00000001';
 const down = { service: { state: 'stopped', pid: null }, sample: false } as const;
 const newNode = (host: number) => ({ hostId: `h-0000000${host}`, dataFolder: null, peerPort: null, clientPort: null });
 
-const add: MembersChange = { kind: 'add', clusterId, ...newNode(9) };
-const remove = (slot: number): MembersChange => ({ kind: 'remove', clusterId, nodeId: nodeIdOf(slot) });
-const replace = (slot: number, host: number): MembersChange => ({
+const add: MembershipChange = { kind: 'add', clusterId, ...newNode(9) };
+const remove = (slot: number): MembershipChange => ({ kind: 'remove', clusterId, nodeId: nodeIdOf(slot) });
+const replace = (slot: number, host: number): MembershipChange => ({
   kind: 'replace',
   clusterId,
   nodeId: nodeIdOf(slot),
   ...newNode(host),
 });
-const move = (dataFolder: string | null): MembersChange => ({
+const move = (dataFolder: string | null): MembershipChange => ({
   kind: 'move',
   clusterId,
   nodeId: nodeIdOf(1),
@@ -29,14 +29,14 @@ const move = (dataFolder: string | null): MembersChange => ({
 });
 
 function planOf(
-  change: MembersChange,
+  change: MembershipChange,
   example: Example = { voters: 3 },
-  { stored, ...other }: Partial<MembersFacts> & { stored?: Partial<StoredMember> } = {},
+  { stored, ...other }: Partial<MembershipFacts> & { stored?: Partial<StoredMember> } = {},
 ) {
   const status = clusterStatusOf(observedExample(example));
   const node = status.members.find(({ nodeId }) => 'nodeId' in change && nodeId === change.nodeId);
   const hostName = (hostId: string) => `host-${hostId.at(-1)}`;
-  return membersChanges[change.kind].plan(change, {
+  return membershipChangesByKind[change.kind].plan(change, {
     change,
     status,
     cluster: status.cluster as StoredCluster,
@@ -230,7 +230,7 @@ describe('the preview', () => {
   const tight = 'During the change, no failure is tolerated';
   const degraded = { voters: 3, change: { 3: down } };
 
-  it.each<[MembersChange, Example, string[]]>([
+  it.each<[MembershipChange, Example, string[]]>([
     [add, { voters: 2 }, []],
     [add, { voters: 3 }, ['4 voters tolerate no more failures than 3']],
     [remove(3), { voters: 4 }, []],

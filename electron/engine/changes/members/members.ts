@@ -4,30 +4,30 @@
  * an interrupted change.
  */
 
-import type { MembersChange, MembersPreview } from '../../../contract/members.ts';
+import type { MembershipChange, MembershipPreview } from '../../../contract/members.ts';
 import type { Operation } from '../../../contract/model.ts';
-import { readRecordStep } from '../install/cluster/phases.ts';
-import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import { readClusterRecordStep } from '../install/cluster/phases.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import { planChange, previewOfPlan } from '../runner/admission.ts';
-import type { AcceptedRisks, Change, ReadOnlyContext, ChangePlan } from '../runner/change.ts';
+import type { AcceptedRisks, Change, ReadOnlyChangeContext, ChangePlan } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
-import { consequencesOf } from './consequences.ts';
-import { type MembersFacts, type MembersChangeInput, observeMembers } from './facts.ts';
+import { membershipConsequencesOf } from './consequences.ts';
+import { type MembershipFacts, type MembershipChangeInput, observeMembers } from './facts.ts';
 import { moveNodeSequence } from './move.ts';
-import { addNodeSequence, remedyFor, removeNodeSequence, replaceNodeSequence } from './sequences.ts';
+import { addNodeSequence, retryMembershipChangeRemedy, removeNodeSequence, replaceNodeSequence } from './sequences.ts';
 import { type StepSequence } from './work.ts';
 
-export const membersChanges = {
+export const membershipChangesByKind = {
   add: changeOf('addNode', addNodeSequence),
   remove: changeOf('removeNode', removeNodeSequence),
   replace: changeOf('replaceNode', replaceNodeSequence),
   move: changeOf('moveNode', moveNodeSequence),
-} satisfies Record<MembersChange['kind'], unknown>;
+} satisfies Record<MembershipChange['kind'], unknown>;
 
 function changeOf(
   name: string,
-  sequenceOf: (facts: MembersFacts) => StepSequence,
-): Change<MembersChangeInput, MembersFacts, ProvisioningParts> {
+  sequenceOf: (facts: MembershipFacts) => StepSequence,
+): Change<MembershipChangeInput, MembershipFacts, ProvisioningDeps> {
   return {
     name,
     conflictsAsRefused: true,
@@ -36,9 +36,9 @@ function changeOf(
   };
 }
 
-function planOf(facts: MembersFacts, sequence: StepSequence): ChangePlan<ProvisioningParts> {
+function planOf(facts: MembershipFacts, sequence: StepSequence): ChangePlan<ProvisioningDeps> {
   const { change, cluster, member, behind, missingKey } = facts;
-  const { title, refusals, warnings, consent } = consequencesOf(facts);
+  const { title, refusals, warnings, consent } = membershipConsequencesOf(facts);
   // A move issues no certificate.
   const ofKey = missingKey === null || change.kind === 'move' ? [] : [missingKey];
   const deleted = change.kind === 'move' ? null : member;
@@ -47,7 +47,7 @@ function planOf(facts: MembersFacts, sequence: StepSequence): ChangePlan<Provisi
     title,
     cluster,
     nodeId: member?.nodeId ?? null,
-    resume: { order: remedyFor(facts) },
+    resume: { order: retryMembershipChangeRemedy(facts) },
     // If another console has changed the cluster, all other refusals may rest on outdated knowledge.
     ...(behind === null ? { refusals: [...refusals, ...ofKey] } : { refusals: [behind], unfinished: 'judged' }),
     warnings,
@@ -59,27 +59,27 @@ function planOf(facts: MembersFacts, sequence: StepSequence): ChangePlan<Provisi
     // `enlist` takes the lock after it has stored the new node, so that the node's host is locked too.
     lock: 'hostId' in change ? 'byStep' : 'majority',
     ...sequence,
-    steps: [readRecordStep, ...sequence.steps],
+    steps: [readClusterRecordStep, ...sequence.steps],
   };
 }
 
 /** `askedBy`: the running operation that asks for the change. Throws FailureError `notFound`. */
-export async function previewMembers(
-  parts: ReadOnlyContext<ProvisioningParts>,
-  order: MembersChangeInput,
+export async function previewMembershipChange(
+  deps: ReadOnlyChangeContext<ProvisioningDeps>,
+  order: MembershipChangeInput,
   askedBy?: string,
-): Promise<MembersPreview> {
-  const { facts, plan } = await planChange(parts, membersChanges[order.kind], { order, askedBy });
-  const { quorums, survival, stopsWrites, consent } = consequencesOf(facts);
+): Promise<MembershipPreview> {
+  const { facts, plan } = await planChange(deps, membershipChangesByKind[order.kind], { order, askedBy });
+  const { quorums, survival, stopsWrites, consent } = membershipConsequencesOf(facts);
   return { ...previewOfPlan(plan), ...(survival.length > 0 && { survival }), quorums, stopsWrites, consent };
 }
 
-export type MembersRequest = AcceptedRisks & { readonly change: MembersChange };
+export type MembershipChangeRequest = AcceptedRisks & { readonly change: MembershipChange };
 
 /** Throws FailureError `refused`, `consentOutdated`, `notConfirmed`, `notAgreed`, `notFound`, `noAuthorityKey`. */
-export function beginMembersChange(
-  parts: ProvisioningParts,
-  { change, ...accepted }: MembersRequest,
+export function beginMembershipChange(
+  deps: ProvisioningDeps,
+  { change, ...accepted }: MembershipChangeRequest,
 ): Promise<Operation> {
-  return beginChange(parts, membersChanges[change.kind], { ...accepted, order: change });
+  return beginChange(deps, membershipChangesByKind[change.kind], { ...accepted, order: change });
 }

@@ -1,7 +1,7 @@
 /** What a move does with the folders on the node's host. */
 import type { HostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
-import { loginFor } from '../../hosts/port/host-port.ts';
+import { loginForInstallMode } from '../../hosts/port/host-port.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { dataFoldersOf, type StoredMember } from '../../state/store/records.ts';
@@ -9,23 +9,23 @@ import { desiredHostsOf } from '../install/cluster/planning.ts';
 import type { ClusterStepContext } from '../install/cluster/rollout.ts';
 import { saveHostBaseline } from '../install/host/baseline.ts';
 import { checkFolderAccess, folderAccessFinding } from '../install/host/folder-access.ts';
-import { stepName } from '../install/host/host-apply.ts';
+import { stepNameOnHost } from '../install/host/host-apply.ts';
 import type { DesiredHost } from '../install/host/desired-host.ts';
 import { hostPathsOf } from '../install/host/inspect-host.ts';
 import { dataDirOf } from '../install/plan/desired.ts';
 import {
-  COPY_LIMITS,
+  DATA_COPY_LIMITS,
   checkFreeSpace,
   configuredDataDir,
-  type MoveAction,
-  type MoveFolders,
-  moveFolder,
+  type DataMoveAction,
+  type DataMoveFolders,
+  moveDataFolder,
   NO_SPACE_EXIT_CODE,
   TARGET_EXISTS_EXIT_CODE,
 } from './move-scripts.ts';
 import { currentCluster, putMember } from './work.ts';
 
-export const MOVE_STEPS = {
+export const DATA_MOVE_STEPS = {
   room: 'Check free space',
   copy: 'Copy the data',
   forget: 'Delete the old copy',
@@ -37,60 +37,71 @@ export interface DataMove {
   readonly member: StoredMember;
   readonly moving: NonNullable<StoredMember['moving']>;
   readonly place: HostPaths;
-  readonly folders: MoveFolders;
+  readonly folders: DataMoveFolders;
 }
 
 /**
  * Finds out how far an earlier run has got, and whether the rest can be done. Records the host's state for the
  * comparison after a removal. `to`: see `dataFolder`. Throws FailureError.
  */
-export async function checkMove(work: ClusterStepContext, stored: StoredMember, to: string | null): Promise<DataMove> {
-  const { parts, cluster, run } = work;
-  const member = await withObservedMove(work, stored);
-  const { home } = (await parts.hosts.gather(member.hostId, run.signal, { again: true })).facts;
+export async function checkDataMove(
+  work: ClusterStepContext,
+  stored: StoredMember,
+  to: string | null,
+): Promise<DataMove> {
+  const { deps, cluster, run } = work;
+  const member = await withObservedDataMove(work, stored);
+  const { home } = (await deps.hosts.gather(member.hostId, run.signal, { again: true })).facts;
   const place = hostPathsOf(cluster, home);
   const moving = member.moving ?? { from: member.dataFolder, to, isCopied: false };
   const move = { member, moving, place, folders: foldersOf(place, member, moving) };
   if (!moving.isCopied) {
     await refuseClosed(work, member, moving.to);
-    await script(work, move, { step: MOVE_STEPS.room, action: null, what: `check free space for ${move.folders.new}` });
+    await script(work, move, {
+      step: DATA_MOVE_STEPS.room,
+      action: null,
+      what: `check free space for ${move.folders.new}`,
+    });
   }
-  await saveHostBaseline(parts, {
+  await saveHostBaseline(deps, {
     hostId: member.hostId,
     place,
     home,
     dataFolders: dataFoldersOf({ ...member, moving }),
-    nowUnixMs: parts.clock(),
+    nowUnixMs: deps.clock(),
     isUntouched: false,
   });
   return move;
 }
 
 /** The node must be stopped. Throws FailureError. */
-export function copyData(work: ClusterStepContext, move: DataMove): Promise<void> {
+export function copyNodeData(work: ClusterStepContext, move: DataMove): Promise<void> {
   const what = `copy ${move.folders.old} to ${move.folders.new}`;
-  return script(work, move, { step: MOVE_STEPS.copy, action: { kind: 'copy' }, what });
+  return script(work, move, { step: DATA_MOVE_STEPS.copy, action: { kind: 'copy' }, what });
 }
 
 /**
  * Returns the member with the move's progress as observed on its host. A console that adopted the cluster may know
  * less, because the record does not reach every host and cannot be written without the CA key.
  */
-export async function withObservedMove(
-  { parts, cluster, run }: ClusterStepContext,
+export async function withObservedDataMove(
+  { deps, cluster, run }: ClusterStepContext,
   member: StoredMember,
 ): Promise<StoredMember> {
   const { moving } = member;
   if (moving === null || moving.isCopied) return member;
   const { signal } = run;
-  const { facts } = await parts.hosts.gather(member.hostId, signal);
+  const { facts } = await deps.hosts.gather(member.hostId, signal);
   const folders = foldersOf(hostPathsOf(cluster, facts.home), member, moving);
-  const used = await parts.port.read(configuredDataDir, folders.config, { login: loginFor(cluster, member), signal });
+  const used = await deps.port.read(configuredDataDir, folders.config, {
+    login: loginForInstallMode(cluster, member),
+    signal,
+  });
   if (used !== folders.new) return member;
   return { ...member, dataFolder: moving.to, moving: { ...moving, isCopied: true } };
 }
 
-function foldersOf(place: HostPaths, member: StoredMember, { from, to }: DataMove['moving']): MoveFolders {
+function foldersOf(place: HostPaths, member: StoredMember, { from, to }: DataMove['moving']): DataMoveFolders {
   const folderOf = (dataFolder: string | null) => dataDirOf({ place, member, dataFolder });
   const { config } = place.node(member.nodeId);
   return { place: place.name, old: folderOf(from), new: folderOf(to), config, isBegun: member.moving !== null };
@@ -101,25 +112,25 @@ export async function desiredHostOf(
   work: ClusterStepContext,
   { nodeId, clusterId }: StoredMember,
 ): Promise<DesiredHost> {
-  const desiredHosts = await desiredHostsOf(work.parts, currentCluster(work), work.parts.store.listMembers(clusterId));
+  const desiredHosts = await desiredHostsOf(work.deps, currentCluster(work), work.deps.store.listMembers(clusterId));
   const desired = desiredHosts.find(({ member }) => member.nodeId === nodeId);
   if (desired === undefined) throw new Error(`${nodeId} is no member`);
   return desired;
 }
 
 /** The node must work with the new folder. Throws FailureError. */
-export function finishMove(work: ClusterStepContext, member: StoredMember): Promise<void> {
+export function finishDataMove(work: ClusterStepContext, member: StoredMember): Promise<void> {
   return endMove(work, member, ({ old }) => ({
-    step: MOVE_STEPS.forget,
+    step: DATA_MOVE_STEPS.forget,
     action: { kind: 'delete', isChosen: member.moving?.from !== null },
     what: `delete ${old}.moved`,
   }));
 }
 
 /** The copy must not be in use yet. Throws FailureError. */
-export function undoMove(work: ClusterStepContext, member: StoredMember): Promise<void> {
+export function undoDataMove(work: ClusterStepContext, member: StoredMember): Promise<void> {
   return endMove(work, member, (folders) => ({
-    step: MOVE_STEPS.undo,
+    step: DATA_MOVE_STEPS.undo,
     action: { kind: 'undo', isChosen: member.moving?.to !== null },
     what: `restore ${folders.old}`,
   }));
@@ -128,11 +139,11 @@ export function undoMove(work: ClusterStepContext, member: StoredMember): Promis
 async function endMove(
   work: ClusterStepContext,
   member: StoredMember,
-  scriptFor: (folders: MoveFolders) => HostScript,
+  scriptFor: (folders: DataMoveFolders) => HostScript,
 ) {
   const { moving } = member;
   if (moving === null) return;
-  const { facts } = await work.parts.hosts.gather(member.hostId, work.run.signal);
+  const { facts } = await work.deps.hosts.gather(member.hostId, work.run.signal);
   const place = hostPathsOf(work.cluster, facts.home);
   const folders = foldersOf(place, member, moving);
   await script(work, { member, moving, place, folders }, scriptFor(folders));
@@ -140,12 +151,12 @@ async function endMove(
 }
 
 /** Throws FailureError if the node could not start on a copy in this folder. */
-async function refuseClosed({ parts, cluster, run }: ClusterStepContext, member: StoredMember, to: string | null) {
+async function refuseClosed({ deps, cluster, run }: ClusterStepContext, member: StoredMember, to: string | null) {
   if (cluster.place !== 'system' || to === null) return;
   const { signal } = run;
-  const host = parts.hosts.get(member.hostId);
+  const host = deps.hosts.get(member.hostId);
   const closed = folderAccessFinding(
-    await parts.port.read(checkFolderAccess, to, { login: loginFor(cluster, host), signal }),
+    await deps.port.read(checkFolderAccess, to, { login: loginForInstallMode(cluster, host), signal }),
     to,
   );
   if (closed === null) return;
@@ -157,25 +168,25 @@ interface HostScript {
   readonly step: string;
   readonly what: string;
   /** null: only checks for room, before the lock is taken. */
-  readonly action: MoveAction | null;
+  readonly action: DataMoveAction | null;
 }
 
 async function script(work: ClusterStepContext, { member, place, folders }: DataMove, at: HostScript): Promise<void> {
-  const { parts, cluster, claim, run, log } = work;
-  const host = parts.hosts.get(member.hostId);
-  await run.step(stepName(host, at.step), async () => {
+  const { deps, cluster, claim, run, log } = work;
+  const host = deps.hosts.get(member.hostId);
+  await run.step(stepNameOnHost(host, at.step), async () => {
     const { action, what } = at;
     const call = {
-      login: loginFor(cluster, host),
+      login: loginForInstallMode(cluster, host),
       signal: run.signal,
       log,
       what,
-      ...(action?.kind === 'copy' && { limits: COPY_LIMITS }),
+      ...(action?.kind === 'copy' && { limits: DATA_COPY_LIMITS }),
     };
     try {
       const detail = await (action === null
-        ? parts.port.read(checkFreeSpace, folders, call)
-        : parts.port.run(moveFolder, { folders, action, fence: claim.fence(place) }, call));
+        ? deps.port.read(checkFreeSpace, folders, call)
+        : deps.port.run(moveDataFolder, { folders, action, fence: claim.fence(place) }, call));
       return { state: 'succeeded', detail };
     } catch (error) {
       throw failureOfScript(error, { host: host.name, what: at.what });

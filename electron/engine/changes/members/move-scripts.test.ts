@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
   configuredDataDirScript,
-  copyScript,
-  deleteScript,
+  copyDataFolderScript,
+  deleteOldDataFolderScript,
   NO_SPACE_EXIT_CODE,
   freeSpaceScript,
   TARGET_EXISTS_EXIT_CODE,
-  undoScript,
+  undoDataMoveScript,
 } from './move-scripts.ts';
 
 const run = (script: string) => execFileSync('/bin/sh', ['-s'], { input: script, encoding: 'utf8', stdio: 'pipe' });
@@ -38,32 +38,32 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
 
   it('copies, compares, and leaves nothing to start on in the old place', () => {
     expect(run(freeSpaceScript(folders()))).toMatch(/MiB free/);
-    expect(run(copyScript(folders()))).toMatch(/1 files, verified/);
+    expect(run(copyDataFolderScript(folders()))).toMatch(/1 files, verified/);
     expect(segment(folders().new)).toBe('votes');
     expect(existsSync(folders().old)).toBe(false);
-    run(deleteScript(folders(), { isChosen: false }));
+    run(deleteOldDataFolderScript(folders(), { isChosen: false }));
     expect(existsSync(`${folders().old}.moved`)).toBe(false);
     expect(existsSync(at('node'))).toBe(true);
   });
 
   it('takes what was renamed for the truth, whatever a refused start left in the old place', () => {
-    run(copyScript(folders()));
+    run(copyDataFolderScript(folders()));
     mkdirSync(folders().old);
     writeFileSync(join(folders().old, 'lock'), '');
     writeFileSync(join(folders().new, 'log/1'), 'cut');
-    run(copyScript(folders(true)));
+    run(copyDataFolderScript(folders(true)));
     expect(segment(folders().new)).toBe('votes');
     expect(segment(`${folders().old}.moved`)).toBe('votes');
-    run(deleteScript(folders(), { isChosen: false }));
+    run(deleteOldDataFolderScript(folders(), { isChosen: false }));
     expect(existsSync(folders().old)).toBe(false);
   });
 
   it('puts the data back when the move is given up, also a second time', () => {
     writeFileSync(at('node/data/superblock'), '');
-    run(copyScript(folders()));
+    run(copyDataFolderScript(folders()));
     mkdirSync(folders().old);
     writeFileSync(join(folders().old, 'lock'), '');
-    for (const _ of ['first', 'second']) run(undoScript(folders(), { isChosen: true }));
+    for (const _ of ['first', 'second']) run(undoDataMoveScript(folders(), { isChosen: true }));
     expect(segment(folders().old)).toBe('votes');
     expect([readdirSync(at('node')), readdirSync(at('disk'))]).toEqual([['data'], []]);
   });
@@ -74,10 +74,10 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     writeFileSync(at('node/data/superblock'), '');
     configure('data');
     expect(run(configuredDataDirScript(config))).toBe(`${folders().old}\n`);
-    run(copyScript(folders()));
+    run(copyDataFolderScript(folders()));
     configure(folders().new);
     writeFileSync(join(folders().new, 'log/1'), 'later votes');
-    for (const script of [undoScript(folders(), { isChosen: true }), copyScript(folders(true))])
+    for (const script of [undoDataMoveScript(folders(), { isChosen: true }), copyDataFolderScript(folders(true))])
       expect(() => run(script)).toThrow(/already uses/);
     expect([segment(folders().new), existsSync(folders().old)]).toEqual(['later votes', false]);
   });
@@ -86,7 +86,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     // Like the real program, this one reports errors only for files that it is given.
     const failing = 'case "$*" in *.part/log/1*) echo "Input/output error" >&2; exit 1 ;; esac';
     writeFileSync(at('sync'), `#!/bin/sh\n${failing}\n`, { mode: 0o755 });
-    expect(() => run(`PATH='${root}':$PATH\n${copyScript(folders())}`)).toThrow(/Input\/output error/);
+    expect(() => run(`PATH='${root}':$PATH\n${copyDataFolderScript(folders())}`)).toThrow(/Input\/output error/);
     expect(segment(folders().old)).toBe('votes');
     expect(readdirSync(at('disk/synod/n-1'))).toEqual([]);
   });
@@ -95,17 +95,23 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     writeFileSync(at('node/data/superblock'), '');
     mkdirSync(at('node/data.moved/log'), { recursive: true });
     writeFileSync(at('node/data.moved/log/1'), 'older votes');
-    for (const script of [freeSpaceScript(folders()), copyScript(folders()), copyScript(folders(true))])
+    for (const script of [
+      freeSpaceScript(folders()),
+      copyDataFolderScript(folders()),
+      copyDataFolderScript(folders(true)),
+    ])
       expect(() => run(script)).toThrow(/data\.moved is an outdated copy/);
     expect(segment(folders().old)).toBe('votes');
     rmSync(at('node/data.moved'), { recursive: true });
-    run(copyScript(folders()));
+    run(copyDataFolderScript(folders()));
     expect(segment(folders().new)).toBe('votes');
   });
 
   it('syncs the deletion of the old copy', () => {
-    run(copyScript(folders()));
-    const said = run(`sync() { echo "synced $2 with [$(ls "$2")]"; }\n${deleteScript(folders(), { isChosen: true })}`);
+    run(copyDataFolderScript(folders()));
+    const said = run(
+      `sync() { echo "synced $2 with [$(ls "$2")]"; }\n${deleteOldDataFolderScript(folders(), { isChosen: true })}`,
+    );
     expect(said).toContain(`synced ${at('node')} with []`);
   });
 
@@ -122,13 +128,13 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
   it('touches nothing that is in the new place, and puts the old one back where it cannot go on', () => {
     mkdirSync(folders().new, { recursive: true });
     writeFileSync(join(folders().new, 'theirs'), 'x');
-    for (const script of [freeSpaceScript(folders()), copyScript(folders())])
+    for (const script of [freeSpaceScript(folders()), copyDataFolderScript(folders())])
       expect(() => run(script)).toThrow(expect.objectContaining({ status: TARGET_EXISTS_EXIT_CODE }));
     expect(segment(folders().old)).toBe('votes');
     const inside = { ...folders(), new: at('node/data/log/n-1/data') };
     expect(() => run(freeSpaceScript(inside))).toThrow(/is inside of/);
     writeFileSync(at('file'), '');
-    expect(() => run(copyScript({ ...folders(), new: at('file/synod/n-1/data') }))).toThrow(/file/);
+    expect(() => run(copyDataFolderScript({ ...folders(), new: at('file/synod/n-1/data') }))).toThrow(/file/);
     expect(segment(folders().old)).toBe('votes');
     expect(existsSync(`${folders().old}.moved`)).toBe(false);
   });

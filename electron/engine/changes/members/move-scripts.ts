@@ -9,20 +9,20 @@
  */
 
 import { type InstallMode, SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { NODE_USER_FUNCTIONS } from '../../../../cluster-node/shared/contract/host/node-user.ts';
+import { NODE_USER_SHELL_FUNCTIONS } from '../../../../cluster-node/shared/contract/host/node-user.ts';
 import { asNodeUser } from '../../hosts/port/as-node-user.ts';
-import { noOutput, type ReadingScript, type Script } from '../../hosts/port/script.ts';
+import { ignoreScriptOutput, type ReadOnlyShellScript, type HostShellScript } from '../../hosts/port/script.ts';
 import { diskShellFunction } from '../../hosts/registry/disk.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { lockFenceScript, type LockFence } from '../install/host/lock-fence.ts';
-import { parentOf } from '../install/plan/observed-host.ts';
+import { parentPathOf } from '../install/plan/observed-host.ts';
 
 /** Additional exit codes of the scripts. */
 export const NO_SPACE_EXIT_CODE = 81;
 export const TARGET_EXISTS_EXIT_CODE = 82;
 
-export interface MoveFolders {
+export interface DataMoveFolders {
   readonly place: InstallMode;
   readonly old: string;
   readonly new: string;
@@ -33,14 +33,16 @@ export interface MoveFolders {
 }
 
 /** `isChosen`: the operator chose the folder that is being deleted, so its empty parents are deleted too. */
-export type MoveAction = { readonly kind: 'copy' } | { readonly kind: 'undo' | 'delete'; readonly isChosen: boolean };
+export type DataMoveAction =
+  | { readonly kind: 'copy' }
+  | { readonly kind: 'undo' | 'delete'; readonly isChosen: boolean };
 
 /** A long timeout: syncing the copy uses no CPU and so looks like a hang, and a timeout would leave the node down. */
-export const COPY_LIMITS = { patienceMs: 6 * 3_600_000 };
+export const DATA_COPY_LIMITS = { patienceMs: 6 * 3_600_000 };
 const lastLine = (stdout: string) => stdout.trim().split('\n').at(-1) ?? '';
 
 /** Takes the path of the node's configuration. Returns "" if it has none. */
-export const configuredDataDir: ReadingScript<string, string> = {
+export const configuredDataDir: ReadOnlyShellScript<string, string> = {
   name: 'configuredDataDir',
   effect: 'reads',
   shell: configuredDataDirScript,
@@ -48,32 +50,35 @@ export const configuredDataDir: ReadingScript<string, string> = {
 };
 
 /** Returns the sizes, as text. */
-export const checkFreeSpace: ReadingScript<MoveFolders, string> = {
+export const checkFreeSpace: ReadOnlyShellScript<DataMoveFolders, string> = {
   name: 'checkRoom',
   effect: 'reads',
   shell: freeSpaceScript,
   read: lastLine,
 };
 
-/** Returns what was done, as text. A copy needs `COPY_LIMITS`. */
-export const moveFolder: Script<{ folders: MoveFolders; action: MoveAction; fence: LockFence }, string> = {
+/** Returns what was done, as text. A copy needs `DATA_COPY_LIMITS`. */
+export const moveDataFolder: HostShellScript<
+  { folders: DataMoveFolders; action: DataMoveAction; fence: LockFence },
+  string
+> = {
   name: 'moveFolder',
   effect: 'changes',
   shell: ({ folders, action, fence }) => `${lockFenceScript(fence)}\n${scriptOf(action, folders)}`,
   read: lastLine,
 };
 
-export const removeEmptyFolders: Script<readonly string[]> = {
+export const removeEmptyFolders: HostShellScript<readonly string[]> = {
   name: 'removeEmptyFolders',
   effect: 'changes',
-  limits: { patienceMs: timeoutsMs.doubtfulDisk },
+  limits: { patienceMs: progressTimeoutsMs.doubtfulDisk },
   shell: (paths) => `rmdir -- ${paths.map(shellQuote).join(' ')} 2>/dev/null || true\n`,
-  read: noOutput,
+  read: ignoreScriptOutput,
 };
 
-function scriptOf(action: MoveAction, folders: MoveFolders): string {
-  if (action.kind === 'copy') return copyScript(folders);
-  return action.kind === 'undo' ? undoScript(folders, action) : deleteScript(folders, action);
+function scriptOf(action: DataMoveAction, folders: DataMoveFolders): string {
+  if (action.kind === 'copy') return copyDataFolderScript(folders);
+  return action.kind === 'undo' ? undoDataMoveScript(folders, action) : deleteOldDataFolderScript(folders, action);
 }
 
 /** Prints the data folder that the node is configured for, or nothing if it has no configuration. Changes nothing. */
@@ -85,7 +90,7 @@ case $named in /* | '') echo "$named" ;; *) echo "$(dirname "$config")/$named" ;
 `;
 }
 
-function head({ old, new: wanted, config }: Omit<MoveFolders, 'isBegun'>): string {
+function head({ old, new: wanted, config }: Omit<DataMoveFolders, 'isBegun'>): string {
   return `set -eu
 umask 077
 old=${shellQuote(old)}
@@ -105,7 +110,7 @@ case "$new/" in "$old"/*) echo "$new is inside of $old" >&2; exit ${TARGET_EXIST
 }
 
 /** Changes nothing. */
-export function freeSpaceScript(folders: MoveFolders): string {
+export function freeSpaceScript(folders: DataMoveFolders): string {
   return `${head(folders)}
 if ${folders.isBegun ? 'false' : '[ -e "$new" ] && { [ ! -d "$new" ] || [ -n "$(ls -A "$new")" ]; }'}; then
   echo "$new already exists" >&2; exit ${TARGET_EXISTS_EXIT_CODE}
@@ -135,14 +140,14 @@ const FLUSH = `flush() { sync -- "$@" 2>/dev/null || sync; }
 flush_parents() { at=$1; while [ "$at" != "$(dirname "$at")" ]; do at=$(dirname "$at"); flush "$at"; done; }`;
 
 /** Runs `lines` as the node's user. Only the disks of `used` need to work. */
-function inFolders(folders: Omit<MoveFolders, 'isBegun'>, used: readonly ('old' | 'new')[], lines: string): string {
+function inFolders(folders: Omit<DataMoveFolders, 'isBegun'>, used: readonly ('old' | 'new')[], lines: string): string {
   const variables = used.map((name) => `${name}=${shellQuote(folders[name])}`);
-  const parents = used.map((name) => parentOf(folders[name]));
+  const parents = used.map((name) => parentPathOf(folders[name]));
   return asNodeUser(folders.place, parents, [...variables, LEFTOVERS, FLUSH, lines].join('\n'));
 }
 
 /** The node must be stopped. After a failure, restores the old folder. */
-export function copyScript(folders: MoveFolders): string {
+export function copyDataFolderScript(folders: DataMoveFolders): string {
   return `${head(folders)}
 ${FLUSH}
 ${makeParents(folders)}
@@ -152,15 +157,15 @@ echo "$(find "$new" -type f | wc -l) files, verified with SHA-256"
 `;
 }
 
-function makeParents({ place, new: wanted }: MoveFolders): string {
-  const [own, shared] = [shellQuote(parentOf(wanted)), shellQuote(parentOf(parentOf(wanted)))];
+function makeParents({ place, new: wanted }: DataMoveFolders): string {
+  const [own, shared] = [shellQuote(parentPathOf(wanted)), shellQuote(parentPathOf(parentPathOf(wanted)))];
   if (place === 'home') return `(umask 022; mkdir -p -- ${shared})\nmkdir -p -m 0711 -- ${own}`;
-  return `${NODE_USER_FUNCTIONS}
+  return `${NODE_USER_SHELL_FUNCTIONS}
 make_folder ${shared} root:root 0755
 make_folder ${own} ${SYSTEM_USER}:${SYSTEM_USER} 0700`;
 }
 
-function copyLines(folders: MoveFolders): string {
+function copyLines(folders: DataMoveFolders): string {
   return `part="$new.part"
 ${folders.isBegun ? 'rm -rf -- "$new"' : '[ ! -d "$new" ] || rmdir -- "$new" 2>/dev/null || true'}
 [ ! -e "$new" ] || { echo "$new already exists" >&2; exit ${TARGET_EXISTS_EXIT_CODE}; }
@@ -183,7 +188,10 @@ mv -T -- "$part" "$new"`;
 }
 
 /** Abandons a move with an incomplete copy: renames the old folder back, and deletes the copy if possible. */
-export function undoScript(folders: Omit<MoveFolders, 'isBegun'>, { isChosen }: { isChosen: boolean }): string {
+export function undoDataMoveScript(
+  folders: Omit<DataMoveFolders, 'isBegun'>,
+  { isChosen }: { isChosen: boolean },
+): string {
   const putBack = `[ ! -d "$old" ] || leftovers
 mv -T -- "$old.moved" "$old"
 flush "$(dirname "$old")"`;
@@ -202,7 +210,7 @@ function tidyAbove(folder: 'old' | 'new'): string {
 }
 
 /** `isChosen`: also deletes parent folders that were created for the old data, if they are empty. */
-export function deleteScript(folders: MoveFolders, { isChosen }: { isChosen: boolean }): string {
+export function deleteOldDataFolderScript(folders: DataMoveFolders, { isChosen }: { isChosen: boolean }): string {
   const remove = `rm -rf -- "$old.moved"
 [ ! -d "$old" ] || leftovers
 [ ! -d "$(dirname "$old")" ] || flush "$(dirname "$old")"`;

@@ -8,29 +8,36 @@
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { advice, asNextStep, joinAdvice, seeLogAdvice } from '../../state/failures/pure/advice.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import { requestServiceState, describeService } from '../actions/node-service.ts';
 import { type ClusterStepContext, stepNamesForHosts } from '../install/cluster/rollout.ts';
 import { waitForAgentReady } from '../install/host/agent-ready.ts';
-import { HostApply, hostStepsOf, stepName } from '../install/host/host-apply.ts';
+import { HostApplier, hostStepTitlesOf, stepNameOnHost } from '../install/host/host-apply.ts';
 import { requireCatchUp } from '../runner/catch-up.ts';
 import { sharedStepValue } from '../runner/change.ts';
 import { consentOf } from '../runner/consent.ts';
 import { catchUpTargetSlot } from '../runner/follow.ts';
 import { withPartialProgress } from '../runner/outcomes.ts';
-import { checkStop } from '../runner/stop-voter.ts';
-import { type MembersFacts, outgoingMemberOf } from './facts.ts';
-import { handOver } from './leave.ts';
-import { checkMove, copyData, finishMove, MOVE_STEPS, type DataMove, desiredHostOf } from './move-folders.ts';
-import { remedyFor } from './sequences.ts';
-import { checkServing, putMember, type StepSequence } from './work.ts';
+import { checkNodeCanStop } from '../runner/stop-voter.ts';
+import { type MembershipFacts, outgoingMemberOf } from './facts.ts';
+import { handOverLeadership } from './leave.ts';
+import {
+  checkDataMove,
+  copyNodeData,
+  finishDataMove,
+  DATA_MOVE_STEPS,
+  type DataMove,
+  desiredHostOf,
+} from './move-folders.ts';
+import { retryMembershipChangeRemedy } from './sequences.ts';
+import { checkServingStep, putMember, type StepSequence } from './work.ts';
 
 const STOP = 'Stop node';
 const CATCH_UP = 'Catch up';
 
-export function moveNodeSequence(facts: MembersFacts): StepSequence {
+export function moveNodeSequence(facts: MembershipFacts): StepSequence {
   const { member, host } = outgoingMemberOf(facts);
   const { cluster, change, status } = facts;
   if (change.kind !== 'move') throw new Error('the change moves no node');
@@ -50,8 +57,8 @@ export function moveNodeSequence(facts: MembersFacts): StepSequence {
         risk: 'none',
         says: `${host.name}: check that there is enough space`,
         isDone: wasCopied,
-        rows: stepNamesForHosts([host], MOVE_STEPS.room),
-        run: async (work) => setMove(await checkMove(work, member, to)),
+        rows: stepNamesForHosts([host], DATA_MOVE_STEPS.room),
+        run: async (work) => setMove(await checkDataMove(work, member, to)),
       },
       {
         title: 'Store the move',
@@ -83,13 +90,13 @@ export function moveNodeSequence(facts: MembersFacts): StepSequence {
         },
       },
       {
-        title: MOVE_STEPS.copy,
+        title: DATA_MOVE_STEPS.copy,
         risk: 'touchesData',
         says: `${host.name}: stop ${name}, copy its data and verify the copy with SHA-256`,
         isDone: wasCopied,
-        rows: stepNamesForHosts([host], MOVE_STEPS.copy),
+        rows: stepNamesForHosts([host], DATA_MOVE_STEPS.copy),
         applies: isNotCopied,
-        run: (work) => copyData(work, move()),
+        run: (work) => copyNodeData(work, move()),
       },
       {
         title: 'Store that the copy is complete',
@@ -104,25 +111,25 @@ export function moveNodeSequence(facts: MembersFacts): StepSequence {
         title: 'Start the node on the copy',
         risk: 'changesHost',
         says: `${host.name}: start the node with the copied data, and wait until it has caught up`,
-        rows: stepNamesForHosts([host], ...hostStepsOf('present', cluster.place), CATCH_UP),
+        rows: stepNamesForHosts([host], ...hostStepTitlesOf('present', cluster.place), CATCH_UP),
         run: (work) => startOnCopy(work, moved(), { wasDown: isServing(status) === false }),
       },
       {
-        title: MOVE_STEPS.forget,
+        title: DATA_MOVE_STEPS.forget,
         risk: 'touchesData',
         says: `${host.name}: delete the old copy`,
-        rows: stepNamesForHosts([host], MOVE_STEPS.forget),
-        run: (work) => finishMove(work, moved()),
+        rows: stepNamesForHosts([host], DATA_MOVE_STEPS.forget),
+        run: (work) => finishDataMove(work, moved()),
       },
-      checkServing(() => member),
+      checkServingStep(() => member),
     ],
     onFailure(work, error, done) {
       if (isStored && !isTouched) putMember(work, member);
       // Copying again would not help.
       const refusesData = error instanceof FailureError && error.failure.exitReason === 'dataRefused';
-      if (!isTouched || refusesData || !work.parts.store.getMember(nodeId)?.moving) return error;
+      if (!isTouched || refusesData || !work.deps.store.getMember(nodeId)?.moving) return error;
       const again = 'To continue the move, move the node to the same directory again.';
-      return withPartialProgress(error, done, advice(again, remedyFor(facts)));
+      return withPartialProgress(error, done, advice(again, retryMembershipChangeRemedy(facts)));
     },
     outcome: () =>
       `${name} on ${host.name} has caught up and now uses ${move().folders.new}; the old copy was deleted.`,
@@ -131,24 +138,24 @@ export function moveNodeSequence(facts: MembersFacts): StepSequence {
 
 /** Checks the stop first, so that leadership is not handed over in vain. */
 async function prepareStop(work: ClusterStepContext, member: StoredMember): Promise<void> {
-  const { parts, cluster, run } = work;
-  const consent = work.consent ?? consentOf(parts.nodes.status(cluster.clusterId), { outage: false });
-  const { working } = await checkStop(parts.nodes, {
+  const { deps, cluster, run } = work;
+  const consent = work.consent ?? consentOf(deps.nodes.status(cluster.clusterId), { outage: false });
+  const { working } = await checkNodeCanStop(deps.nodes, {
     nodeId: member.nodeId,
     verb: 'stop',
     consent,
     signal: run.signal,
   });
-  if (working.some((slot) => slot !== member.memberSlot)) await handOver(work, member);
-  await waitForAgentReady(parts.agents, parts.hosts.get(member.hostId), run.signal);
+  if (working.some((slot) => slot !== member.memberSlot)) await handOverLeadership(work, member);
+  await waitForAgentReady(deps.agents, deps.hosts.get(member.hostId), run.signal);
 }
 
-async function stop({ parts, cluster, run, log }: ClusterStepContext, member: StoredMember): Promise<void> {
+async function stop({ deps, cluster, run, log }: ClusterStepContext, member: StoredMember): Promise<void> {
   const { clusterId, nodeId, hostId, name } = member;
-  const host = parts.hosts.get(hostId);
-  await run.step(stepName(host, STOP), async () => {
+  const host = deps.hosts.get(hostId);
+  await run.step(stepNameOnHost(host, STOP), async () => {
     const service = await log.record(host.name, `agent: stop ${nodeId}`, () =>
-      requestServiceState(parts.nodes, { clusterId, nodeId, hostId, call: 'stop', wanted: 'stopped' }, run.signal),
+      requestServiceState(deps.nodes, { clusterId, nodeId, hostId, call: 'stop', wanted: 'stopped' }, run.signal),
     );
     if (service?.state === 'stopped') return { state: 'succeeded', detail: describeService(service) };
     throw new FailureError({
@@ -165,19 +172,19 @@ async function startOnCopy(
   member: StoredMember,
   { wasDown }: { wasDown: boolean },
 ): Promise<void> {
-  const { parts, claim, run, log } = work;
-  const { nodes } = parts;
+  const { deps, claim, run, log } = work;
+  const { nodes } = deps;
   const { clusterId, nodeId } = member;
   const desired = await desiredHostOf(work, member);
-  const apply = new HostApply(parts, desired, { run, log, fence: claim.fence });
+  const apply = new HostApplier(deps, desired, { run, log, fence: claim.fence });
   await apply.check();
   await apply.put();
   const head = catchUpTargetSlot(nodes.status(clusterId));
   await apply.start();
   await apply.verify();
-  await run.step(stepName(desired.host, CATCH_UP), async (report) => {
+  await run.step(stepNameOnHost(desired.host, CATCH_UP), async (report) => {
     // The move may restore a lost quorum, for example if the node's disk was full.
-    const untilUnixMs = nodes.clock() + timeoutsMs.election;
+    const untilUnixMs = nodes.clock() + progressTimeoutsMs.election;
     let lacksQuorum = false;
     const isPointless = (now: ClusterStatus) =>
       (lacksQuorum = wasDown && nodes.clock() >= untilUnixMs && isServing(now) === false);

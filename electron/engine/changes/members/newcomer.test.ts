@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest';
 import { cluster, nodes } from '../install/cluster/nodes-under-test.ts';
-import { refuseTakenSlot } from './newcomer.ts';
+import { refuseTakenMemberSlot } from './newcomer.ts';
 
 const stored = nodes.map(({ member }) => member);
 
 it('gives a new node a slot that no stored node has', () => {
-  expect(() => refuseTakenSlot(cluster, stored, 4)).not.toThrow();
+  expect(() => refuseTakenMemberSlot(cluster, stored, 4)).not.toThrow();
 });
 
 it('refuses the slot of a node whose addition was interrupted, and says how to free it', () => {
   const remedies = [{ kind: 'removeNode', cluster: cluster.name, node: 'node-3' }];
-  expect(() => refuseTakenSlot(cluster, stored, 3)).toThrow(
+  expect(() => refuseTakenMemberSlot(cluster, stored, 3)).toThrow(
     expect.objectContaining({ failure: expect.objectContaining({ kind: 'unfinishedChange', remedies }) }),
   );
 });

@@ -1,9 +1,9 @@
 /** Determines a new node of a cluster, and what prevents it from running on its host. */
 import { memberAddressSchema } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { maxStoreBytes } from '../../../../cluster-node/shared/contract/cluster/store-memory.ts';
-import { formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { maxDatabaseBytes } from '../../../../cluster-node/shared/contract/cluster/store-memory.ts';
+import { formatDistinctByteSizes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
-import type { MembersChange } from '../../../contract/members.ts';
+import type { MembershipChange } from '../../../contract/members.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { newId } from '../../state/store/ids.ts';
@@ -16,40 +16,40 @@ import type { DesiredHost } from '../install/host/desired-host.ts';
 import { plannedHost } from '../install/host/planned-host.ts';
 import { isSameMachineAndHome, type PlannedHost, planCluster } from '../install/plan/cluster-plan.ts';
 import { unfinishedChangeError } from '../runner/conflicts.ts';
-import { configurationNow, memberIn } from './reconfigure.ts';
+import { fetchLeaderConfiguration, memberIn } from './reconfigure.ts';
 import { currentCluster } from './work.ts';
 
-export type NewMemberChange = Extract<MembersChange, { hostId: string }>;
+export type NewMemberChange = Extract<MembershipChange, { hostId: string }>;
 
 /**
  * Returns the node to add: the node of an interrupted change, the learner that an etcd client has registered at this
  * address, or else a new node. Until a node has joined, it gets the folder and ports of the latest request.
  */
 export async function newMemberOf(
-  { parts, cluster, run }: ClusterStepContext,
+  { deps, cluster, run }: ClusterStepContext,
   change: NewMemberChange,
 ): Promise<StoredMember> {
   const { clusterId } = cluster;
   const at = { clusterId, signal: run.signal };
-  const configuration = await configurationNow(parts.nodes, at);
-  const present = otherMemberOnHost(parts.store, change);
+  const configuration = await fetchLeaderConfiguration(deps.nodes, at);
+  const present = otherMemberOnHost(deps.store, change);
   if (present !== null) {
     if (memberIn(configuration, present.nodeId)) return present;
     if (present.memberSlot < configuration.nextMemberSlot) throw wasRemoved(cluster, present);
     return { ...present, ...portsFor(present, change), dataFolder: change.dataFolder };
   }
-  const planned = await hostFor(parts, change);
+  const planned = await hostFor(deps, change);
   const addresses = nodeAddressesOf(planned.view);
   const registered = configuration.members.find(
     ({ nodeId, role, address, peerPort, clientPort }) =>
       role === 'learner' &&
-      parts.store.getMember(nodeId) === null &&
+      deps.store.getMember(nodeId) === null &&
       address === addresses.address &&
       peerPort === planned.peerPort &&
       clientPort === planned.clientPort,
   );
   const memberSlot = registered?.memberSlot ?? configuration.nextMemberSlot;
-  refuseTakenSlot(cluster, parts.store.listNodes(clusterId), memberSlot);
+  refuseTakenMemberSlot(cluster, deps.store.listNodes(clusterId), memberSlot);
   const contacts = configuration.members
     .filter((member) => member !== registered)
     .map((member) => memberAddressSchema.parse(member));
@@ -63,7 +63,7 @@ export async function newMemberOf(
     peerPort: planned.peerPort,
     clientPort: planned.clientPort,
     dataFolder: change.dataFolder,
-    joined: { contacts: contacts.filter(({ nodeId }) => nodeId !== replacedOn(parts.store, change)?.nodeId) },
+    joined: { contacts: contacts.filter(({ nodeId }) => nodeId !== replacedOn(deps.store, change)?.nodeId) },
     loggedAddress: null,
     ...(registered && addresses.clientAddress !== undefined && { loggedClientAddress: null }),
     isLeaving: false,
@@ -75,7 +75,11 @@ export async function newMemberOf(
  * Throws FailureError `unfinishedChange` if a node that has not finished joining has this member slot. The console
  * stores a member slot before the cluster assigns it.
  */
-export function refuseTakenSlot({ name }: StoredCluster, stored: readonly StoredMember[], memberSlot: number): void {
+export function refuseTakenMemberSlot(
+  { name }: StoredCluster,
+  stored: readonly StoredMember[],
+  memberSlot: number,
+): void {
   const node = stored.find((one) => one.memberSlot === memberSlot)?.name;
   if (node === undefined) return;
   const text = `${node} has not finished joining ${name}. Continue that change or remove ${node}, then run this again.`;
@@ -83,12 +87,12 @@ export function refuseTakenSlot({ name }: StoredCluster, stored: readonly Stored
 }
 
 export async function desiredNewMemberHost(work: ClusterStepContext, member: StoredMember): Promise<DesiredHost> {
-  const { store } = work.parts;
+  const { store } = work.deps;
   const cluster = currentCluster(work);
   const others = store.listMembers(cluster.clusterId).filter((one) => one.nodeId !== member.nodeId);
   // Compute the founders as `putMember` will store them, because each node's configuration file lists them.
   const founders = cluster.founders.length > 0 ? cluster.founders : others.map(loggedAddressOf);
-  const [desired] = await desiredHostsOf(work.parts, { ...cluster, founders }, [member]);
+  const [desired] = await desiredHostsOf(work.deps, { ...cluster, founders }, [member]);
   if (desired === undefined) throw new Error('one member gives one desired host');
   return { ...desired, isNewcomer: true, staysStopped: false };
 }
@@ -97,18 +101,18 @@ function portsFor(present: StoredMember, change: NewMemberChange): Pick<StoredMe
   return { peerPort: change.peerPort ?? present.peerPort, clientPort: change.clientPort ?? present.clientPort };
 }
 
-export function hasOtherPorts(present: StoredMember, change: NewMemberChange): boolean {
+export function memberPortsDiffer(present: StoredMember, change: NewMemberChange): boolean {
   const { peerPort, clientPort } = portsFor(present, change);
   return peerPort !== present.peerPort || clientPort !== present.clientPort;
 }
 
 /** Reasons why the host cannot get a node of this cluster now. */
 export async function newHostRefusals(
-  parts: ClusterContext,
+  deps: ClusterContext,
   cluster: StoredCluster,
   change: NewMemberChange,
 ): Promise<Advice[]> {
-  const { hosts, store, resources } = parts;
+  const { hosts, store, resources } = deps;
   const host = hosts.get(change.hostId);
   const present = otherMemberOnHost(store, change);
   if (present?.isLeaving)
@@ -121,7 +125,7 @@ export async function newHostRefusals(
   if (present?.joined === null)
     return [`${host.name} already hosts ${present.name}: one failure would take down both nodes. Choose another host.`];
   // This continues an interrupted change.
-  if (present !== null && !hasOtherPorts(present, change)) return [];
+  if (present !== null && !memberPortsDiffer(present, change)) return [];
   const isPlain = Object.keys(nodeAddressesOf(host)).length === 1;
   if (!isPlain && cluster.releaseVersion !== resources.nodeBundleVersion)
     return [
@@ -132,7 +136,7 @@ export async function newHostRefusals(
     ];
   // A failure appears in the host's reachability, which is then the reason for the refusal.
   await Promise.allSettled([hosts.gather(change.hostId, undefined, { again: true })]);
-  const planned = await hostFor(parts, change);
+  const planned = await hostFor(deps, change);
   const { refusals, remedies } = planCluster({
     name: cluster.name,
     hosts: [planned],
@@ -142,21 +146,21 @@ export async function newHostRefusals(
     releaseVersion: resources.nodeBundleVersion,
   });
   const members = store.listMembers(cluster.clusterId).filter(({ hostId }) => hostId !== change.hostId);
-  const others = await Promise.all(members.map((member) => plannedHost(parts, member.hostId, member)));
+  const others = await Promise.all(members.map((member) => plannedHost(deps, member.hostId, member)));
   const same = others.filter((other) => isSameMachineAndHome(other, planned));
-  const elsewhere = installModeConflicts(parts, change.hostId, cluster.place);
+  const elsewhere = installModeConflicts(deps, change.hostId, cluster.place);
   const held = Math.max(
     0,
-    ...parts.nodes.status(cluster.clusterId).members.map(({ sample }) => sample?.store?.bytes ?? 0),
+    ...deps.nodes.status(cluster.clusterId).members.map(({ sample }) => sample?.store?.bytes ?? 0),
   );
-  const spare = maxStoreBytes(planned.gathered?.facts.memoryBytes ?? Infinity);
-  const [used, available] = formatBytesApart(held, spare);
+  const spare = maxDatabaseBytes(planned.gathered?.facts.memoryBytes ?? Infinity);
+  const [used, available] = formatDistinctByteSizes(held, spare);
   const tooSmall = `Keys and history use ${used}, but ${host.name} has memory for only ${available}: its node would refuse every put. Choose a host with more memory.`;
   return [
     ...(held > spare ? [tooSmall] : []),
     ...refusals.map((text) => ({ text, remedies })),
     ...elsewhere,
-    ...(await signingRefusalsForNodes(parts, cluster, [nodeAddressesOf(host)])),
+    ...(await signingRefusalsForNodes(deps, cluster, [nodeAddressesOf(host)])),
     ...same.map(
       ({ view }) =>
         `${host.name} and ${view.name} are the same machine and the same login: one failure would take down both nodes.`,
@@ -165,14 +169,14 @@ export async function newHostRefusals(
 }
 
 /** Returns the change with its implied data folder filled in. */
-export function withResolvedDataFolder(store: FleetStore, change: MembersChange): MembersChange {
+export function withResolvedDataFolder(store: FleetStore, change: MembershipChange): MembershipChange {
   const replaced = replacedOn(store, change);
   if (replaced === null || change.kind !== 'replace' || !change.keepsDisk || change.dataFolder !== null) return change;
   return { ...change, dataFolder: (otherMemberOnHost(store, change) ?? replaced).dataFolder };
 }
 
 /** The node on the same host that is replaced. null: the new node is on another host. */
-function replacedOn(store: FleetStore, change: MembersChange): StoredMember | null {
+function replacedOn(store: FleetStore, change: MembershipChange): StoredMember | null {
   const replaced = change.kind === 'replace' ? store.getMember(change.nodeId) : null;
   return change.kind === 'replace' && replaced?.hostId === change.hostId ? replaced : null;
 }
@@ -190,15 +194,15 @@ export function otherMemberOnHost(store: FleetStore, change: NewMemberChange): S
 }
 
 /** Uses the requested ports, or else the ports of an earlier attempt, of the replaced node, or of all other nodes. */
-async function hostFor(parts: ClusterContext, change: NewMemberChange): Promise<PlannedHost> {
-  const { store } = parts;
+async function hostFor(deps: ClusterContext, change: NewMemberChange): Promise<PlannedHost> {
+  const { store } = deps;
   const here = [otherMemberOnHost(store, change), replacedOn(store, change)].filter((one) => one !== null);
   const members = here.length === 0 ? store.listMembers(change.clusterId) : here.slice(0, 1);
   const common = (port: 'peerPort' | 'clientPort') => {
     const [first] = members;
     return first !== undefined && members.every((member) => member[port] === first[port]) ? first[port] : null;
   };
-  const planned = await plannedHost(parts, change.hostId, {
+  const planned = await plannedHost(deps, change.hostId, {
     peerPort: change.peerPort ?? common('peerPort'),
     clientPort: change.clientPort ?? common('clientPort'),
   });

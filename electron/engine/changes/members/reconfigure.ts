@@ -7,19 +7,19 @@ import type {
   ConfigurationChange,
 } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
-import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import { type ClusterStatus, leaderMember } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { nextStepsOrDefault } from '../../monitoring/status/next-steps.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { asNextStep, joinAdvice } from '../../state/failures/pure/advice.ts';
-import type { StepName } from '../../state/operations/operations.ts';
+import type { OperationStepName } from '../../state/operations/operations.ts';
 import type { ClusterStepContext } from '../install/cluster/rollout.ts';
-import { awaitReports, waitForStatus } from '../runner/follow.ts';
-import { waitWhileProgressing, ProgressMonitor } from '../runner/progress-monitor.ts';
+import { awaitHostReports, waitForStatus } from '../runner/follow.ts';
+import { waitWhileProgressing, NodeProgressMonitor } from '../runner/progress-monitor.ts';
 
-export interface ConfigurationStep {
+export interface ReconfigurationStep {
   readonly isDone: (now: Configuration) => boolean;
   readonly change: ConfigurationChange;
   /** Beginning of the error message: "node-4 could not be made a voter". */
@@ -36,7 +36,7 @@ export interface ClusterCallOptions {
 const ANSWER_WITHIN_MS = 4000;
 
 /** The leader's current configuration. Throws FailureError `noLeader`. */
-export function configurationNow(port: NodePort, at: ClusterCallOptions): Promise<Configuration> {
+export function fetchLeaderConfiguration(port: NodeAccess, at: ClusterCallOptions): Promise<Configuration> {
   return insist(port, at, 'The configuration could not be read', async ({ hostId, nodeId }) => {
     const { configuration } = await port.agents.call(hostId, 'configuration', { nodeId });
     return { configuration };
@@ -48,11 +48,11 @@ export function configurationNow(port: NodePort, at: ClusterCallOptions): Promis
  * or `noLeader`.
  */
 export async function reconfigureMembers(
-  { parts, cluster, run }: ClusterStepContext,
-  row: StepName,
-  step: ConfigurationStep,
+  { deps, cluster, run }: ClusterStepContext,
+  row: OperationStepName,
+  step: ReconfigurationStep,
 ) {
-  const [port, at] = [parts.nodes, { clusterId: cluster.clusterId, signal: run.signal }];
+  const [port, at] = [deps.nodes, { clusterId: cluster.clusterId, signal: run.signal }];
   await run.step(row, async () => {
     const reached = await insist(port, at, step.failed, async ({ hostId, nodeId }) => {
       const { configuration } = await port.agents.call(hostId, 'configuration', { nodeId });
@@ -61,7 +61,7 @@ export async function reconfigureMembers(
       const answer = await port.agents.call(hostId, 'reconfigure', asked);
       return step.isDone(answer.configuration) ? answer : { reason: answer.reason };
     });
-    await awaitReports(port, at, (now) => now.configId >= reached.configId);
+    await awaitHostReports(port, at, (now) => now.configId >= reached.configId);
     step.onDone?.(reached);
     return { state: 'succeeded', detail: `configuration ${reached.configId}` };
   });
@@ -75,25 +75,25 @@ type Heard = { readonly configuration: Configuration } | { readonly reason: stri
 
 /** The leader refuses a change while a learner is behind or a voter is missing. Both may be temporary. */
 async function insist(
-  port: NodePort,
+  port: NodeAccess,
   at: ClusterCallOptions,
   failed: string,
   ask: (leader: MemberStatus) => Promise<Heard>,
 ): Promise<Configuration> {
-  const watch = new ProgressMonitor(port.status(at.clusterId));
-  let deadline = port.clock() + timeoutsMs.agreement;
+  const watch = new NodeProgressMonitor(port.status(at.clusterId));
+  let deadline = port.clock() + progressTimeoutsMs.agreement;
   let reason: string | null = null;
-  for (let left = timeoutsMs.agreement; left > 0; left = deadline - port.clock()) {
+  for (let left = progressTimeoutsMs.agreement; left > 0; left = deadline - port.clock()) {
     const leader = await waitWhileProgressing(port, { ...at, timeoutMs: left }, leaderMember);
     if (leader === null) break;
     const heard = await asking(() => ask(leader));
     if ('configuration' in heard) return heard.configuration;
     reason = heard.reason;
     const askedAt = port.clock();
-    await waitForStatus(port, { ...at, timeoutMs: timeoutsMs.nextSample }, (now) =>
+    await waitForStatus(port, { ...at, timeoutMs: progressTimeoutsMs.nextSample }, (now) =>
       isNews(now, askedAt) ? now : null,
     );
-    if (watch.hasProgressed(port.status(at.clusterId))) deadline = port.clock() + timeoutsMs.agreement;
+    if (watch.hasProgressed(port.status(at.clusterId))) deadline = port.clock() + progressTimeoutsMs.agreement;
   }
   at.signal.throwIfAborted();
   const status = port.status(at.clusterId);

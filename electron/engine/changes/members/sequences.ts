@@ -6,34 +6,34 @@ import type { ClusterStep, ClusterStepContext } from '../install/cluster/rollout
 import { withPartialProgress } from '../runner/outcomes.ts';
 import { checkInPlaceReplacement } from './check-in-place.ts';
 import { isInPlaceReplacement, replacesOnlyVoter } from './consequences.ts';
-import { type MembersFacts, outgoingMemberOf } from './facts.ts';
+import { type MembershipFacts, outgoingMemberOf } from './facts.ts';
 import { type JoinSteps, joinSteps } from './join.ts';
 import { leaveSteps, retryRemovalAdvice } from './leave.ts';
-import { checkServing, type StepSequence, reportFaultTolerance } from './work.ts';
+import { checkServingStep, type StepSequence, reportFaultTolerance } from './work.ts';
 
 /** The command that repeats this request. */
-export function remedyFor({ change, cluster, member, begun, hosts }: MembersFacts): Remedy {
+export function retryMembershipChangeRemedy({ change, cluster, member, begun, hosts }: MembershipFacts): Remedy {
   const folder = ('dataFolder' in change && (change.dataFolder ?? begun?.dataFolder)) || undefined;
   const host = hosts.coming ?? undefined;
   return { kind: `${change.kind}Node`, cluster: cluster.name, node: member?.name, host, folder };
 }
 
-export function addNodeSequence(facts: MembersFacts): StepSequence {
+export function addNodeSequence(facts: MembershipFacts): StepSequence {
   const come = joinSteps(facts);
   return {
-    steps: [...asLearner(come), come.promote, checkServing(come.node)],
+    steps: [...asLearner(come), come.promote, checkServingStep(come.node)],
     onFailure: (work, error, done) => (done ? withPartialProgress(error, done, goOnJoining(work, come)) : error),
     outcome: async (work) =>
       `${come.node().name} on ${facts.hosts.coming} is now a voter. ${await reportFaultTolerance(work)}`,
   };
 }
 
-export function removeNodeSequence(facts: MembersFacts): StepSequence {
+export function removeNodeSequence(facts: MembershipFacts): StepSequence {
   const { member, host } = outgoingMemberOf(facts);
   const { cluster } = facts;
   const go = leaveSteps(facts, { ifNotCleaned: 'fail' });
   return {
-    steps: [go.handOver, go.remove, checkServing(), go.clean, go.forget],
+    steps: [go.handOver, go.remove, checkServingStep(), go.clean, go.forget],
     onFailure: (_, error, done) =>
       failureOf(error).kind === 'notCleaned'
         ? error
@@ -43,12 +43,12 @@ export function removeNodeSequence(facts: MembersFacts): StepSequence {
   };
 }
 
-export function replaceNodeSequence(facts: MembersFacts): StepSequence {
+export function replaceNodeSequence(facts: MembershipFacts): StepSequence {
   return isInPlaceReplacement(facts.change, facts.member) ? replacingInPlace(facts) : replacingElsewhere(facts);
 }
 
 /** The old node leaves before the new one votes: it may be dead, and one more voter could raise the quorum. */
-function replacingElsewhere(facts: MembersFacts): StepSequence {
+function replacingElsewhere(facts: MembershipFacts): StepSequence {
   const { member, host } = outgoingMemberOf(facts);
   const come = joinSteps(facts);
   const go = leaveSteps(facts, { ifNotCleaned: 'report' });
@@ -57,7 +57,7 @@ function replacingElsewhere(facts: MembersFacts): StepSequence {
     steps: [
       ...asLearner(come),
       ...(replacesOnlyVoter(facts) ? [promote, go.handOver, go.remove] : [go.handOver, go.remove, promote]),
-      checkServing(come.node),
+      checkServingStep(come.node),
       go.clean,
       go.forget,
     ],
@@ -74,7 +74,7 @@ function replacingElsewhere(facts: MembersFacts): StepSequence {
  * For a node whose data is lost or damaged. The old node goes first, because the new one uses its ports. So the host is
  * checked before anything is removed. The store has both nodes until the end, so that the change can resume.
  */
-function replacingInPlace(facts: MembersFacts): StepSequence {
+function replacingInPlace(facts: MembershipFacts): StepSequence {
   const { member, host } = outgoingMemberOf(facts);
   const cluster = facts.cluster.name;
   const come = joinSteps(facts);
@@ -99,11 +99,15 @@ function replacingInPlace(facts: MembersFacts): StepSequence {
       come.takeIn,
       come.start,
       come.promote,
-      checkServing(come.node),
+      checkServingStep(come.node),
       go.forget,
     ],
     onFailure: (_, error, done) =>
-      withPartialProgress(error, done, advice(`Replace ${member.name} again to continue.`, remedyFor(facts))),
+      withPartialProgress(
+        error,
+        done,
+        advice(`Replace ${member.name} again to continue.`, retryMembershipChangeRemedy(facts)),
+      ),
     async outcome(work) {
       const votes = `${come.node().name} has replaced ${member.name} as a voter, on the same host ${host.name}.`;
       return [votes, await reportFaultTolerance(work), go.cleaning().left ?? []].flat().join(' ');
@@ -124,9 +128,9 @@ function asLearner({ node, choose, check, enlist, install, takeIn, start }: Join
   ];
 }
 
-function goOnJoining({ parts, cluster }: ClusterStepContext, { node }: JoinSteps): Advice {
+function goOnJoining({ deps, cluster }: ClusterStepContext, { node }: JoinSteps): Advice {
   const { name, memberSlot } = node();
-  if (parts.nodes.status(cluster.clusterId).voters.includes(memberSlot)) return 'Run this again to continue.';
+  if (deps.nodes.status(cluster.clusterId).voters.includes(memberSlot)) return 'Run this again to continue.';
   return advice('Run this again to continue, or remove the node.', {
     kind: 'removeNode',
     cluster: cluster.name,

@@ -1,13 +1,13 @@
 /** An interrupted change is recognised by these texts, which earlier releases have stored. See runner/progress.ts. */
 import { expect, it } from 'vitest';
-import type { MembersChange } from '../../../contract/members.ts';
+import type { MembershipChange } from '../../../contract/members.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { foundingMemberFields, type StoredCluster } from '../../state/store/records.ts';
-import { membersChanges } from './members.ts';
+import { membershipChangesByKind } from './members.ts';
 
-function planOf(change: MembersChange) {
-  return membersChanges[change.kind].plan(change, {
+function planOf(change: MembershipChange) {
+  return membershipChangesByKind[change.kind].plan(change, {
     change,
     status,
     cluster: status.cluster as StoredCluster,

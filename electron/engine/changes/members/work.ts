@@ -1,24 +1,24 @@
 /** What the steps of all changes of members share. */
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { DEFAULT_TIMEOUTS, EtcdClient } from '../../hosts/etcd/client.ts';
+import { DEFAULT_ETCD_TIMEOUTS, EtcdClient } from '../../hosts/etcd/client.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { loggedAddressOf, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
 import { QUORUM_STEP, WRITE_AND_READ_STEP } from '../install/cluster/phases.ts';
-import type { ClusterStep, ClusterStepContext, ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../install/cluster/rollout.ts';
 import { verifyServing, waitForQuorum } from '../install/host/serving.ts';
 import type { ChangePlan } from '../runner/change.ts';
-import { awaitReports } from '../runner/follow.ts';
+import { awaitHostReports } from '../runner/follow.ts';
 
 export type NamedHost = Pick<StoredHost, 'hostId' | 'name'>;
 
 /** The part of a plan that differs between the kinds of changes. */
-export type StepSequence = Pick<ChangePlan<ProvisioningParts>, 'steps' | 'outcome' | 'onFailure'>;
+export type StepSequence = Pick<ChangePlan<ProvisioningDeps>, 'steps' | 'outcome' | 'onFailure'>;
 
 /**
  * Stores the member. Also stores the cluster's founders if they are not stored yet, because configuration files always
  * list them.
  */
-export function putMember({ parts: { store }, cluster }: ClusterStepContext, member: StoredMember): void {
+export function putMember({ deps: { store }, cluster }: ClusterStepContext, member: StoredMember): void {
   const { clusterId } = cluster;
   store.transaction(() => {
     const now = store.getCluster(clusterId);
@@ -31,29 +31,29 @@ export function putMember({ parts: { store }, cluster }: ClusterStepContext, mem
 }
 
 /** The cluster's current record in the store. */
-export function currentCluster({ parts, cluster }: ClusterStepContext): StoredCluster {
-  return parts.store.getCluster(cluster.clusterId) ?? cluster;
+export function currentCluster({ deps, cluster }: ClusterStepContext): StoredCluster {
+  return deps.store.getCluster(cluster.clusterId) ?? cluster;
 }
 
 /** `including`: a node that must be among those that follow the leader. */
-export function checkServing(including?: () => Pick<StoredMember, 'memberSlot'>): ClusterStep {
+export function checkServingStep(including?: () => Pick<StoredMember, 'memberSlot'>): ClusterStep {
   return {
     title: 'Check that the cluster serves',
     risk: 'none',
     says: 'check that a leader has a quorum, and that every working node reads a test write',
     rows: [QUORUM_STEP, WRITE_AND_READ_STEP],
     async run(work) {
-      const { parts, cluster, run } = work;
+      const { deps, cluster, run } = work;
       const { clusterId } = cluster;
       const wanted = including === undefined ? { clusterId } : { clusterId, including: including() };
-      await run.step(QUORUM_STEP, (report) => waitForQuorum(parts.nodes, { ...wanted, report }, run.signal));
+      await run.step(QUORUM_STEP, (report) => waitForQuorum(deps.nodes, { ...wanted, report }, run.signal));
       await run.step(WRITE_AND_READ_STEP, async () => {
-        const status = parts.nodes.status(clusterId);
-        const members = parts.store
+        const status = deps.nodes.status(clusterId);
+        const members = deps.store
           .listMembers(clusterId)
           .filter(({ memberSlot }) => status.working.includes(memberSlot));
         const listening = await Promise.all(members.map((member) => atPresentAddress(work, member)));
-        return verifyServing(await parts.routes.toPorts(cluster, listening), status, run.signal);
+        return verifyServing(await deps.routes.toPorts(cluster, listening), status, run.signal);
       });
     },
   };
@@ -67,9 +67,9 @@ async function atPresentAddress(work: ClusterStepContext, member: StoredMember):
   const cluster = currentCluster(work);
   if (cluster.lifecycle === 'provisioned' || member.formerAddresses === undefined) return member;
   const former = member.formerAddresses.map((clientAddress) => ({ ...member, clientAddress, listenClient: undefined }));
-  for (const route of await work.parts.routes.toPorts(cluster, [member, ...former])) {
+  for (const route of await work.deps.routes.toPorts(cluster, [member, ...former])) {
     work.run.signal.throwIfAborted();
-    const client = new EtcdClient(route, { ...DEFAULT_TIMEOUTS, isPatient: false });
+    const client = new EtcdClient(route, { ...DEFAULT_ETCD_TIMEOUTS, isPatient: false });
     const answer = await client.status().catch(() => null);
     client.close();
     if (answer !== null) return route.member;
@@ -78,9 +78,9 @@ async function atPresentAddress(work: ClusterStepContext, member: StoredMember):
 }
 
 /** Waits for a while until all voters work, then reports how many more may fail. */
-export async function reportFaultTolerance({ parts: { nodes }, cluster, run }: ClusterStepContext): Promise<string> {
+export async function reportFaultTolerance({ deps: { nodes }, cluster, run }: ClusterStepContext): Promise<string> {
   const isWhole = (now: ClusterStatus) => now.working.length === now.voters.length;
-  const { voters, working, quorumSize } = await awaitReports(nodes, { ...cluster, signal: run.signal }, isWhole);
+  const { voters, working, quorumSize } = await awaitHostReports(nodes, { ...cluster, signal: run.signal }, isWhole);
   const spare = Math.max(0, working.length - quorumSize);
   const failures = spare === 0 ? 'no failure' : pluralize(spare, 'failure');
   return `${cluster.name} has ${pluralize(voters.length, 'voter')}, ${working.length} of them working: ${failures} can be tolerated.`;

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import type { CheckItem } from '../../../contract/checks.ts';
+import type { HostCheckResult } from '../../../contract/checks.ts';
 import type { SshErrorKind } from '../../../contract/failure-kinds.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import { runFix } from './fix.ts';
+import { runHostFix } from './fix.ts';
 
 const commands = ['sysctl vm.swappiness=1'];
 const fix = { fixId: 'swappiness', title: 'Swap less', commands, undo: [] };
 const request = { hostId: 'h-00000001', check: 'swap', fixId: 'swappiness', commands };
-const swap = (verdict: CheckItem['verdict'], found: string): CheckItem => ({
+const swap = (verdict: HostCheckResult['verdict'], found: string): HostCheckResult => ({
   check: 'swap',
   verdict,
   found,
@@ -17,7 +17,7 @@ const swap = (verdict: CheckItem['verdict'], found: string): CheckItem => ({
 });
 
 /** The result if the commands end with this error and the last check finds `after`. */
-function outcomeOf(kind: SshErrorKind, after: CheckItem | undefined) {
+function outcomeOf(kind: SshErrorKind, after: HostCheckResult | undefined) {
   const inspects = [swap('warn', 'used'), after];
   const run: Pick<OperationRun, 'announce' | 'step'> = {
     announce: () => undefined,
@@ -25,7 +25,7 @@ function outcomeOf(kind: SshErrorKind, after: CheckItem | undefined) {
   };
   const poll = async () => inspects.shift();
   const execute = () => Promise.reject(new SshError({ kind, problem: 'cut off', host: 'alpha', nextStep: 'Look.' }));
-  return runFix(run, { request, host: 'alpha', deeds: { poll, execute } });
+  return runHostFix(run, { request, host: 'alpha', deeds: { poll, execute } });
 }
 
 it('reads back what became of commands whose end was not seen', async () => {

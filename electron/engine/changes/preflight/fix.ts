@@ -2,16 +2,16 @@
  * Applies a fix that a preflight offered. It repeats the check first, and runs only the exact commands that the
  * operator saw. The result comes from a last check, so it is known even if the end of the commands was not seen.
  */
-import type { CheckFix, CheckItem } from '../../../contract/checks.ts';
+import type { HostCheckFix, HostCheckResult } from '../../../contract/checks.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
-import { runScript } from '../../hosts/ssh/run-script.ts';
+import { runRemoteScript } from '../../hosts/ssh/run-script.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { OperationBody, OperationRun } from '../../state/operations/operations.ts';
-import { singleHostPreflight, preflight } from './preflight.ts';
+import { singleHostPreflight, runPreflight } from './preflight.ts';
 
-export interface FixRequest {
+export interface HostFixRequest {
   readonly hostId: string;
   readonly check: string;
   readonly fixId: string;
@@ -24,32 +24,32 @@ export interface FixRequest {
 /** How the fix accesses the host. */
 interface FixDeeds {
   /** Repeats the check. undefined: it could not be made. */
-  readonly poll: () => Promise<CheckItem | undefined>;
+  readonly poll: () => Promise<HostCheckResult | undefined>;
   /** Runs the commands that were shown. Throws SshError. */
   readonly execute: () => Promise<unknown>;
 }
 
-export function beginFix(parts: HostContext, request: FixRequest): Operation {
+export function beginHostFix(deps: HostContext, request: HostFixRequest): Operation {
   const { hostId, check, commands, peerPort = null, clientPort = null } = request;
-  const { name: host } = parts.hosts.get(hostId);
-  return parts.operations.begin({ kind: 'hostFix', title: `Fix on ${host}: ${check}` }, (run) => {
+  const { name: host } = deps.hosts.get(hostId);
+  return deps.operations.begin({ kind: 'hostFix', title: `Fix on ${host}: ${check}` }, (run) => {
     const { signal } = run;
     const poll = async () => {
-      const { hosts } = await preflight(parts, { ...singleHostPreflight(hostId), peerPort, clientPort }, signal);
+      const { hosts } = await runPreflight(deps, { ...singleHostPreflight(hostId), peerPort, clientPort }, signal);
       return hosts[0]?.items.find((item) => item.check === check);
     };
     const execute = async () => {
-      const root = await parts.privileges.root(hostId, signal);
+      const root = await deps.privileges.root(hostId, signal);
       const shell = `set -e\n${commands.join('\n')}\n`;
-      await runScript(root, { name: 'fix', effect: 'changes', shell }, { signal });
+      await runRemoteScript(root, { name: 'fix', effect: 'changes', shell }, { signal });
     };
-    return runFix(run, { request, host, deeds: { poll, execute } });
+    return runHostFix(run, { request, host, deeds: { poll, execute } });
   });
 }
 
-export async function runFix(
+export async function runHostFix(
   run: Pick<OperationRun, 'announce' | 'step'>,
-  { request, host, deeds }: { readonly request: FixRequest; readonly host: string; readonly deeds: FixDeeds },
+  { request, host, deeds }: { readonly request: HostFixRequest; readonly host: string; readonly deeds: FixDeeds },
 ): ReturnType<OperationBody> {
   const { hostId, check } = request;
   const step = (name: string) => ({ hostId, host, step: name });
@@ -86,7 +86,7 @@ export async function runFix(
   return { state: seen.state, outcome };
 }
 
-function refuseOther(offered: CheckFix | null, request: FixRequest, host: string): void {
+function refuseOther(offered: HostCheckFix | null, request: HostFixRequest, host: string): void {
   const isSame = offered?.fixId === request.fixId && offered.commands.join('\n') === request.commands.join('\n');
   if (isSame) return;
   throw new FailureError({

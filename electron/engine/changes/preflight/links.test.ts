@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import type { HostConnection } from '../../hosts/ssh/connection.ts';
 import type { ChannelExit, HostChannel } from '../../hosts/ssh/host-channel.ts';
-import { checkLinks, type LinkHost } from './links.ts';
+import { checkLinks, type LinkCheckHost } from './links.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
 afterEach(() => void vi.useRealTimers());
@@ -11,7 +11,7 @@ afterEach(() => void vi.useRealTimers());
 const cutOff = new SshError({ kind: 'connectionLost', problem: 'the line is cut', host: 'alpha', nextStep: 'Wait.' });
 
 /** A host whose listener prints nothing until its channel is closed, and whose caller prints nothing. */
-function silentHost(at: number, exit: ChannelExit): { host: LinkHost; end: () => void } {
+function silentHost(at: number, exit: ChannelExit): { host: LinkCheckHost; end: () => void } {
   const stdout = new PassThrough();
   const exited = Promise.withResolvers<ChannelExit>();
   const end = () => {
@@ -28,7 +28,7 @@ function silentHost(at: number, exit: ChannelExit): { host: LinkHost; end: () =>
   return { host: { ...place, connection: connection as HostConnection }, end };
 }
 
-function portAt(address: string): LinkHost['ports'][number] {
+function portAt(address: string): LinkCheckHost['ports'][number] {
   return { port: 2380, address, own: { state: 'usable', resolved: address } };
 }
 
@@ -50,7 +50,7 @@ it('says why nothing listened: the time was up, the connection was lost, or the 
 
 it('listens and calls once for all logins on one machine', async () => {
   const done: string[] = [];
-  const login = (name: string, machine: number): LinkHost => {
+  const login = (name: string, machine: number): LinkCheckHost => {
     const stdout = new PassThrough();
     stdout.write('ready\n');
     const exited = Promise.resolve({ exitCode: 0, signal: null, error: null });

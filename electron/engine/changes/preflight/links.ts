@@ -10,16 +10,16 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { LinkCheckResult } from '../../../contract/checks.ts';
 import { NO_INTERPRETER_EXIT_CODE } from '../../hosts/registry/interpreted.ts';
-import type { OwnAddress } from '../../hosts/registry/own-address.ts';
+import type { OwnAddressCheck } from '../../hosts/registry/own-address.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import type { HostConnection } from '../../hosts/ssh/connection.ts';
 import type { ChannelExit, HostChannel } from '../../hosts/ssh/host-channel.ts';
 import {
-  type ConnectResult,
-  connectCommand,
-  LISTEN_SECONDS,
-  listenCommand,
-  parseConnectResults,
+  type LinkProbeResult,
+  linkProbeConnectCommand,
+  LINK_PROBE_LISTEN_SECONDS,
+  linkProbeListenCommand,
+  parseLinkProbeResults,
 } from './probes/link-probe.ts';
 import { linkCheck } from './pure/link-items.ts';
 
@@ -31,11 +31,11 @@ interface LinkPort {
   /** Address at which the others would reach its node. */
   readonly address: string;
   /** Where the node would listen. */
-  readonly own: Pick<OwnAddress, 'state' | 'resolved'>;
+  readonly own: Pick<OwnAddressCheck, 'state' | 'resolved'>;
   readonly isOnlyForClients?: boolean;
 }
 
-export interface LinkHost {
+export interface LinkCheckHost {
   readonly hostId: string;
   readonly ports: readonly LinkPort[];
   readonly connection: HostConnection;
@@ -58,7 +58,7 @@ const noInterpreter = 'it has neither python3 nor perl';
  * Checks each pair of hosts in both directions, on each port. Never throws because of a host: unknown results say so.
  */
 export async function checkLinks(
-  hosts: readonly LinkHost[],
+  hosts: readonly LinkCheckHost[],
   signal: AbortSignal,
   heartbeatMs: number | null = null,
 ): Promise<LinkCheckResult[]> {
@@ -71,7 +71,7 @@ export async function checkLinks(
       machines.flatMap((logins) => {
         const all = logins.flatMap((login) => login.ports);
         return [...Map.groupBy(all, ({ own }) => own.resolved).values()].map(async (ports) => {
-          const [[first], [{ address, own }]] = [logins as [LinkHost], ports as [LinkPort]];
+          const [[first], [{ address, own }]] = [logins as [LinkCheckHost], ports as [LinkPort]];
           const numbers = [...new Set(ports.map(({ port }) => port))];
           const listening = await listen({ connection: first.connection, address, own, ports: numbers }, word, signal);
           for (const port of ports) listeners.set(port, listening);
@@ -97,7 +97,7 @@ async function listen(
     return { taken: new Map(), why: `it cannot listen on ${host.address}`, end: async () => {} };
   let channel: HostChannel;
   try {
-    const command = listenCommand({ word, address: resolved, ports: host.ports });
+    const command = linkProbeListenCommand({ word, address: resolved, ports: host.ports });
     channel = await host.connection.channel(command, { signal, timeoutMs: READY_WITHIN_MS });
   } catch (error) {
     return { taken: new Map(), why: (error as Error).message, end: async () => {} };
@@ -136,9 +136,9 @@ function whyEnded({ exitCode, signal, error }: ChannelExit): string {
 }
 
 interface Called {
-  readonly logins: readonly LinkHost[];
+  readonly logins: readonly LinkCheckHost[];
   /** Results by address and port. */
-  readonly calls: ReadonlyMap<string, ConnectResult>;
+  readonly calls: ReadonlyMap<string, LinkProbeResult>;
   /** Why there are no results. null: there are results. */
   readonly why: string | null;
 }
@@ -147,8 +147,8 @@ const placeOf = ({ address, port }: { address: string; port: number }) => `${add
 
 /** `logins`: all logins on one machine. */
 async function callFrom(of: {
-  logins: readonly LinkHost[];
-  hosts: readonly LinkHost[];
+  logins: readonly LinkCheckHost[];
+  hosts: readonly LinkCheckHost[];
   word: string;
   signal: AbortSignal;
 }): Promise<Called> {
@@ -160,12 +160,12 @@ async function callFrom(of: {
   if (first === undefined) throw new RangeError('a machine must have at least one login');
   if (targets.length === 0) return { logins, calls: new Map(), why: null };
   try {
-    const { stdout, exitCode } = await first.connection.exec(connectCommand(word, targets), {
+    const { stdout, exitCode } = await first.connection.exec(linkProbeConnectCommand(word, targets), {
       expectedExitCodes: [0, NO_INTERPRETER_EXIT_CODE],
-      timeoutMs: (LISTEN_SECONDS - 5) * 1000,
+      timeoutMs: (LINK_PROBE_LISTEN_SECONDS - 5) * 1000,
       signal,
     });
-    const calls = new Map(parseConnectResults(stdout).map((call) => [placeOf(call), call]));
+    const calls = new Map(parseLinkProbeResults(stdout).map((call) => [placeOf(call), call]));
     return { logins, calls, why: exitCode === NO_INTERPRETER_EXIT_CODE ? noInterpreter : null };
   } catch (error) {
     // The error's message would contain the whole command, with the program and all addresses.
@@ -175,10 +175,10 @@ async function callFrom(of: {
 }
 
 function linksFrom(of: {
-  from: LinkHost;
-  hosts: readonly LinkHost[];
+  from: LinkCheckHost;
+  hosts: readonly LinkCheckHost[];
   listeners: ReadonlyMap<LinkPort, Listening>;
-  calls: ReadonlyMap<string, ConnectResult>;
+  calls: ReadonlyMap<string, LinkProbeResult>;
   why: string | null;
   heartbeatMs: number | null;
 }): LinkCheckResult[] {

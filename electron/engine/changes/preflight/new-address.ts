@@ -1,9 +1,9 @@
 /** Before a node moves: do the hosts of its peers reach it at the new address? */
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
-import type { GatheredFacts } from '../../hosts/registry/facts.ts';
+import type { GatheredHostFacts } from '../../hosts/registry/facts.ts';
 import type { StoredHost } from '../../state/store/records.ts';
-import { checkLinks, type LinkHost } from './links.ts';
+import { checkLinks, type LinkCheckHost } from './links.ts';
 
 const WITHIN_MS = 30_000;
 
@@ -14,14 +14,14 @@ const WITHIN_MS = 30_000;
 export async function blockedPathsTo(
   { hosts, store }: HostContext,
   wanted: StoredHost,
-  gathered: GatheredFacts,
+  gathered: GatheredHostFacts,
 ): Promise<string[]> {
   const signal = AbortSignal.timeout(WITHIN_MS);
   const { address } = nodeAddressesOf(wanted);
   const carried = store.listMembersOnHost(wanted.hostId).filter(({ isLeaving }) => !isLeaving);
   const closed: string[] = [];
   for (const { clusterId, peerPort } of carried) {
-    const linkHostsOf = async ({ hostId }: { hostId: string }): Promise<LinkHost[]> => {
+    const linkHostsOf = async ({ hostId }: { hostId: string }): Promise<LinkCheckHost[]> => {
       const ports = hostId === wanted.hostId ? [{ port: peerPort, address, own: gathered.ownAddress }] : [];
       const connection = await hosts.connection(hostId, signal).catch(() => null);
       return connection === null ? [] : [{ hostId, connection, ports, machineId: hostId }];

@@ -8,26 +8,26 @@ import {
   DEFAULT_ELECTION_TIMEOUT_MS,
   DEFAULT_HEARTBEAT_MS,
 } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import type { CheckItem, LinkCheckResult } from '../../../contract/checks.ts';
+import type { HostCheckResult, LinkCheckResult } from '../../../contract/checks.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { PreflightRequest } from '../../../contract/preflight.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
-import { type GatheredFacts, listenersOf } from '../../hosts/registry/facts.ts';
-import { runScript } from '../../hosts/ssh/run-script.ts';
+import { type GatheredHostFacts, listenAddressChecksOf } from '../../hosts/registry/facts.ts';
+import { runRemoteScript } from '../../hosts/ssh/run-script.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import type { HostConnection } from '../../hosts/ssh/connection.ts';
 import { elevatedExecutor } from '../../hosts/ssh/elevation.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { plannedHost } from '../install/host/planned-host.ts';
 import type { PlannedHost } from '../install/plan/cluster-plan.ts';
-import { checkLinks, type LinkHost } from './links.ts';
-import { type DiskSync, diskSyncScript, parseDiskSync } from './probes/disk-sync.ts';
-import { type HostProbe, parseProbe, probeScript } from './probes/probe.ts';
-import { type ClockReading, medianOffset } from './pure/clock-items.ts';
+import { checkLinks, type LinkCheckHost } from './links.ts';
+import { type DiskSyncLatency, diskSyncScript, parseDiskSyncLatency } from './probes/disk-sync.ts';
+import { type HostProbeResult, parseHostProbe, hostProbeScript } from './probes/probe.ts';
+import { type ClockReading, medianClockOffset } from './pure/clock-items.ts';
 import { hostChecks, unresponsiveHostChecks, unreachableHostChecks } from './pure/host-items.ts';
 
 export interface PreflightReport {
-  readonly hosts: { readonly hostId: string; readonly items: CheckItem[] }[];
+  readonly hosts: { readonly hostId: string; readonly items: HostCheckResult[] }[];
   readonly links: LinkCheckResult[];
 }
 
@@ -35,9 +35,9 @@ interface Seen {
   readonly hostId: string;
   readonly planned: PlannedHost;
   readonly connection: HostConnection;
-  readonly gathered: GatheredFacts;
-  readonly probe: HostProbe;
-  readonly sync: DiskSync | null;
+  readonly gathered: GatheredHostFacts;
+  readonly probe: HostProbeResult;
+  readonly sync: DiskSyncLatency | null;
 }
 
 export const singleHostPreflight = (hostId: string): PreflightRequest => ({
@@ -50,25 +50,25 @@ export const singleHostPreflight = (hostId: string): PreflightRequest => ({
 });
 
 /** A host that cannot be reached or does not answer is a result, not an error. Throws FailureError `notFound`. */
-export async function preflight(
-  parts: HostContext,
+export async function runPreflight(
+  deps: HostContext,
   request: PreflightRequest,
   signal: AbortSignal,
 ): Promise<PreflightReport> {
   const hostIds = [...new Set(request.hostIds)];
-  for (const hostId of hostIds) parts.hosts.get(hostId);
+  for (const hostId of hostIds) deps.hosts.get(hostId);
   const machines: Machines = new Map();
-  const inspections = await Promise.all(hostIds.map((hostId) => inspect(parts, { hostId, request, signal, machines })));
+  const inspections = await Promise.all(hostIds.map((hostId) => inspect(deps, { hostId, request, signal, machines })));
   const seen = inspections.flatMap((inspection) => (Array.isArray(inspection) ? [] : [inspection]));
   const links = await checkLinks(seen.map(asLinkHost), signal, request.heartbeatMs);
-  const median = medianOffset(hostIds.map((hostId) => parts.hosts.view(hostId).clockOffsetMs));
+  const median = medianClockOffset(hostIds.map((hostId) => deps.hosts.view(hostId).clockOffsetMs));
   const hosts = await Promise.all(
     inspections.map(async (inspection, at) => {
       const hostId = hostIds[at] as string;
-      const clock: ClockReading = { ...median, offsetMs: parts.hosts.view(hostId).clockOffsetMs };
+      const clock: ClockReading = { ...median, offsetMs: deps.hosts.view(hostId).clockOffsetMs };
       return {
         hostId,
-        items: Array.isArray(inspection) ? inspection : await itemsOf(parts, { ...inspection, request, clock }),
+        items: Array.isArray(inspection) ? inspection : await itemsOf(deps, { ...inspection, request, clock }),
       };
     }),
   );
@@ -78,7 +78,7 @@ export async function preflight(
 /** What the first login on a machine has found. */
 interface Machine {
   readonly probed: string;
-  readonly sync: DiskSync | null;
+  readonly sync: DiskSyncLatency | null;
 }
 
 /**
@@ -95,28 +95,28 @@ interface InspectOptions {
 }
 
 /** The findings, or the final results if the host could not be examined. */
-async function inspect(parts: HostContext, at: InspectOptions): Promise<Seen | CheckItem[]> {
+async function inspect(deps: HostContext, at: InspectOptions): Promise<Seen | HostCheckResult[]> {
   try {
-    return await inspection(parts, at);
+    return await inspection(deps, at);
   } catch (error) {
     if (!(error instanceof SshError) || at.signal.aborted) throw error;
-    const view = parts.hosts.view(at.hostId);
+    const view = deps.hosts.view(at.hostId);
     return view.reachability.state === 'reachable' ? unresponsiveHostChecks(view, error) : unreachableHostChecks(view);
   }
 }
 
-async function inspection(parts: HostContext, { hostId, request, signal, machines }: InspectOptions): Promise<Seen> {
-  const { hosts } = parts;
+async function inspection(deps: HostContext, { hostId, request, signal, machines }: InspectOptions): Promise<Seen> {
+  const { hosts } = deps;
   const gathered = await hosts.gather(hostId, signal);
   const connection = await hosts.connection(hostId, signal);
   const { name } = hosts.get(hostId);
   const ask = async (isKnownMachine: boolean) => {
-    const shell = probeScript(request.dataDir, { isKnownMachine });
-    return runScript(connection, { name: 'preflight', effect: 'reads', shell }, { signal });
+    const shell = hostProbeScript(request.dataDir, { isKnownMachine });
+    return runRemoteScript(connection, { name: 'preflight', effect: 'reads', shell }, { signal });
   };
   const whole = async (): Promise<Machine> => {
     const probed = await ask(false);
-    return { probed, sync: await measureSync(connection, parseProbe(probed, name), signal) };
+    return { probed, sync: await measureSync(connection, parseHostProbe(probed, name), signal) };
   };
   const key = [machineOf(gathered), gathered.place.homeDevice, gathered.facts.privilege].join(' ');
   const known = machines.get(key);
@@ -129,13 +129,13 @@ async function inspection(parts: HostContext, { hostId, request, signal, machine
   const first = await inspecting;
   const machine = first ?? (await whole());
   const probed = known === undefined || first === null ? machine.probed : `${machine.probed}\n${await ask(true)}`;
-  const planned = await plannedHost(parts, hostId, request);
-  return { hostId, planned, connection, gathered, probe: parseProbe(probed, name), sync: machine.sync };
+  const planned = await plannedHost(deps, hostId, request);
+  return { hostId, planned, connection, gathered, probe: parseHostProbe(probed, name), sync: machine.sync };
 }
 
-function asLinkHost({ hostId, planned, connection, gathered }: Seen): LinkHost {
+function asLinkHost({ hostId, planned, connection, gathered }: Seen): LinkCheckHost {
   const node = nodeAddressesOf(planned.view);
-  const { peer, client } = listenersOf(gathered);
+  const { peer, client } = listenAddressChecksOf(gathered);
   const isOnlyForClients = clientAddressOf(node) !== node.address || node.listenClient !== undefined;
   const ports = [
     { port: planned.peerPort, address: node.address, own: peer },
@@ -145,21 +145,23 @@ function asLinkHost({ hostId, planned, connection, gathered }: Seen): LinkHost {
 }
 
 /** Copies of one image have the same machine id, but different boot ids. */
-function machineOf({ place, facts }: GatheredFacts): string {
+function machineOf({ place, facts }: GatheredHostFacts): string {
   return [place.machineId, place.bootId, facts.hostname].join(' ');
 }
 
 /** If the folder is not writable, or `dd` is not GNU's, the result is unknown. The check does not fail. */
 async function measureSync(
   connection: HostConnection,
-  { rights, data }: HostProbe,
+  { rights, data }: HostProbeResult,
   signal: AbortSignal,
-): Promise<DiskSync | null> {
+): Promise<DiskSyncLatency | null> {
   const script = { name: 'disk sync', effect: 'reads', shell: diskSyncScript(data.at) } as const;
   const elevation = { kind: 'sudo', password: null, needsTerminal: false } as const;
   const executor = rights === 'sudo' ? elevatedExecutor(connection, elevation) : connection;
   try {
-    return parseDiskSync(await runScript(executor, script, { patienceMs: timeoutsMs.doubtfulDisk, signal }));
+    return parseDiskSyncLatency(
+      await runRemoteScript(executor, script, { patienceMs: progressTimeoutsMs.doubtfulDisk, signal }),
+    );
   } catch (error) {
     if (error instanceof SshError && error.kind === 'commandFailed') return null;
     throw error;
@@ -167,11 +169,11 @@ async function measureSync(
 }
 
 async function itemsOf(
-  parts: HostContext,
+  deps: HostContext,
   of: Seen & { request: PreflightRequest; clock: ClockReading },
-): Promise<CheckItem[]> {
+): Promise<HostCheckResult[]> {
   const { request } = of;
-  const others = parts.store.listHosts().filter((other) => other.hostId !== of.hostId);
+  const others = deps.store.listHosts().filter((other) => other.hostId !== of.hostId);
   return hostChecks({
     host: of.planned,
     gathered: of.gathered,
@@ -184,8 +186,8 @@ async function itemsOf(
       electionTimeoutMs: request.electionTimeoutMs ?? DEFAULT_ELECTION_TIMEOUT_MS,
     },
     members: of.probe.nodeIds
-      .flatMap((nodeId) => parts.store.getMember(nodeId) ?? [])
-      .map((member) => ({ ...member, cluster: parts.store.cluster(member.clusterId).name })),
-    others: await Promise.all(others.map((other) => plannedHost(parts, other.hostId, request))),
+      .flatMap((nodeId) => deps.store.getMember(nodeId) ?? [])
+      .map((member) => ({ ...member, cluster: deps.store.cluster(member.clusterId).name })),
+    others: await Promise.all(others.map((other) => plannedHost(deps, other.hostId, request))),
   });
 }

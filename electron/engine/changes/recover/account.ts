@@ -1,11 +1,14 @@
 /** The data loss report: what a recovery certainly keeps, what it may keep, and what is unknown. Pure. */
-import type { DisplayOperation, DisplayValue } from '../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
+import type {
+  DisplayKvOperation,
+  DisplaySlotValue,
+} from '../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import {
   pluralize,
   formatDuration,
   formatList,
   roundDuration,
-  utcTime,
+  formatUtcTime,
 } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DataLossReport } from '../../../contract/recovery.ts';
 import { generationOf } from '../../state/store/records.ts';
@@ -60,7 +63,7 @@ export function summarizeDataLoss({
   isComplete,
   knownUntilUnixMs,
 }: DataLossReport): string {
-  const since = knownUntilUnixMs === null ? 'that' : utcTime(knownUntilUnixMs);
+  const since = knownUntilUnixMs === null ? 'that' : formatUtcTime(knownUntilUnixMs);
   const lost = lostSlots === 0 ? '' : `, at least ${lostSlots} lost`;
   return `chosen up to slot ${chosenUpTo}, ${acceptedSlots} more accepted${lost}; ${isComplete ? 'nothing is missing' : `unknown after ${since}`}`;
 }
@@ -117,7 +120,7 @@ function describeUnknown({ isComplete, knownUntilUnixMs }: Figures, nowUnixMs: n
   if (knownUntilUnixMs === null)
     return 'Any writes that the other nodes acknowledged after that are lost, and they may be of any age: no flight record shows when a node with this data had every acknowledged write. Earlier releases do not record that.';
   const ago = formatDuration(Math.max(1000, roundDuration(nowUnixMs - knownUntilUnixMs)));
-  return `Everything after ${utcTime(knownUntilUnixMs)} (${ago} ago). All writes that were acknowledged before then are kept. Later writes that reached only the other nodes are lost.`;
+  return `Everything after ${formatUtcTime(knownUntilUnixMs)} (${ago} ago). All writes that were acknowledged before then are kept. Later writes that reached only the other nodes are lost.`;
 }
 
 function acceptedWrites({ plan }: Facts, { acceptedSlots }: Figures): string[] {
@@ -133,7 +136,7 @@ function acceptedWrites({ plan }: Facts, { acceptedSlots }: Figures): string[] {
     : lines;
 }
 
-function describeValue(value: DisplayValue): string {
+function describeValue(value: DisplaySlotValue): string {
   if (value.kind === 'noOp') return 'no-op';
   if (value.kind === 'stopEntry') return 'a membership change, which the recovery replaces';
   if (value.kind === 'unreadable') return 'unreadable';
@@ -141,7 +144,7 @@ function describeValue(value: DisplayValue): string {
   return value.condition === null ? operations : `transaction: ${operations}`;
 }
 
-function describeOperation(operation: DisplayOperation): string {
+function describeOperation(operation: DisplayKvOperation): string {
   if (operation.kind === 'other') return operation.name;
   return operation.kind === 'compact' ? 'compact' : `${operation.kind} ${JSON.stringify(operation.key.text)}`;
 }

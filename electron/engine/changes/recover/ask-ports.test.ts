@@ -3,7 +3,7 @@ import { createClientServer } from '../../../../cluster-node/server/api/client-s
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   type KeyPair,
   operatorLeafRequest,
@@ -15,7 +15,7 @@ const address = '127.0.0.1';
 
 test('a node with an expired certificate or another authority is not taken for one that is down', async () => {
   const [nowUnixMs, thenUnixMs] = [Date.now(), Date.now() - 6 * YEAR_MS];
-  const authority = await createAuthority('c-aaaaaaaa', thenUnixMs);
+  const authority = await createCertificateAuthority('c-aaaaaaaa', thenUnixMs);
   const start = async (name: string, signer: KeyPair, atUnixMs: number) => {
     const { certificate: cert, key } = await issueCertificate(
       signer,
@@ -29,7 +29,7 @@ test('a node with an expired certificate or another authority is not taken for o
   const running = [
     await start('well', authority, nowUnixMs),
     await start('expired', authority, thenUnixMs),
-    await start('left out', await createAuthority('c-aaaaaaaa', nowUnixMs), nowUnixMs),
+    await start('left out', await createCertificateAuthority('c-aaaaaaaa', nowUnixMs), nowUnixMs),
   ];
   for (const { close } of running) onTestFinished(close);
   const down = await start('down', authority, nowUnixMs);

@@ -3,14 +3,14 @@
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { ConsoleTls } from '../../state/certificates/cluster-keys.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { endpointOf, type StoredMember } from '../../state/store/records.ts';
-import { failedInTls } from '../install/host/not-serving.ts';
+import { isTlsFailure } from '../install/host/not-serving.ts';
 
 /** Long enough for one lost packet while connecting. */
 const TIMEOUTS = { callMs: 2000, connectMs: 2500, isPatient: true };
 /** For a port that accepted the connection, and was slow with the handshake. */
-const SLOW_TIMEOUTS = { ...TIMEOUTS, connectMs: timeoutsMs.reports };
+const SLOW_TIMEOUTS = { ...TIMEOUTS, connectMs: progressTimeoutsMs.reports };
 
 export interface PortProbeResults {
   /** Names of the nodes that answered a linearizable read. */
@@ -38,6 +38,6 @@ export async function probeClientPorts(members: readonly Asked[], tls: ConsoleTl
     members.filter((_, at) => answers[at] !== undefined && holds(answers[at])).map(({ name }) => name);
   return {
     serving: namesWith(({ status }) => status === 'fulfilled'),
-    unasked: namesWith((answer) => answer.status === 'rejected' && failedInTls(answer.reason)),
+    unasked: namesWith((answer) => answer.status === 'rejected' && isTlsFailure(answer.reason)),
   };
 }

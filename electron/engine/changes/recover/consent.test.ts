@@ -5,7 +5,7 @@ import {
   fromRestoreConsent,
   type RecoveryConsent,
 } from '../../../contract/consent.ts';
-import { dataChangedSince } from '../runner/data-consent.ts';
+import { dataChangeSinceConsent } from '../runner/data-consent.ts';
 
 const accepted: RecoveryConsent = {
   generation: 2,
@@ -16,14 +16,14 @@ const accepted: RecoveryConsent = {
   continues: false,
 };
 const recoveryChangedSince = (given: RecoveryConsent, now: RecoveryConsent) =>
-  dataChangedSince(fromRecoveryConsent('c', given), fromRecoveryConsent('c', now));
+  dataChangeSinceConsent(fromRecoveryConsent('c', given), fromRecoveryConsent('c', now));
 const said = (change: Partial<RecoveryConsent>) => recoveryChangedSince(accepted, { ...accepted, ...change });
 
 it('does not hold for a restore or a change without data, nor theirs for a recovery', () => {
   const recovery = fromRecoveryConsent('c', accepted);
   const restore = fromRestoreConsent('c', { generation: 2, source: 'a', nodeIds: [], away: ['db3'], continues: false });
   for (const other of [restore, { ...recovery, data: undefined }])
-    for (const change of [dataChangedSince(recovery, other), dataChangedSince(other, recovery)])
+    for (const change of [dataChangeSinceConsent(recovery, other), dataChangeSinceConsent(other, recovery)])
       expect(change).toBe('the confirmation is for another kind of change');
 });
 

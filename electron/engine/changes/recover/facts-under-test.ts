@@ -1,19 +1,19 @@
 /** The facts of a recovery, for tests. */
 import { firstConfiguration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { DiskSurvey } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import type { SalvageSurvey } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { storedClusterSchema, storedMemberSchema } from '../../state/store/records.ts';
 import { planSalvage } from '../install/plan/salvage-plan.ts';
 import type { RecoveryFacts } from './facts.ts';
-import type { FoundNode } from './find-disks.ts';
+import type { SurveyedNode } from './find-disks.ts';
 import { recoveryPreviewOf } from './recovery.ts';
 
 const text = (word: string) => ({ text: word, form: 'text', byteCount: word.length }) as const;
 const operation = { kind: 'put', key: text('jobs/7'), value: text('a secret') } as const;
 const request = { origin: 1, boot: 1, sequence: 1 };
 
-export const survey: DiskSurvey = {
+export const survey: SalvageSurvey = {
   generationId: 'c-00000001',
   nodeId: nodeIdOf(1),
   snapshot: null,
@@ -46,14 +46,14 @@ export const survey: DiskSurvey = {
 
 /** `surveys`: what each member's disk holds; null: its host does not answer. */
 export function factsOf(
-  surveys: readonly (Partial<DiskSurvey> | null)[],
+  surveys: readonly (Partial<SalvageSurvey> | null)[],
   last: Change = { never: true },
 ): RecoveryFacts {
   const failed: Change = { sample: false, service: { state: 'failed' } };
   const change = Object.fromEntries(surveys.map((one, at) => [at + 1, one === null ? last : failed]));
   const status = clusterStatusOf(observedExample({ voters: surveys.length, change }));
   const cluster = storedClusterSchema.parse({ ...status.cluster, runtimeVersion: '24', releaseVersion: 'now' });
-  const nodes = status.members.map((desired, at): FoundNode => {
+  const nodes = status.members.map((desired, at): SurveyedNode => {
     const member = storedMemberSchema.parse({ ...desired, clusterId: cluster.clusterId });
     const own = surveys[at];
     const disks = own ? [{ memberSlot: at + 1, survey: { ...survey, ...own }, source: { backup: '' } }] : [];

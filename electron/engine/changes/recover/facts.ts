@@ -9,7 +9,7 @@ import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { catchRefusal, refusalError } from '../runner/admission.ts';
 import { probeClientPorts, type PortProbeResults } from './ask-ports.ts';
-import { recoveryCandidatesOf, findSurvivingData, type SurvivorSearch, type SurvivingData } from './remains.ts';
+import { recoveryCandidatesOf, findSurvivingData, type SurvivorSearchOptions, type SurvivingData } from './remains.ts';
 
 export interface RecoveryFacts extends SurvivingData, PortProbeResults {
   /** Ids of nodes that must not survive. */
@@ -27,18 +27,18 @@ export interface RecoveryFacts extends SurvivingData, PortProbeResults {
 }
 
 export async function findRecoveryFacts(
-  parts: ClusterContext,
+  deps: ClusterContext,
   cluster: StoredCluster,
-  scan: SurvivorSearch,
+  scan: SurvivorSearchOptions,
 ): Promise<RecoveryFacts> {
   const { without = [] } = scan;
   const [remains, ports, expired] = await Promise.all([
-    findSurvivingData(parts, cluster, scan),
-    portsOf(parts, cluster),
-    expiredOf(parts, cluster),
+    findSurvivingData(deps, cluster, scan),
+    portsOf(deps, cluster),
+    expiredOf(deps, cluster),
   ]);
   const last = cluster.beginnings?.at(-1);
-  const hasSeed = last?.seed.isPlanted || existsSync(parts.seeds.pathOf(cluster.clusterId, generationOf(cluster)));
+  const hasSeed = last?.seed.isPlanted || existsSync(deps.seeds.pathOf(cluster.clusterId, generationOf(cluster)));
   const stage = unfinishedReseed(cluster)?.stage;
   // Earlier releases deleted the stored request once the generation was seen to serve.
   const mayBeOfEarlier = stage === undefined && cluster.lifecycle === 'incomplete';
@@ -51,14 +51,14 @@ export async function findRecoveryFacts(
     without,
     expired,
     isBegun,
-    missingKey: await catchRefusal(refuseWithoutKey({ parts, cluster })),
-    releaseVersion: parts.resources.nodeBundleVersion,
+    missingKey: await catchRefusal(refuseWithoutCaKey({ deps, cluster })),
+    releaseVersion: deps.resources.nodeBundleVersion,
   };
 }
 
 /** Throws FailureError `noAuthorityKey`, `refused`. */
-export async function refuseWithoutKey(at: { parts: ClusterContext; cluster: StoredCluster }) {
-  const [keys, cluster] = [at.parts.keysOf(at.cluster.clusterId), at.cluster.name];
+export async function refuseWithoutCaKey(at: { deps: ClusterContext; cluster: StoredCluster }) {
+  const [keys, cluster] = [at.deps.keysOf(at.cluster.clusterId), at.cluster.name];
   if ((await keys.authorityHere()).certificates.length > 0) return keys.refuseWithoutKey(cluster);
   const text = `This console has no CA for ${cluster}. If its creation did not finish, there is nothing to recover: apply the plan. Otherwise import its keys.`;
   throw refusalError({ refusals: [text], remedies: [{ kind: 'applyPlan', cluster }] });
@@ -81,10 +81,10 @@ async function portsOf({ nodes, store, keysOf }: ClusterContext, cluster: Stored
   return tls === null ? { serving: [], unasked: [] } : probeClientPorts(asked, tls);
 }
 
-async function expiredOf(parts: ClusterContext, cluster: StoredCluster): Promise<string[]> {
-  const keys = parts.keysOf(cluster.clusterId);
+async function expiredOf(deps: ClusterContext, cluster: StoredCluster): Promise<string[]> {
+  const keys = deps.keysOf(cluster.clusterId);
   const expired: string[] = [];
-  for (const member of recoveryCandidatesOf(parts, cluster)) {
+  for (const member of recoveryCandidatesOf(deps, cluster)) {
     const { isExpired, hasKey, validAuthority } = await keys.condition([member]);
     if (isExpired || (hasKey && validAuthority === null)) expired.push(member.nodeId);
   }

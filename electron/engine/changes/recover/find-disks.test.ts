@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { hasFolder } from '../../hosts/port/probes.ts';
+import { hasFolderScript } from '../../hosts/port/probes.ts';
 import { cluster, nodes } from '../install/cluster/nodes-under-test.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { findNodeDisks, type DiskSearch } from './find-disks.ts';
+import { findNodeDisks, type DiskSearchOptions } from './find-disks.ts';
 
 it.for([
   ['/srv', false, 'unreadable'],
@@ -12,12 +12,12 @@ it.for([
   'a node without data whose chosen folder %s exists (%s) has the trouble %s',
   async ([dataFolder, exists, trouble]) => {
     const { member, host } = nodes[0]!;
-    const read = async (script: unknown) => (script === hasFolder ? exists : { paths: [], isWritable: true });
+    const read = async (script: unknown) => (script === hasFolderScript ? exists : { paths: [], isWritable: true });
     const facts = { home: '/home/ops' };
     const port = { connect() {}, read, gather: async () => ({ facts }) };
-    const parts = { hosts: { get: () => ({ ...host, facts }) }, port };
-    const search = { cluster, signal: new AbortController().signal, withSetAside: false } as DiskSearch;
-    const found = await findNodeDisks(parts as unknown as ClusterContext, { ...member, dataFolder }, search);
+    const deps = { hosts: { get: () => ({ ...host, facts }) }, port };
+    const search = { cluster, signal: new AbortController().signal, withSetAside: false } as DiskSearchOptions;
+    const found = await findNodeDisks(deps as unknown as ClusterContext, { ...member, dataFolder }, search);
     expect(found.trouble?.kind).toBe(trouble);
   },
 );
@@ -34,9 +34,9 @@ it('finds the data in a home folder that has moved since the console last asked'
       withoutRuntime,
     }),
   };
-  const parts = { hosts: { get: () => ({ ...host, facts }) }, port } as unknown as ClusterContext;
-  const search = { cluster, signal: new AbortController().signal, withSetAside: false } as DiskSearch;
-  expect((await findNodeDisks(parts, { ...member, dataFolder: null }, search)).unread).toEqual({
+  const deps = { hosts: { get: () => ({ ...host, facts }) }, port } as unknown as ClusterContext;
+  const search = { cluster, signal: new AbortController().signal, withSetAside: false } as DiskSearchOptions;
+  expect((await findNodeDisks(deps, { ...member, dataFolder: null }, search)).unread).toEqual({
     generationId: member.clusterId,
   });
 });

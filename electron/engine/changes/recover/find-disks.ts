@@ -1,15 +1,15 @@
 /** Asks the hosts of a cluster what is left of each node. Changes nothing. */
 import { generationIdOf, parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { setAsideFolder } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { hasFolder } from '../../hosts/port/probes.ts';
+import { oldGenerationFolder } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hasFolderScript } from '../../hosts/port/probes.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import {
-  type RemoteFolder,
+  type RemoteDataFolder,
   type ConnectedNode,
   type RemoteReadOptions,
   connectToNodeHost,
-  surveyFolder,
+  surveyDataFolder,
 } from '../data-folders/read-folder.ts';
 import type { SurveyedDisk } from '../data-folders/salvage.ts';
 import { listDataFolders } from '../data-folders/salvage-scripts.ts';
@@ -18,7 +18,7 @@ import { dataBelongsTo } from '../install/plan/data-owner.ts';
 import { chownAdvice } from '../install/plan/obstacles.ts';
 import { configuredDataDir } from '../members/move-scripts.ts';
 
-export interface FoundNode {
+export interface SurveyedNode {
   readonly member: StoredMember;
   readonly host: string;
   /** `away`: the host does not answer. `unreadable`: it does, and reading failed. */
@@ -33,44 +33,48 @@ export interface FoundNode {
   readonly disks: readonly SurveyedDisk[];
 }
 
-export interface DiskSearch extends RemoteReadOptions {
+export interface DiskSearchOptions extends RemoteReadOptions {
   readonly cluster: StoredCluster;
   /** Also reads the set-aside data of other generations. The current generation's data is always read. */
   readonly withSetAside: boolean;
   readonly isRepeated?: true;
 }
 
-type FolderDisk = SurveyedDisk & { readonly source: RemoteFolder };
+type FolderDisk = SurveyedDisk & { readonly source: RemoteDataFolder };
 
 /** Throws only if the search is aborted. */
 export async function findNodeDisks(
-  parts: ClusterContext,
+  deps: ClusterContext,
   member: StoredMember,
-  search: DiskSearch,
-): Promise<FoundNode> {
+  search: DiskSearchOptions,
+): Promise<SurveyedNode> {
   const { cluster, signal, withSetAside } = search;
   let on: ConnectedNode | null = null;
   try {
-    on = await connectToNodeHost(parts, { cluster, member }, signal);
+    on = await connectToNodeHost(deps, { cluster, member }, signal);
     const { place, dataDir, login } = on;
-    const { paths, isWritable, supersededBy, closed, withoutRuntime } = await parts.port.read(
+    const { paths, isWritable, supersededBy, closed, withoutRuntime } = await deps.port.read(
       listDataFolders,
       { place, dataDir, generation: generationOf(cluster), withSetAside },
       { login, signal },
     );
-    const unreadable = (text: string) => unreadableNode(parts, member, { kind: 'unreadable', text });
+    const unreadable = (text: string) => unreadableNode(deps, member, { kind: 'unreadable', text });
     if (closed !== undefined) {
       const { user } = on.host;
       return unreadable(`${user} cannot enter ${closed}. ${chownAdvice(user, [closed]).slice(0, -1)}`);
     }
     if (paths.length === 0 && place.name === 'home' && !search.isRepeated) {
       // The home folder may have moved since this console last asked for it.
-      const { facts } = await parts.port.gather(member.hostId, signal, { again: true });
+      const { facts } = await deps.port.gather(member.hostId, signal, { again: true });
       if (facts.home !== (on.host.facts ?? facts).home)
-        return findNodeDisks(parts, member, { ...search, isRepeated: true });
+        return findNodeDisks(deps, member, { ...search, isRepeated: true });
     }
     const { dataFolder } = member;
-    if (paths.length === 0 && dataFolder !== null && !(await parts.port.read(hasFolder, dataFolder, { login, signal })))
+    if (
+      paths.length === 0 &&
+      dataFolder !== null &&
+      !(await deps.port.read(hasFolderScript, dataFolder, { login, signal }))
+    )
       return unreadable(`there is no directory ${dataFolder}: mount its disk, or create the directory`);
     const ofOthers = `${dataDir} holds another node's data`;
     if (paths.length > 0 && withoutRuntime !== null) {
@@ -82,14 +86,14 @@ export async function findNodeDisks(
     const disks: FolderDisk[] = [];
     for (const path of paths) {
       const source = { on, path };
-      disks.push({ memberSlot: member.memberSlot, source, survey: await surveyFolder(parts, source, search) });
+      disks.push({ memberSlot: member.memberSlot, source, survey: await surveyDataFolder(deps, source, search) });
     }
     if (disks.some(({ survey }) => !isOwn(survey, member))) return unreadable(ofOthers);
     const { config } = on.place.node(member.nodeId);
     const isEmptied =
       paths.length === 0 &&
       supersededBy !== generationIdOf(cluster) &&
-      !(await parts.port.read(configuredDataDir, config, { login, signal }));
+      !(await deps.port.read(configuredDataDir, config, { login, signal }));
     return {
       member,
       host: on.host.name,
@@ -102,19 +106,19 @@ export async function findNodeDisks(
   } catch (error) {
     signal.throwIfAborted();
     const { message, stderr } = failureOf(error);
-    const kind = on !== null && parts.hosts.isReachable(member.hostId) ? 'unreadable' : 'away';
+    const kind = on !== null && deps.hosts.isReachable(member.hostId) ? 'unreadable' : 'away';
     // The connection may have died in an outage that has since ended. Only a new connection can show that.
     if (on !== null && kind === 'away' && !search.isRepeated)
-      return findNodeDisks(parts, member, { ...search, isRepeated: true });
-    return unreadableNode(parts, member, { kind, text: stderr?.trim().split('\n').at(-1) || message });
+      return findNodeDisks(deps, member, { ...search, isRepeated: true });
+    return unreadableNode(deps, member, { kind, text: stderr?.trim().split('\n').at(-1) || message });
   }
 }
 
 export function unreadableNode(
   { hosts }: ClusterContext,
   member: StoredMember,
-  trouble: FoundNode['trouble'],
-): FoundNode {
+  trouble: SurveyedNode['trouble'],
+): SurveyedNode {
   return { member, host: hosts.get(member.hostId).name, trouble, isWritable: false, disks: [] };
 }
 
@@ -128,7 +132,7 @@ function withGeneration(disk: FolderDisk, disks: readonly FolderDisk[]): Surveye
   const { dataDir } = disk.source.on;
   const otherHalf = disks.find(({ source, survey: { generationId } }) => {
     if (generationId === null) return false;
-    const halves = new Set([dataDir, `${setAsideFolder(dataDir, parseGenerationId(generationId).number)}.part`]);
+    const halves = new Set([dataDir, `${oldGenerationFolder(dataDir, parseGenerationId(generationId).number)}.part`]);
     return halves.has(source.path) && halves.has(disk.source.path);
   });
   return { ...disk, survey: { ...disk.survey, generationId: otherHalf?.survey.generationId ?? null } };

@@ -9,29 +9,29 @@ import { newestServedGeneration, describeRivalGeneration } from '../../monitorin
 import { isUnprovenGeneration } from '../../monitoring/status/unfinished-order.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
-import type { RecordSyncer } from '../adoption/follower.ts';
-import { isOutdated, type OutdatedNode, fenceOutdatedNode } from '../generations/fence-outdated.ts';
-import type { ProvisioningParts } from '../install/cluster/rollout.ts';
-import { conflictOf, isConflict } from '../runner/conflicts.ts';
+import type { ClusterRecordSyncer } from '../adoption/follower.ts';
+import { isNodeGenerationOutdated, type OutdatedNode, fenceOutdatedNode } from '../generations/fence-outdated.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
+import { findConflictingOperation, conflictsWithOperation } from '../runner/conflicts.ts';
 
 const AGAIN_AFTER_MS = 10_000;
 const ignore = () => undefined;
 
 export class FormerMemberMonitor {
-  readonly #parts: ProvisioningParts;
-  readonly #follower: RecordSyncer;
+  readonly #deps: ProvisioningDeps;
+  readonly #follower: ClusterRecordSyncer;
   readonly #closed = new AbortController();
   readonly #stops: readonly (() => void)[];
   /** Both are keyed by node id. */
   readonly #inFlight = new Map<string, Promise<void>>();
   readonly #notBeforeUnixMs = new Map<string, number>();
 
-  constructor(parts: ProvisioningParts, follower: RecordSyncer) {
+  constructor(deps: ProvisioningDeps, follower: ClusterRecordSyncer) {
     this.#follower = follower;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#stops = [
-      parts.hosts.onChange((hostId) => this.#inspect(hostId)),
-      parts.agents.listen({ onSample: ({ hostId }) => this.#inspect(hostId), onNodeEvents: ignore, onState: ignore }),
+      deps.hosts.onChange((hostId) => this.#inspect(hostId)),
+      deps.agents.listen({ onSample: ({ hostId }) => this.#inspect(hostId), onNodeEvents: ignore, onState: ignore }),
     ];
   }
 
@@ -47,7 +47,7 @@ export class FormerMemberMonitor {
   }
 
   #inspect(hostId: string): void {
-    const { store, hosts, clock } = this.#parts;
+    const { store, hosts, clock } = this.#deps;
     if (!hosts.isReachable(hostId)) return;
     for (const member of store.listMembersOnHost(hostId)) {
       const { nodeId, clusterId } = member;
@@ -66,18 +66,18 @@ export class FormerMemberMonitor {
 
   /** Records that the generation has served. The console that began it may have been killed before it could do so. */
   async #noteServed({ clusterId, generation }: StoredCluster): Promise<void> {
-    const { store, operations, seeds } = this.#parts;
+    const { store, operations, seeds } = this.#deps;
     // Sync the record first. Samples carry only the generation's number, and another console may have abandoned this
     // generation and reused the number.
     await this.#follower.follow(clusterId);
     const cluster = store.getCluster(clusterId);
     if (cluster === null || !isDeepStrictEqual(cluster.generation, generation)) return;
-    if (this.#follower.otherConsoles(clusterId).behind || conflictOf(operations, { cluster })) return;
+    if (this.#follower.otherConsoles(clusterId).behind || findConflictingOperation(operations, { cluster })) return;
     if (isUnprovenGeneration(cluster)) await seeds.planted(clusterId, { isEverywhere: false });
   }
 
   #servedOf(cluster: StoredCluster): number {
-    const { store, nodes, log } = this.#parts;
+    const { store, nodes, log } = this.#deps;
     const samples = store
       .listMembers(cluster.clusterId)
       .flatMap(({ nodeId }) => nodes.observations.node(nodeId)?.sample ?? []);
@@ -90,21 +90,21 @@ export class FormerMemberMonitor {
   }
 
   #mustStandDown(outdated: OutdatedNode): boolean {
-    const { nodes, operations } = this.#parts;
+    const { nodes, operations } = this.#deps;
     const { cluster, member } = outdated;
-    if (!isOutdated(outdated, nodes.observations.node(member.nodeId)?.sample ?? null)) return false;
+    if (!isNodeGenerationOutdated(outdated, nodes.observations.node(member.nodeId)?.sample ?? null)) return false;
     // An operation may be giving this node its new data, or removing it.
     const conflictsWith = ({ nodeId }: Operation) => member.former === undefined || nodeId === member.nodeId;
-    return !operations.running().some((other) => isConflict({ cluster }, other) && conflictsWith(other));
+    return !operations.running().some((other) => conflictsWithOperation({ cluster }, other) && conflictsWith(other));
   }
 
   async #standDown(outdated: OutdatedNode): Promise<void> {
-    const { store, log } = this.#parts;
+    const { store, log } = this.#deps;
     const { clusterId, hostId, nodeId, name: subject, former } = outdated.member;
     const { name } = outdated.cluster;
     const about = { clusterId, hostId, nodeId, subject };
     try {
-      const done = await fenceOutdatedNode(this.#parts, outdated, { signal: this.#closed.signal });
+      const done = await fenceOutdatedNode(this.#deps, outdated, { signal: this.#closed.signal });
       const text = `was permanently stopped: ${name} is in generation ${outdated.generation} without it. Its data is kept`;
       if (done === 'stopped') store.appendEvent({ ...about, level: 'warn', text });
       if (done === 'rival' && !former?.isRival)

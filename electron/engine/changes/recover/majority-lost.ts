@@ -1,7 +1,7 @@
 /** The operator accepts a recovery because the majority is lost. It may return at any time, so each step rechecks. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { loginFor } from '../../hosts/port/host-port.ts';
-import { pingHost } from '../../hosts/port/probes.ts';
+import { loginForInstallMode } from '../../hosts/port/host-port.ts';
+import { pingHostScript } from '../../hosts/port/probes.ts';
 import { isServing } from '../../monitoring/status/cluster-status.ts';
 import { isUnprovenGeneration, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -17,40 +17,40 @@ const ANSWERS_WITHIN_MS = 3000;
 
 /** `lost`: the nodes whose hosts did not answer when the operator consented. Throws FailureError `consentOutdated`. */
 export async function refuseIfMajorityReturned(
-  { parts, cluster: { clusterId }, run }: ClusterStepContext,
+  { deps, cluster: { clusterId }, run }: ClusterStepContext,
   lost: readonly StoredMember[],
 ): Promise<void> {
-  const cluster = parts.store.cluster(clusterId);
+  const cluster = deps.store.cluster(clusterId);
   const stage = unfinishedReseed(cluster)?.stage;
   const isBegun = cluster.lifecycle === 'provisioning' && stage !== 'stopping';
-  const { members } = parts.nodes.status(clusterId);
+  const { members } = deps.nodes.status(clusterId);
   if (isBegun && (!isUnprovenGeneration(cluster) || members.some(({ sample }) => sample?.hasServed))) return;
-  const signs = await signsOfLife(parts, cluster, { lost, signal: run.signal });
+  const signs = await signsOfLife(deps, cluster, { lost, signal: run.signal });
   const isRunning = cluster.lifecycle !== 'provisioning';
-  if (isRunning && isServing(parts.nodes.status(clusterId)) === true) signs.push(`${cluster.name} has a quorum again`);
+  if (isRunning && isServing(deps.nodes.status(clusterId)) === true) signs.push(`${cluster.name} has a quorum again`);
   if (signs.length === 0) return;
   throw new FailureError({
     kind: 'consentOutdated',
     message: `The recovery was accepted without ${formatList(lost.map(({ name }) => name)) || 'a quorum'}, but ${formatList(signs)}. ${isBegun ? 'The recovered data has received no writes.' : 'No data was changed.'}`,
-    ...asNextStep(isBegun ? abandonRecovery(cluster.name) : previewAgainAdvice(cluster.name)),
+    ...asNextStep(isBegun ? abandonRecoveryAdvice(cluster.name) : previewAgainAdvice(cluster.name)),
   });
 }
 
-export const abandonRecovery = (cluster: string): Advice =>
+export const abandonRecoveryAdvice = (cluster: string): Advice =>
   advice('Abandon the recovery, which keeps all writes. If there is no quorum then, recover again.', {
     kind: 'abandonChange',
     cluster,
   });
 
 async function signsOfLife(
-  parts: ClusterContext,
+  deps: ClusterContext,
   cluster: StoredCluster,
   { lost, signal }: { lost: readonly StoredMember[]; signal: AbortSignal },
 ): Promise<string[]> {
-  const { hosts, keysOf } = parts;
+  const { hosts, keysOf } = deps;
   const within = AbortSignal.any([signal, AbortSignal.timeout(ANSWERS_WITHIN_MS)]);
   const ask = (member: StoredMember) =>
-    parts.port.read(pingHost, null, { login: loginFor(cluster, member), signal: within });
+    deps.port.read(pingHostScript, null, { login: loginForInstallMode(cluster, member), signal: within });
   const [connections, { serving }] = await Promise.all([
     Promise.allSettled(lost.map(ask)),
     probeClientPorts(lost, await keysOf(cluster.clusterId).consoleTls()),

@@ -8,48 +8,48 @@ import { pluralize, formatBytes, formatList } from '../../../../cluster-node/sha
 import { DEFAULT_REVISION_BUMP } from '../../../contract/backup.ts';
 import { describeRivalGeneration } from '../../monitoring/status/generations.ts';
 import { splitPemCertificates } from '../../state/certificates/certificates.ts';
-import type { NodeKeys } from '../../state/certificates/node-keys.ts';
+import type { NodeTlsKeys } from '../../state/certificates/node-keys.ts';
 import { isSignedBy } from '../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import type { StepReport, StepResult } from '../../state/operations/operations.ts';
+import type { StepProgressReporter, OperationStepResult } from '../../state/operations/operations.ts';
 import { generationOf, type StoredMember } from '../../state/store/records.ts';
 import { takeBackup } from '../backup/take-backup.ts';
 import { writeSalvagedSnapshot } from '../data-folders/salvage.ts';
 import { describeSkippedRolloutHosts } from '../generations/left-out.ts';
 import {
-  continueGeneration,
-  generationSteps,
-  setLifecycleStep,
+  continueGenerationSteps,
+  prepareGenerationSteps,
+  setClusterLifecycleStep,
   type NextGeneration,
   nextSeedPath,
-  startGeneration,
+  startGenerationSteps,
 } from '../generations/phases.ts';
 import { bumpSeedRevision } from '../generations/revision.ts';
 import { fenceOutdatedNode } from '../generations/fence-outdated.ts';
-import { withVersions } from '../install/cluster/planning.ts';
+import { withThisBuildVersions } from '../install/cluster/planning.ts';
 import {
   type ClusterStep,
   type ClusterStepContext,
-  onAllHosts,
-  type ProvisioningParts,
+  createRolloutSteps,
+  type ProvisioningDeps,
   type Rollout,
   type RolloutStep,
   CLUSTER_WIDE_STEP,
 } from '../install/cluster/rollout.ts';
-import { stepName } from '../install/host/host-apply.ts';
+import { stepNameOnHost } from '../install/host/host-apply.ts';
 import { LEASES_END_WARNING } from '../install/plan/lease-words.ts';
 import { sharedStepValue, type ChangePlan } from '../runner/change.ts';
-import { dataChangedSince, outdatedPreviewError } from '../runner/data-consent.ts';
+import { dataChangeSinceConsent, outdatedPreviewError } from '../runner/data-consent.ts';
 import { dataLossReportOf, summarizeDataLoss } from './account.ts';
 import { recoveryConsentOf } from './consent.ts';
 import type { RecoveryFacts } from './facts.ts';
-import type { FoundNode } from './find-disks.ts';
-import { findSurvivingData, type SurvivingData, rescuePath } from './remains.ts';
+import type { SurveyedNode } from './find-disks.ts';
+import { findSurvivingData, type SurvivingData, rescuedStatePath } from './remains.ts';
 
 const READ_AGAIN = { ...CLUSTER_WIDE_STEP, step: 'Read the disks again' };
 const BUILD = { ...CLUSTER_WIDE_STEP, step: 'Build the snapshot' };
 
-type Steps = Pick<ChangePlan<ProvisioningParts>, 'steps' | 'outcome'>;
+type Steps = Pick<ChangePlan<ProvisioningDeps>, 'steps' | 'outcome'>;
 
 /** A placeholder, so that hosts can be checked and get their programs before the seed exists. It is never stored. */
 const NO_SEED = { slot: 0, sha256: '0'.repeat(64), bytes: 0, revisionBump: 0, isPlanted: true };
@@ -57,7 +57,7 @@ const NO_SEED = { slot: 0, sha256: '0'.repeat(64), bytes: 0, revisionBump: 0, is
 /** `facts`: as found while the nodes still ran. */
 export function newRecoverySteps(
   facts: RecoveryFacts,
-  { survivors, acceptLoss }: { survivors: readonly FoundNode[]; acceptLoss: boolean },
+  { survivors, acceptLoss }: { survivors: readonly SurveyedNode[]; acceptLoss: boolean },
 ): Steps {
   const { cluster, toRescue } = facts;
   const names = namesOf(survivors);
@@ -66,7 +66,7 @@ export function newRecoverySteps(
   let isAllSaved = true;
   const [remains, setRemains] = sharedStepValue<SurvivingData>();
   const [kept, setKept] = sharedStepValue<string>();
-  const { aim, check, upload, fence, begin } = generationSteps({
+  const { aim, check, upload, fence, begin } = prepareGenerationSteps({
     command: { kind: 'recover', without: [...facts.without] },
     hosts: survivors.map(({ member, host }) => ({ hostId: member.hostId, name: host })),
     place: cluster.place,
@@ -105,7 +105,7 @@ export function newRecoverySteps(
       },
     },
     begin,
-    ...startGeneration({
+    ...startGenerationSteps({
       setAside: 'Set the current data aside on the hosts. Nothing is deleted.',
       start: `Start ${names} as the whole cluster, with the same endpoints and certificates.`,
       serve: `The revision increases by ${DEFAULT_REVISION_BUMP.toLocaleString('en-US')}, so that watchers resynchronize. ${describeLeases(facts)}`,
@@ -115,10 +115,13 @@ export function newRecoverySteps(
   return { steps, outcome: () => outcomeOf(rollout(), kept()) };
 }
 
-export function resumedRecoverySteps({ cluster, nodes }: RecoveryFacts, survivors: readonly FoundNode[]): Steps {
+export function resumedRecoverySteps({ cluster, nodes }: RecoveryFacts, survivors: readonly SurveyedNode[]): Steps {
   const members = nodes.filter(({ member }) => !member.isLeaving);
   const says = `Set the old data aside and start ${namesOf(survivors)} with the recovered data, on the hosts where this has not been done yet.`;
-  const { steps, rollout } = workOn(members, [...continueGeneration(says), ...lastSteps(generationOf(cluster) - 1)]);
+  const { steps, rollout } = workOn(members, [
+    ...continueGenerationSteps(says),
+    ...lastSteps(generationOf(cluster) - 1),
+  ]);
   return { steps, outcome: () => outcomeOf(rollout(), '') };
 }
 
@@ -128,64 +131,69 @@ function describeLeases({ plan, nodes }: RecoveryFacts): string {
   return `${doubt}${LEASES_END_WARNING}`;
 }
 
-function namesOf(nodes: readonly FoundNode[]): string {
+function namesOf(nodes: readonly SurveyedNode[]): string {
   return formatList(nodes.map(({ member }) => member.name));
 }
 
 /** True if the node's host answers and the node may still run in this cluster. */
-function mayRun({ member: { former }, trouble }: FoundNode): boolean {
+function mayRun({ member: { former }, trouble }: SurveyedNode): boolean {
   return trouble?.kind !== 'away' && !former?.hasStoodDown && !former?.isRival;
 }
 
-function workOn(survivors: readonly FoundNode[], steps: readonly RolloutStep[]) {
+function workOn(survivors: readonly SurveyedNode[], steps: readonly RolloutStep[]) {
   const members = survivors.map(({ member }) => member);
-  return onAllHosts(steps, ({ parts, cluster }) => ({ cluster: withVersions(parts, cluster), members }));
+  return createRolloutSteps(steps, ({ deps, cluster }) => ({
+    cluster: withThisBuildVersions(deps, cluster),
+    members,
+  }));
 }
 
 /** `replaced`: the number of the generation that was recovered from. */
 function lastSteps(replaced: number): ClusterStep[] {
   return [
     { title: 'Stop the former members whose hosts respond', risk: 'changesHost', run: stopFormer },
-    setLifecycleStep('provisioned'),
+    setClusterLifecycleStep('provisioned'),
     {
       title: "Delete the copy of a node's memory",
       risk: 'none',
-      run: ({ parts, cluster }) => rm(rescuePath(parts, cluster, replaced), { force: true }),
+      run: ({ deps, cluster }) => rm(rescuedStatePath(deps, cluster, replaced), { force: true }),
     },
   ];
 }
 
 /** Returns false if saving the node's in-memory data failed and the loss is accepted. */
-async function rescueMemory({ parts, cluster, run }: ClusterStepContext, toRescue: StoredMember, acceptLoss: boolean) {
-  const save = async (report: StepReport) => {
-    const routes = await parts.routes.asConsole(cluster, [toRescue]);
-    const request = { cluster, routes, path: rescuePath(parts, cluster), nowUnixMs: parts.clock() };
+async function rescueMemory({ deps, cluster, run }: ClusterStepContext, toRescue: StoredMember, acceptLoss: boolean) {
+  const save = async (report: StepProgressReporter) => {
+    const routes = await deps.routes.asConsole(cluster, [toRescue]);
+    const request = { cluster, routes, path: rescuedStatePath(deps, cluster), nowUnixMs: deps.clock() };
     return takeBackup({ ...request, force: true, isKnownOnly: true }, { signal: run.signal, report });
   };
-  const { state } = await run.step(stepName(parts.hosts.get(toRescue.hostId), 'Save the state in memory'), (report) =>
-    save(report).then(
-      ({ slot }): StepResult => ({ state: 'succeeded', detail: `up to slot ${slot}` }),
-      (cause: unknown): StepResult => {
-        run.signal.throwIfAborted();
-        const { message } = failureOf(cause);
-        if (acceptLoss) return { state: 'skipped', detail: message };
-        throw new FailureError(
-          {
-            kind: 'lossNotAccepted',
-            message: `${toRescue.name} has writes in its memory that no disk has, and they could not be saved, so it was not stopped. ${message}`,
-            nextStep: `Fix the problem, or copy the keys from ${toRescue.name} with serializable reads. Or accept the loss, and continue with only the data on disk.`,
-          },
-          { cause },
-        );
-      },
-    ),
+  const { state } = await run.step(
+    stepNameOnHost(deps.hosts.get(toRescue.hostId), 'Save the state in memory'),
+    (report) =>
+      save(report).then(
+        ({ slot }): OperationStepResult => ({ state: 'succeeded', detail: `up to slot ${slot}` }),
+        (cause: unknown): OperationStepResult => {
+          run.signal.throwIfAborted();
+          const { message } = failureOf(cause);
+          if (acceptLoss) return { state: 'skipped', detail: message };
+          throw new FailureError(
+            {
+              kind: 'lossNotAccepted',
+              message: `${toRescue.name} has writes in its memory that no disk has, and they could not be saved, so it was not stopped. ${message}`,
+              nextStep: `Fix the problem, or copy the keys from ${toRescue.name} with serializable reads. Or accept the loss, and continue with only the data on disk.`,
+            },
+            { cause },
+          );
+        },
+      ),
   );
   return state === 'succeeded';
 }
 
 /** The stopped nodes accept nothing more, so this reading is final. */
 async function readAgain(
-  { parts, run, log }: ClusterStepContext,
+  { deps, run, log }: ClusterStepContext,
   before: RecoveryFacts,
   isAllSaved: boolean,
 ): Promise<SurvivingData> {
@@ -193,7 +201,7 @@ async function readAgain(
   const read = new Set(before.nodes.filter(({ trouble }) => trouble === null).map(({ member }) => member.nodeId));
   const scan = { signal: run.signal, log, isStopped: true, asks: ({ nodeId }: StoredMember) => read.has(nodeId) };
   const { remains } = await run.step(READ_AGAIN, async () => {
-    const found = await findSurvivingData(parts, before.cluster, { ...scan, without });
+    const found = await findSurvivingData(deps, before.cluster, { ...scan, without });
     // Keep `supersededBy` from the first reading, because stopping the nodes has overwritten their earlier fence files.
     const now = {
       ...found,
@@ -201,7 +209,7 @@ async function readAgain(
     };
     const [accepted, left] = [recoveryConsentOf(before, false), recoveryConsentOf(now, false)];
     // Keep the accepted list of unreachable hosts, because those hosts were not asked again.
-    const change = dataChangedSince(accepted, { ...left, data: { ...left.data, away: accepted.data.away } });
+    const change = dataChangeSinceConsent(accepted, { ...left, data: { ...left.data, away: accepted.data.away } });
     if (isAllSaved && change !== null) throw outdatedPreviewError('recovery', before.cluster.name, change);
     return { state: 'succeeded', detail: summarizeDataLoss(dataLossReportOf(now)), remains: now };
   });
@@ -209,10 +217,10 @@ async function readAgain(
 }
 
 async function buildSeed(work: ClusterStepContext, { plan }: SurvivingData): Promise<SalvagedSnapshot> {
-  const { parts, run, log } = work;
+  const { deps, run, log } = work;
   const { salvaged } = await run.step(BUILD, async (report) => {
     const made = await writeSalvagedSnapshot(
-      parts,
+      deps,
       { plan, to: nextSeedPath(work) },
       { signal: run.signal, log, report },
     );
@@ -238,23 +246,19 @@ export function recoverySeedOf(
  * Stops the former members once the new generation has served. If a stop fails, the survivors reject that node and
  * `FormerMemberMonitor` retries.
  */
-async function stopFormer({ parts, run, log, cluster: { clusterId } }: ClusterStepContext): Promise<void> {
-  const cluster = parts.store.cluster(clusterId);
-  const reached = parts.store
+async function stopFormer({ deps, run, log, cluster: { clusterId } }: ClusterStepContext): Promise<void> {
+  const cluster = deps.store.cluster(clusterId);
+  const reached = deps.store
     .listLeaving(clusterId)
-    .filter(({ former, hostId }) => former && parts.hosts.isReachable(hostId));
+    .filter(({ former, hostId }) => former && deps.hosts.isReachable(hostId));
   const stop = (member: StoredMember) =>
-    run.step(stepName(parts.hosts.get(member.hostId), 'Stop former member'), () =>
-      fenceOutdatedNode(
-        parts,
-        { cluster, member, generation: generationOf(cluster) },
-        { signal: run.signal, log },
-      ).then(
-        (done): StepResult =>
+    run.step(stepNameOnHost(deps.hosts.get(member.hostId), 'Stop former member'), () =>
+      fenceOutdatedNode(deps, { cluster, member, generation: generationOf(cluster) }, { signal: run.signal, log }).then(
+        (done): OperationStepResult =>
           done === 'stopped'
             ? { state: 'succeeded', detail: `${member.name} is permanently stopped` }
             : { state: 'skipped', detail: `${member.name} ${describeRivalGeneration(cluster.name)}` },
-        (error: unknown): StepResult => ({ state: 'skipped', detail: failureOf(error).message }),
+        (error: unknown): OperationStepResult => ({ state: 'skipped', detail: failureOf(error).message }),
       ),
     );
   await Promise.all(reached.map(stop));
@@ -262,7 +266,7 @@ async function stopFormer({ parts, run, log, cluster: { clusterId } }: ClusterSt
 
 function outcomeOf(rollout: Rollout, kept: string): string {
   const {
-    parts: { store },
+    deps: { store },
     cluster: { name, clusterId },
     hosts,
     run,
@@ -276,19 +280,19 @@ function outcomeOf(rollout: Rollout, kept: string): string {
   if (isSmall) run.recommend([{ kind: 'addNode', cluster: name }]);
   const margin = isSmall ? ' It tolerates no failure until you add nodes.' : '';
   const nodes = formatList(hosts.map(({ desired }) => desired.member.name));
-  return `${name} is serving again on ${nodes}, ${describeRemainingAccess(hosts.map(({ desired }) => desired))}${kept}${margin}${former}${describeSkippedRolloutHosts(rollout)}`;
+  return `${name} is serving again on ${nodes}, ${describeAccessAfterRecovery(hosts.map(({ desired }) => desired))}${kept}${margin}${former}${describeSkippedRolloutHosts(rollout)}`;
 }
 
 interface Recovered {
   readonly member: { readonly name: string };
-  readonly keys: Pick<NodeKeys, 'authority' | 'client'> | null;
+  readonly keys: Pick<NodeTlsKeys, 'authority' | 'client'> | null;
 }
 
 /**
  * Returns the end of a sentence that says whether clients can keep their certificates after a recovery. If the CA key
  * was lost, a node on a wiped host gets certificates from the new CA. Pure.
  */
-export function describeRemainingAccess(nodes: readonly Recovered[]): string {
+export function describeAccessAfterRecovery(nodes: readonly Recovered[]): string {
   const names = nodes.filter(isUnderNewAuthority).map(({ member }) => member.name);
   if (names.length === 0) return 'with the same endpoints and certificates.';
   return `with the same endpoints. The certificates of ${formatList(names)} are from the new CA: clients need their new files to connect there.`;

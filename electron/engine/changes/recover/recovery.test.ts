@@ -9,11 +9,11 @@ import { type StoredCluster } from '../../state/store/records.ts';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';
 import type { ClusterStepContext } from '../install/cluster/rollout.ts';
 import { planSalvage } from '../install/plan/salvage-plan.ts';
-import { REPLACES_DATA } from '../runner/conflicts.ts';
+import { DATA_REPLACEMENT_SCOPE } from '../runner/conflicts.ts';
 import { callFailure } from '../runner/fleet-under-test.ts';
 import type { RecoveryFacts } from './facts.ts';
 import { factsOf, said } from './facts-under-test.ts';
-import type { FoundNode } from './find-disks.ts';
+import type { SurveyedNode } from './find-disks.ts';
 import { recoveryPreviewOf, recoveryChange } from './recovery.ts';
 import { recoverySeedOf } from './recovery-steps.ts';
 
@@ -104,7 +104,11 @@ describe('the preview of a recovery', () => {
 describe('the verdict on a recovery', () => {
   const [alone, two, all] = [factsOf([{}, null, null]), factsOf([{}, {}, null]), factsOf([{}, {}, {}])];
   const withCluster = (more: Partial<StoredCluster>) => ({ ...alone, cluster: { ...alone.cluster, ...more } });
-  const withFirst = (facts: RecoveryFacts, more: Partial<FoundNode>, member: Partial<FoundNode['member']> = {}) => ({
+  const withFirst = (
+    facts: RecoveryFacts,
+    more: Partial<SurveyedNode>,
+    member: Partial<SurveyedNode['member']> = {},
+  ) => ({
     ...facts,
     nodes: facts.nodes.map((node, at) =>
       at === 0 ? { ...node, ...more, member: { ...node.member, ...member } } : node,
@@ -241,7 +245,7 @@ describe('the plan of a recovery', () => {
       confirms: { name: 'orders' },
       lock: { nodeIds: [nodeIdOf(1)] },
       unfinished: 'ends',
-      touches: REPLACES_DATA,
+      touches: DATA_REPLACEMENT_SCOPE,
     });
   });
 
@@ -271,9 +275,9 @@ describe('the plan of a recovery', () => {
   });
 
   it('is admitted with the name and the lock of the survivors, before the disks are read', () => {
-    const parts = { store: { cluster: () => alone.cluster } } as unknown as ClusterStepContext['parts'];
+    const deps = { store: { cluster: () => alone.cluster } } as unknown as ClusterStepContext['deps'];
     const agreed = { survivors: [nodeIdOf(1)], acceptLoss: false };
-    expect(recoveryChange.planLater?.outline(parts, { clusterId: 'c-00000001', without: [], agreed })).toMatchObject({
+    expect(recoveryChange.planLater?.outline(deps, { clusterId: 'c-00000001', without: [], agreed })).toMatchObject({
       confirms: { name: 'orders' },
       lock: { nodeIds: agreed.survivors },
       steps: [{ title: expect.stringContaining('CA key') }, { title: expect.stringContaining('runtime') }],
@@ -295,8 +299,8 @@ describe('the plan of a recovery', () => {
     const { checkConsent } = planOf(facts).steps.find((step) => step.checkConsent)!;
     const check = (status: RecoveryFacts['status']) => {
       const keysOf = () => ({ consoleTls: () => Promise.resolve({}) });
-      const parts = { store: { cluster: () => facts.cluster }, nodes: { status: () => status }, keysOf };
-      const work = { parts, cluster: facts.cluster, run: { signal: new AbortController().signal } };
+      const deps = { store: { cluster: () => facts.cluster }, nodes: { status: () => status }, keysOf };
+      const work = { deps, cluster: facts.cluster, run: { signal: new AbortController().signal } };
       return checkConsent?.(work as unknown as ClusterStepContext);
     };
     await expect(check(facts.status)).resolves.toBeUndefined();
@@ -312,8 +316,8 @@ describe('the plan of a recovery', () => {
       asked.push(login.hostId);
     // Without a certificate the check ends before it connects to a client port.
     const keysOf = () => ({ consoleTls: () => Promise.reject(new Error('no certificate')) });
-    const parts = { store: { cluster: () => cluster }, nodes: { status: () => status }, port: { read }, keysOf };
-    const work = { parts, cluster, run: { signal: new AbortController().signal } } as unknown as ClusterStepContext;
+    const deps = { store: { cluster: () => cluster }, nodes: { status: () => status }, port: { read }, keysOf };
+    const work = { deps, cluster, run: { signal: new AbortController().signal } } as unknown as ClusterStepContext;
     const { checkConsent } = planOf(alone).steps.find((step) => step.checkConsent)!;
     await expect(checkConsent?.(work)).rejects.toThrow('no certificate');
     expect(asked).toEqual(['h-00000002', 'h-00000003']);
@@ -330,7 +334,7 @@ describe('the plan of a recovery', () => {
 
   it('goes on without that memory only if the loss is accepted', async () => {
     const step: ClusterStepContext['run']['step'] = (_, action) => action({ progress: () => undefined });
-    const parts = { hosts: { get: () => ({}) }, routes: { asConsole: () => Promise.reject(new Error('no answer')) } };
+    const deps = { hosts: { get: () => ({}) }, routes: { asConsole: () => Promise.reject(new Error('no answer')) } };
     const hosts = {
       resources: {},
       store: { listMembers: () => [] },
@@ -339,7 +343,7 @@ describe('the plan of a recovery', () => {
       nodes: new ScriptedCluster({ voters: 3 }),
     };
     const work = {
-      parts: { ...parts, ...hosts },
+      deps: { ...deps, ...hosts },
       cluster: alone.cluster,
       claim: {},
       run: { step, signal: new AbortController().signal },

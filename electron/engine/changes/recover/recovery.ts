@@ -2,7 +2,7 @@
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { asRecoveryConsent } from '../../../contract/consent.ts';
 import { downgradeTo } from '../../../contract/downgrade.ts';
-import type { RecoveryChoice, RecoveryRequest, RecoveryPreview } from '../../../contract/recovery.ts';
+import type { RecoveryPreviewRequest, RecoveryRequest, RecoveryPreview } from '../../../contract/recovery.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { asNextStep } from '../../state/failures/pure/advice.ts';
@@ -10,16 +10,16 @@ import { generationOf, type StoredCluster, type StoredMember } from '../../state
 import { installRuntime } from '../data-folders/install-runtime.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { listDataFolders } from '../data-folders/salvage-scripts.ts';
-import { abandonUnderLock, reseedPlanDefaults } from '../generations/stored-order.ts';
+import { abandonReseedUnderLock, reseedPlanDefaults } from '../generations/stored-order.ts';
 import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
-import type { ClusterStep, ClusterStepContext, ProvisioningParts } from '../install/cluster/rollout.ts';
-import { staleRecordAdvice } from '../cluster-record/shared-record.ts';
+import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from '../install/cluster/rollout.ts';
+import { staleClusterRecordAdvice } from '../cluster-record/shared-record.ts';
 import { previewOfPlan } from '../runner/admission.ts';
 import type { Change } from '../runner/change.ts';
 import { previewAgainAdvice } from '../runner/data-consent.ts';
 import { dataLossReportOf } from './account.ts';
 import { recoveryConsentOf } from './consent.ts';
-import { findRecoveryFacts, type RecoveryFacts, refuseWithoutKey } from './facts.ts';
+import { findRecoveryFacts, type RecoveryFacts, refuseWithoutCaKey } from './facts.ts';
 import { refuseIfMajorityReturned } from './majority-lost.ts';
 import { newRecoverySteps, resumedRecoverySteps } from './recovery-steps.ts';
 import { recoveryCandidatesOf } from './remains.ts';
@@ -28,21 +28,21 @@ import { type RecoveryVerdict, recoveryVerdictOf } from './verdict.ts';
 
 type Agreed = Pick<RecoveryRequest, 'survivors' | 'acceptLoss'>;
 
-interface Order extends RecoveryChoice {
+interface Order extends RecoveryPreviewRequest {
   /** Omitted for a preview. */
   readonly agreed?: Agreed;
   /** Ends the reading for a preview. */
   readonly signal?: AbortSignal | undefined;
 }
 
-export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningParts> = {
+export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningDeps> = {
   name: 'recover',
   planLater: {
     outline: ({ store }, { clusterId, agreed }) => ({
       ...headOf(store.cluster(clusterId), agreed?.survivors ?? []),
       // These steps precede the reading of the disks, which is slow.
       steps: [
-        { title: 'Check that this console has the CA key', risk: 'none', run: refuseWithoutKey },
+        { title: 'Check that this console has the CA key', risk: 'none', run: refuseWithoutCaKey },
         installMissingRuntimes(agreed?.survivors ?? []),
       ],
     }),
@@ -54,16 +54,16 @@ export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningParts> = {
       },
     },
   },
-  async observe(parts, { clusterId, without, agreed, signal = new AbortController().signal }, work) {
+  async observe(deps, { clusterId, without, agreed, signal = new AbortController().signal }, work) {
     // The preview already waited for the other hosts. Any host that has returned since is connected by now.
     const asks = ({ nodeId, hostId }: StoredMember) =>
-      agreed === undefined || agreed.survivors.includes(nodeId) || parts.hosts.isReachable(hostId);
+      agreed === undefined || agreed.survivors.includes(nodeId) || deps.hosts.isReachable(hostId);
     const scan = { signal: work?.run.signal ?? signal, log: work?.log, asks, without };
-    const facts = await findRecoveryFacts(parts, parts.store.cluster(clusterId), scan);
+    const facts = await findRecoveryFacts(deps, deps.store.cluster(clusterId), scan);
     if (agreed !== undefined) return facts;
     // Check for a newer record. If another console has moved or replaced the data, the disks would seem to have lost it.
     const nodeIds = recoveryVerdictOf(facts).nodes.flatMap(({ nodeId, survives }) => (survives ? nodeId : []));
-    return { ...facts, behind: await staleRecordAdvice(parts, facts.cluster, { signal, nodeIds }) };
+    return { ...facts, behind: await staleClusterRecordAdvice(deps, facts.cluster, { signal, nodeIds }) };
   },
   plan({ agreed }, facts) {
     const verdict = recoveryVerdictOf(facts);
@@ -165,11 +165,11 @@ function whatIsNotAgreed(
  * supersede that majority.
  */
 async function abandonIfReturned(work: ClusterStepContext, cause: unknown): Promise<unknown> {
-  const cluster = work.parts.store.cluster(work.cluster.clusterId);
+  const cluster = work.deps.store.cluster(work.cluster.clusterId);
   const failure = failureOf(cause);
   if (failure.kind !== 'consentOutdated' || !cluster.order || unfinishedReseed(cluster)?.stage !== 'begun')
     return cause;
-  const outcome = await abandonUnderLock(work, cluster.order).catch(() => null);
+  const outcome = await abandonReseedUnderLock(work, cluster.order).catch(() => null);
   if (outcome === null) return cause;
   const message = `${failure.message} ${outcome}`;
   return new FailureError({ ...failure, message, ...asNextStep(previewAgainAdvice(cluster.name)) }, { cause });
@@ -184,11 +184,11 @@ const installMissingRuntimes = (survivors: readonly string[]): ClusterStep => ({
   // The step takes the lock itself, because most recoveries change nothing here.
   risk: 'none',
   async run(work) {
-    const { parts, cluster, claim } = work;
-    const { members } = parts.nodes.status(cluster.clusterId);
+    const { deps, cluster, claim } = work;
+    const { members } = deps.nodes.status(cluster.clusterId);
     const reporting = new Set(members.flatMap(({ fresh, nodeId }) => (fresh ? nodeId : [])));
-    const reached = recoveryCandidatesOf(parts, cluster).filter(
-      ({ nodeId, hostId }) => !reporting.has(nodeId) && (survivors.includes(nodeId) || parts.hosts.isReachable(hostId)),
+    const reached = recoveryCandidatesOf(deps, cluster).filter(
+      ({ nodeId, hostId }) => !reporting.has(nodeId) && (survivors.includes(nodeId) || deps.hosts.isReachable(hostId)),
     );
     const needs = await Promise.all(reached.map((member) => needsRuntime(work, member)));
     const waiting = reached.filter((_, at) => needs[at]);
@@ -200,13 +200,13 @@ const installMissingRuntimes = (survivors: readonly string[]): ClusterStep => ({
 
 /** A failure is reported when the disks are read. */
 async function needsRuntime(
-  { parts, cluster, run: { signal } }: ClusterStepContext,
+  { deps, cluster, run: { signal } }: ClusterStepContext,
   member: StoredMember,
 ): Promise<boolean> {
   try {
-    const { place, dataDir, login } = await connectToNodeHost(parts, { cluster, member }, signal);
+    const { place, dataDir, login } = await connectToNodeHost(deps, { cluster, member }, signal);
     const input = { place, dataDir, generation: generationOf(cluster), withSetAside: true };
-    const { paths, withoutRuntime } = await parts.port.read(listDataFolders, input, { login, signal });
+    const { paths, withoutRuntime } = await deps.port.read(listDataFolders, input, { login, signal });
     return paths.length > 0 && withoutRuntime !== null;
   } catch {
     signal.throwIfAborted();

@@ -17,19 +17,19 @@ import type { RemoteReadOptions } from '../data-folders/read-folder.ts';
 import { type SurveyedDisk, salvagePlanOf } from '../data-folders/salvage.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import type { SalvageOptions, SalvagePlan } from '../install/plan/salvage-plan.ts';
-import { awaitReports } from '../runner/follow.ts';
-import { type FoundNode, findNodeDisks, unreadableNode } from './find-disks.ts';
+import { awaitHostReports } from '../runner/follow.ts';
+import { type SurveyedNode, findNodeDisks, unreadableNode } from './find-disks.ts';
 
 export interface SurvivingData {
   readonly cluster: StoredCluster;
   /** Members and former members. */
-  readonly nodes: readonly FoundNode[];
+  readonly nodes: readonly SurveyedNode[];
   readonly status: ClusterStatus;
   /** The newest generation of which anything is left, and its disks. */
   readonly generation: number;
   readonly disks: readonly SurveyedDisk[];
   readonly plan: SalvagePlan<SurveyedDisk>;
-  /** A running node that has more data in memory than the disks have. The plan relies on saving it to `rescuePath`. */
+  /** A running node that has more data in memory than the disks have. The plan relies on saving it to `rescuedStatePath`. */
   readonly toRescue: StoredMember | null;
   /** An interrupted recovery's generation has no known writes, so the data of its former members is used instead. */
   readonly isOvertaken?: boolean;
@@ -37,7 +37,7 @@ export interface SurvivingData {
   readonly isBehind: boolean;
 }
 
-export interface SurvivorSearch extends RemoteReadOptions {
+export interface SurvivorSearchOptions extends RemoteReadOptions {
   /** Whether to ask this member's host. An unreachable host costs several seconds. */
   readonly asks: (member: StoredMember) => boolean;
   /** The nodes were just stopped, so their last samples say nothing about what they hold. */
@@ -47,7 +47,7 @@ export interface SurvivorSearch extends RemoteReadOptions {
 }
 
 /** The state of a running node is saved here before it is stopped, if its disk lacks some of it. */
-export function rescuePath(
+export function rescuedStatePath(
   { seeds }: ClusterContext,
   cluster: StoredCluster,
   generation = generationOf(cluster),
@@ -61,27 +61,27 @@ export function recoveryCandidatesOf({ store }: ClusterContext, { clusterId }: S
 }
 
 export async function findSurvivingData(
-  parts: ClusterContext,
+  deps: ClusterContext,
   cluster: StoredCluster,
-  look: SurvivorSearch,
+  look: SurvivorSearchOptions,
 ): Promise<SurvivingData> {
-  const search = (asks: SurvivorSearch['asks'], withSetAside: boolean) =>
+  const search = (asks: SurvivorSearchOptions['asks'], withSetAside: boolean) =>
     Promise.all(
-      recoveryCandidatesOf(parts, cluster).map(async (member) =>
+      recoveryCandidatesOf(deps, cluster).map(async (member) =>
         asks(member)
-          ? findNodeDisks(parts, member, { ...look, cluster, withSetAside })
-          : unreadableNode(parts, member, { kind: 'away', text: 'no response' }),
+          ? findNodeDisks(deps, member, { ...look, cluster, withSetAside })
+          : unreadableNode(deps, member, { kind: 'away', text: 'no response' }),
       ),
     );
   let nodes = await search(look.asks, false);
   const answered = new Set(nodes.filter(({ trouble }) => trouble?.kind !== 'away').map(({ member }) => member.nodeId));
   const isHeard = ({ members }: ClusterStatus) => members.every(({ nodeId, fresh }) => fresh || !answered.has(nodeId));
-  const status = await awaitReports(parts.nodes, { ...cluster, signal: look.signal }, isHeard);
+  const status = await awaitHostReports(deps.nodes, { ...cluster, signal: look.signal }, isHeard);
   const running = look.isStopped ? [] : status.members.flatMap(({ sample }) => sample ?? []);
-  const own = [...disksOf(nodes, generationIdOf(cluster)), ...(await seedOf(parts, cluster))];
+  const own = [...disksOf(nodes, generationIdOf(cluster)), ...(await seedOf(deps, cluster))];
   const without = nodes.flatMap(({ member }) => (look.without?.includes(member.nodeId) ? member.memberSlot : []));
-  const choice = { without, seedSlot: parts.seeds.of(cluster)?.slot ?? 0 };
-  const present = await withMemory(parts, { cluster, running, disks: own, choice });
+  const choice = { without, seedSlot: deps.seeds.of(cluster)?.slot ?? 0 };
+  const present = await withMemory(deps, { cluster, running, disks: own, choice });
   const isOvertaken = isGenerationUnused(cluster, nodes) && hasFormerGoneOn(cluster, nodes);
   const hasData =
     !isOvertaken &&
@@ -97,14 +97,14 @@ export async function findSurvivingData(
   const others = ids.filter((id) => !isOvertaken || id !== generationIdOf(cluster));
   for (const id of hasData ? [] : others.toSorted((a, b) => (isLaterGeneration(a, b) ? -1 : 1))) {
     const disks = disksOf(nodes, id);
-    const plan = { ...salvagePlanOf(parts, cluster, disks, { without }), isComplete: false };
+    const plan = { ...salvagePlanOf(deps, cluster, disks, { without }), isComplete: false };
     if (plan.upTo > 0) return { ...found, generation: parseGenerationId(id).number, disks, plan, isOvertaken };
   }
   return found;
 }
 
 /** The nodes whose data is of the present generation according to its superblock, and was not read yet. */
-export function unreadCurrentNodes({ cluster, nodes }: Pick<SurvivingData, 'cluster' | 'nodes'>): FoundNode[] {
+export function unreadCurrentNodes({ cluster, nodes }: Pick<SurvivingData, 'cluster' | 'nodes'>): SurveyedNode[] {
   return nodes.filter(({ unread }) => unread?.generationId === generationIdOf(cluster));
 }
 
@@ -119,7 +119,7 @@ export function rivalGenerationSince({ cluster, nodes }: Pick<SurvivingData, 'cl
 }
 
 /** True if the present generation is not known to have served, and no disk that was read has a write of it. */
-export function isGenerationUnused(cluster: StoredCluster, nodes: readonly FoundNode[]): boolean {
+export function isGenerationUnused(cluster: StoredCluster, nodes: readonly SurveyedNode[]): boolean {
   const seed = cluster.beginnings?.at(-1)?.seed;
   const isUsed = ({ survey }: SurveyedDisk) =>
     generationHasServed(survey.chosenUpTo, seed) || survey.accepted.length > 0;
@@ -127,7 +127,7 @@ export function isGenerationUnused(cluster: StoredCluster, nodes: readonly Found
 }
 
 /** True if an interrupted recovery's former members have more data than its seed, or are a quorum with all writes. */
-function hasFormerGoneOn({ beginnings, generation }: StoredCluster, nodes: readonly FoundNode[]): boolean {
+function hasFormerGoneOn({ beginnings, generation }: StoredCluster, nodes: readonly SurveyedNode[]): boolean {
   const { seed, membersBefore = 0 } = beginnings?.at(-1) ?? {};
   const former = nodes
     .filter(({ member }) => member.former?.hasStoodDown === false)
@@ -142,7 +142,7 @@ function hasFormerGoneOn({ beginnings, generation }: StoredCluster, nodes: reado
 }
 
 /** A log that names no generation could belong to any, so it is used only if the cluster has had just one. */
-function disksOf(nodes: readonly FoundNode[], generationId: string): SurveyedDisk[] {
+function disksOf(nodes: readonly SurveyedNode[], generationId: string): SurveyedDisk[] {
   return nodes.flatMap(({ disks }) =>
     disks.filter(({ survey, source }) => {
       const isOnlyOne = 'on' in source && source.on.cluster.generation === undefined;
@@ -162,7 +162,7 @@ async function seedOf({ seeds }: ClusterContext, cluster: StoredCluster): Promis
 
 /** Adds what an interrupted recovery has saved from a node's memory, and what is still only in a node's memory. */
 async function withMemory(
-  parts: ClusterContext,
+  deps: ClusterContext,
   {
     cluster,
     running,
@@ -170,9 +170,9 @@ async function withMemory(
     choice,
   }: { cluster: StoredCluster; running: readonly NodeSample[]; disks: readonly SurveyedDisk[]; choice: SalvageOptions },
 ): Promise<Pick<SurvivingData, 'disks' | 'plan' | 'toRescue'>> {
-  const { unused, isOneSide } = salvagePlanOf(parts, cluster, all, choice);
+  const { unused, isOneSide } = salvagePlanOf(deps, cluster, all, choice);
   const found = all.filter((disk) => !unused.some((one) => one.disk === disk));
-  const backup = rescuePath(parts, cluster);
+  const backup = rescuedStatePath(deps, cluster);
   // If logs diverge, a node's memory has the same version of the log as its disk.
   const sided = found.flatMap((disk) => ('on' in disk.source ? [{ disk, member: disk.source.on.member }] : []));
   const memoryOf = (slot: number, isOf: (member: StoredMember) => boolean): SurveyedDisk[] => {
@@ -183,7 +183,7 @@ async function withMemory(
   };
   const planWith = (memory: readonly SurveyedDisk[]) => {
     const disks = [...found, ...memory];
-    const plan = salvagePlanOf(parts, cluster, disks, choice);
+    const plan = salvagePlanOf(deps, cluster, disks, choice);
     return { disks, plan: { ...plan, unused, isOneSide, isComplete: plan.isComplete && !isOneSide } };
   };
   const saved = existsSync(backup) ? await readBackup(backup) : null;
@@ -196,7 +196,7 @@ async function withMemory(
     .map(({ nodeId, appliedUpTo }) => ({ nodeId, memory: memoryOf(appliedUpTo, (one) => one.nodeId === nodeId) }))
     .find(({ memory }) => memory.length > 0);
   if (furthest === undefined) return { disks, plan, toRescue: null };
-  return { ...planWith(furthest.memory), toRescue: parts.store.getMember(furthest.nodeId) };
+  return { ...planWith(furthest.memory), toRescue: deps.store.getMember(furthest.nodeId) };
 }
 
 function snapshotOnly(source: SurveyedDisk['source'], slot: number): SurveyedDisk {

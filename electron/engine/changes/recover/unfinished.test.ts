@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import type { FoundNode } from './find-disks.ts';
-import { laterWritesWarnings, unfinishedOrderRefusals, unreadMembers } from './unfinished.ts';
+import type { SurveyedNode } from './find-disks.ts';
+import { laterWritesWarnings, unfinishedReseedRefusals, unreadMembers } from './unfinished.ts';
 
 const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 6 };
 const beginnings = [{ kind: 'recover', generation: 2, hasServed: false, beganAtUnixMs: 1, seed: { slot: 40 } }];
@@ -24,7 +24,7 @@ interface Situation {
   readonly formerUpTo?: number;
 }
 
-function nodesIn({ answer, emptied, formerUpTo = 40, hasStoodDown = false }: Situation): FoundNode[] {
+function nodesIn({ answer, emptied, formerUpTo = 40, hasStoodDown = false }: Situation): SurveyedNode[] {
   return [1, 2, 3, 4, 5].map((slot) => {
     const former = slot > 2 ? { hasStoodDown } : undefined;
     const isThere = answer.includes(slot);
@@ -34,7 +34,7 @@ function nodesIn({ answer, emptied, formerUpTo = 40, hasStoodDown = false }: Sit
       trouble: isThere ? null : { kind: 'away' },
       isWritable: isThere,
       disks: isThere && slot !== emptied ? [{ survey, source: { backup: '' } }] : [],
-    } as unknown as FoundNode;
+    } as unknown as SurveyedNode;
   });
 }
 
@@ -43,7 +43,7 @@ function routesOf(situation: Situation) {
   const { cluster = begun, answer, serving = [], without = [] } = situation;
   const nodes = nodesIn(situation);
   const continues = [1, 2].every((slot) => answer.includes(slot) && !without.includes(`n-${slot}`));
-  const refusals = unfinishedOrderRefusals({ cluster: cluster as StoredCluster, nodes, serving, without }, continues);
+  const refusals = unfinishedReseedRefusals({ cluster: cluster as StoredCluster, nodes, serving, without }, continues);
   return (
     remediesOf(refusals).remedies?.map(({ kind, command }) => (command?.kind === 'recover' ? command.without : kind)) ??
     null

@@ -1,40 +1,40 @@
 /** Decides whether a recovery may run while another restore or recovery is unfinished. Pure. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { isSameCommand } from '../../../contract/reseed-command.ts';
+import { isSameReseedCommand } from '../../../contract/reseed-command.ts';
 import {
   describeUnfinishedReseed,
-  unfinishedGeneration,
+  unfinishedGenerationAdvice,
   unfinishedReseed,
-  waitingForAbandon,
+  nodesAwaitingDataRollback,
 } from '../../monitoring/status/unfinished-order.ts';
 import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advice.ts';
 import type { PortProbeResults } from './ask-ports.ts';
-import type { FoundNode } from './find-disks.ts';
-import { abandonRecovery } from './majority-lost.ts';
+import type { SurveyedNode } from './find-disks.ts';
+import { abandonRecoveryAdvice } from './majority-lost.ts';
 import { isGenerationUnused, type SurvivingData } from './remains.ts';
 
 type Facts = Pick<SurvivingData, 'cluster' | 'nodes'> &
   Pick<PortProbeResults, 'serving'> & { readonly without: readonly string[] };
 
 /** `continues`: the recovery would only finish an interrupted recovery. Empty: it may run. */
-export function unfinishedOrderRefusals(facts: Facts, continues: boolean): Advice[] {
+export function unfinishedReseedRefusals(facts: Facts, continues: boolean): Advice[] {
   const { cluster, nodes, without } = facts;
   const { command, stage } = unfinishedReseed(cluster) ?? {};
-  const blocking = command ? unfinishedGeneration(cluster) : null;
+  const blocking = command ? unfinishedGenerationAdvice(cluster) : null;
   if (command && blocking !== null) {
-    const isSame = isSameCommand(command, { kind: 'recover', without: [...without] }) && stage !== 'abandoning';
+    const isSame = isSameReseedCommand(command, { kind: 'recover', without: [...without] }) && stage !== 'abandoning';
     // Allow a different recovery if the begun generation has lost a node: it then cannot be abandoned, and may be
     // impossible to finish.
     const hasLostNode = nodes.some((node) => !node.member.isLeaving && (isUnread(node) || !node.isWritable));
     if (!isSame && !(stage === 'begun' && hasLostNode)) return [blocking];
   }
-  const canBePutBack = ({ member, trouble, isWritable }: FoundNode) =>
-    waitingForAbandon(cluster).includes(member.nodeId) && trouble === null && isWritable;
+  const canBePutBack = ({ member, trouble, isWritable }: SurveyedNode) =>
+    nodesAwaitingDataRollback(cluster).includes(member.nodeId) && trouble === null && isWritable;
   if (nodes.some(canBePutBack)) return [describeUnfinishedReseed(cluster) ?? []].flat();
   if (!isGenerationUnused(cluster, nodes)) return [];
   if (continues) return returned(facts);
   // The generation cannot be abandoned without its lost node, and its other nodes must not replace a serving cluster.
-  const goesOn = ({ member, trouble, isWritable }: FoundNode) =>
+  const goesOn = ({ member, trouble, isWritable }: SurveyedNode) =>
     !member.isLeaving && !trouble && isWritable && !without.includes(member.nodeId);
   const back = nodes.filter(({ member }) => member.former && facts.serving.includes(member.name));
   return back.length > 0 && nodes.some(goesOn) ? [joinAdvice([describeBack(back), withoutMembers(facts)])] : [];
@@ -66,10 +66,10 @@ function returned(facts: Facts): Advice[] {
           `Abandoning may fail, because no data from ${formatList(unread)} was found. In that case, there is one alternative.`,
           withoutMembers(facts),
         ];
-  return [joinAdvice([describeBack(back), abandonRecovery(name), ...otherwise])];
+  return [joinAdvice([describeBack(back), abandonRecoveryAdvice(name), ...otherwise])];
 }
 
-function describeBack(back: readonly FoundNode[]): string {
+function describeBack(back: readonly SurveyedNode[]): string {
   const names = formatList(back.map(({ member }) => member.name));
   return `${names} ${back.length === 1 ? 'is' : 'are'} back, and may have writes that this recovery would lose.`;
 }
@@ -97,7 +97,7 @@ export function laterWritesWarnings({ cluster, nodes }: Pick<Facts, 'cluster' | 
   if (further.length === 0) return [];
   const names = formatList(further.map(({ member }) => member.name));
   const text = `The recovered data ends at slot ${seedSlot}, and there are later writes on ${names}. Finishing the recovery loses these writes.`;
-  return [joinAdvice([text, abandonRecovery(cluster.name)])];
+  return [joinAdvice([text, abandonRecoveryAdvice(cluster.name)])];
 }
 
 /** Names of the present generation's nodes whose disks cannot show whether it has served. */
@@ -106,7 +106,7 @@ export function unreadMembers({ nodes }: Pick<Facts, 'nodes'>): string[] {
 }
 
 /** A wiped host answers, but reveals no more than an unreachable host. */
-function isUnread({ trouble, disks }: FoundNode): boolean {
+function isUnread({ trouble, disks }: SurveyedNode): boolean {
   return trouble !== null || disks.length === 0;
 }
 

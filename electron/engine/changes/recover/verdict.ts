@@ -3,7 +3,7 @@
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { renewalRemedy } from '../../../contract/certificates.ts';
+import { certificateRenewalRemedy } from '../../../contract/certificates.ts';
 import type { RecoveredNode } from '../../../contract/recovery.ts';
 import { isServing } from '../../monitoring/status/cluster-status.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
@@ -11,13 +11,13 @@ import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advic
 import { generationOf, sharesPort } from '../../state/store/records.ts';
 import { settingLossWarnings } from '../install/cluster/new-settings.ts';
 import { logsDiffer, describeUnusedDisk } from '../install/plan/compatible-disks.ts';
-import { describeOtherRelease } from '../runner/downgrade.ts';
+import { releaseChangeWarnings } from '../runner/downgrade.ts';
 import type { RecoveryFacts } from './facts.ts';
-import type { FoundNode } from './find-disks.ts';
+import type { SurveyedNode } from './find-disks.ts';
 import { rivalGenerationSince, unreadCurrentNodes } from './remains.ts';
 import {
   laterWritesWarnings,
-  unfinishedOrderRefusals,
+  unfinishedReseedRefusals,
   describeSupersededRecovery,
   unreadMembers,
 } from './unfinished.ts';
@@ -37,7 +37,7 @@ export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
   const continues = isContinued(facts);
   const nodes = facts.nodes.map((node) => nodeOf(node, facts));
   const survivors = nodes.filter(({ survives }) => survives);
-  const ofOrder = unfinishedOrderRefusals(facts, continues);
+  const ofOrder = unfinishedReseedRefusals(facts, continues);
   const behind = facts.behind ? [facts.behind] : [];
   if (continues) {
     const former = nodes.filter((_, at) => facts.nodes[at]?.member.isLeaving);
@@ -70,7 +70,7 @@ export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
  */
 function isContinued({ isBegun, nodes, without, status }: RecoveryFacts): boolean {
   const members = nodes.filter(({ member }) => !member.isLeaving);
-  const isSpared = ({ trouble }: FoundNode) => trouble?.kind === 'away' && isServing(status) === true;
+  const isSpared = ({ trouble }: SurveyedNode) => trouble?.kind === 'away' && isServing(status) === true;
   if (!isBegun || !members.every((node) => isFit(node, without) || isSpared(node))) return false;
   return isMajority(members.filter(({ trouble, isEmptied }) => trouble === null && !isEmptied).length, members.length);
 }
@@ -81,11 +81,11 @@ function hasOnlyItsSeed({ cluster, disks }: RecoveryFacts): boolean {
   return hasServed && disks.every(({ source, survey }) => 'seed' in source || survey.chosenUpTo === 0);
 }
 
-function isFit({ member, trouble, isWritable }: FoundNode, without: readonly string[]): boolean {
+function isFit({ member, trouble, isWritable }: SurveyedNode, without: readonly string[]): boolean {
   return trouble === null && isWritable && member.moving === null && !without.includes(member.nodeId);
 }
 
-function mayGoOn(node: FoundNode, { nodes, without, status }: RecoveryFacts): boolean {
+function mayGoOn(node: SurveyedNode, { nodes, without, status }: RecoveryFacts): boolean {
   // An interrupted replacement has not yet deleted the removed node whose ports this node is meant to take.
   const lacksPorts = status.leaving.some((old) => !old.former && sharesPort(old, node.member));
   if (lacksPorts && node.disks.length === 0 && nodes.some((one) => one !== node && isFit(one, without))) return false;
@@ -94,7 +94,7 @@ function mayGoOn(node: FoundNode, { nodes, without, status }: RecoveryFacts): bo
   return isNeeded && isFit(node, without);
 }
 
-function nodeOf(node: FoundNode, facts: RecoveryFacts): RecoveredNode {
+function nodeOf(node: SurveyedNode, facts: RecoveryFacts): RecoveredNode {
   const { member, host, trouble, disks, unread } = node;
   const disk = trouble?.kind ?? (unread ? 'unreadable' : disks.length === 0 ? 'empty' : 'read');
   // A node and the one that was to replace it on its host cannot both run.
@@ -103,7 +103,7 @@ function nodeOf(node: FoundNode, facts: RecoveryFacts): RecoveredNode {
 }
 
 function describeFound(
-  { member, trouble, disks, isWritable, unread }: FoundNode,
+  { member, trouble, disks, isWritable, unread }: SurveyedNode,
   { cluster, plan }: RecoveryFacts,
 ): string {
   if (trouble !== null)
@@ -183,7 +183,7 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
 function splitRefusals({ nodes, plan }: RecoveryFacts): Advice[] {
   const undecided = plan.unused.filter(({ why }) => why === 'undecided');
   if (undecided.length === 0) return [];
-  const isParty = ({ disks }: FoundNode) =>
+  const isParty = ({ disks }: SurveyedNode) =>
     disks.some((own) => undecided.some(({ disk }) => disk === own || logsDiffer(disk, own)));
   const names = formatList(nodes.filter(isParty).map(({ member }) => member.name));
   const text = `The logs of ${names} differ, and neither side has a majority, so they cannot be combined. Back up each side. Then choose the side to discard, and specify only its nodes with --without: their disks are not used.`;
@@ -209,7 +209,7 @@ function hasExpired({ expired }: RecoveryFacts, survivors: readonly RecoveredNod
 
 function renewal({ cluster: { name }, status }: RecoveryFacts, when: 'first' | 'afterwards'): Advice {
   const text = `Certificates of ${name} have expired, so the recovered nodes could not serve any client. Renew them ${when}; renewal does not need a majority.`;
-  return advice(text, renewalRemedy(name, status.keys));
+  return advice(text, certificateRenewalRemedy(name, status.keys));
 }
 
 function restoreWarnings({ cluster, generation }: RecoveryFacts): Advice[] {
@@ -308,7 +308,7 @@ function otherWarnings({ cluster, releaseVersion }: RecoveryFacts, survivors: re
     warnings.push(
       `No console has installed ${formatList(unmanaged)}: stop each such node manually. Its disk is not read.`,
     );
-  warnings.push(...describeOtherRelease(cluster, releaseVersion));
+  warnings.push(...releaseChangeWarnings(cluster, releaseVersion));
   if (survivors.length < 3) warnings.push(`Afterwards ${cluster.name} tolerates no failure until you add nodes.`);
   return warnings;
 }

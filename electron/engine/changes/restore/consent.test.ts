@@ -1,9 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { asRestoreConsent, fromRestoreConsent, type RestoreConsent } from '../../../contract/consent.ts';
-import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
+import { unfinishedGenerationAdvice } from '../../monitoring/status/unfinished-order.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { dataChangedSince } from '../runner/data-consent.ts';
-import { judgeRestoreCommand, pendingUndoGeneration, type RestoreCommand, whoKeepsOldData } from './consent.ts';
+import { dataChangeSinceConsent } from '../runner/data-consent.ts';
+import {
+  judgeRestoreCommand,
+  pendingUndoGeneration,
+  type RestoreCommand,
+  describeNodesKeepingOldData,
+} from './consent.ts';
 
 const generation = { number: 3, startedAtUnixMs: 1, nextMemberSlot: 4 };
 const restore = { kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump: 1 } as const;
@@ -24,7 +29,7 @@ function interrupted(command: RestoreCommand | null, hasServed: boolean | null):
 
 function judged(cluster: StoredCluster, command: RestoreCommand): string {
   const { continues, isAnother } = judgeRestoreCommand(cluster, command);
-  return isAnother && unfinishedGeneration(cluster) ? 'refused' : continues ? 'continues' : 'begins';
+  return isAnother && unfinishedGenerationAdvice(cluster) ? 'refused' : continues ? 'continues' : 'begins';
 }
 
 describe('a restore beside an unfinished one', () => {
@@ -85,7 +90,7 @@ describe('the consent to a restore', () => {
 
   const given = fromRestoreConsent('c', accepted);
   const restoreChangedSince = (was: RestoreConsent, now: RestoreConsent) =>
-    dataChangedSince(fromRestoreConsent('c', was), fromRestoreConsent('c', now));
+    dataChangeSinceConsent(fromRestoreConsent('c', was), fromRestoreConsent('c', now));
 
   it('comes back from the engine as it was sent', () => {
     expect(asRestoreConsent(given)).toEqual(accepted);
@@ -99,9 +104,11 @@ describe('the consent to a restore', () => {
 
   it('lets only the accepted nodes keep the old data, and never a quorum', () => {
     const now = { away: ['db3'], stopped: [1, 2], voters: [1, 2, 3], quorumSize: 2 };
-    expect(whoKeepsOldData(given, now)).toBeNull();
-    expect(whoKeepsOldData(given, { ...now, away: ['db2'], stopped: [1, 3] })).toBe('db2 does not respond');
-    expect(whoKeepsOldData(given, { ...now, voters: [1, 2, 3, 4, 5], quorumSize: 3 })).toMatch(/^3 voters cannot/);
+    expect(describeNodesKeepingOldData(given, now)).toBeNull();
+    expect(describeNodesKeepingOldData(given, { ...now, away: ['db2'], stopped: [1, 3] })).toBe('db2 does not respond');
+    expect(describeNodesKeepingOldData(given, { ...now, voters: [1, 2, 3, 4, 5], quorumSize: 3 })).toMatch(
+      /^3 voters cannot/,
+    );
   });
 
   it.each([

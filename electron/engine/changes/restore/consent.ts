@@ -1,10 +1,10 @@
 /** Decides whether a restore is new or resumed, and whether the operator's consent still holds. Pure. */
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DataConsent } from '../../../contract/consent.ts';
-import { isSameCommand, type ReseedCommand } from '../../../contract/reseed-command.ts';
+import type { DataLossConsent } from '../../../contract/consent.ts';
+import { isSameReseedCommand, type ReseedCommand } from '../../../contract/reseed-command.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { dataChangedSince } from '../runner/data-consent.ts';
+import { dataChangeSinceConsent } from '../runner/data-consent.ts';
 
 export type RestoreCommand = Exclude<ReseedCommand, { kind: 'recover' }>;
 
@@ -13,7 +13,8 @@ export function judgeRestoreCommand(cluster: StoredCluster, command: RestoreComm
   const unfinished = unfinishedReseed(cluster);
   if (unfinished === null) return { continues: false, isAnother: false };
   const { stage } = unfinished;
-  const isSame = unfinished.command === null ? isAsBegun(cluster, command) : isSameCommand(unfinished.command, command);
+  const isSame =
+    unfinished.command === null ? isAsBegun(cluster, command) : isSameReseedCommand(unfinished.command, command);
   const isAnother = !isSame || stage === 'abandoning';
   return { continues: !isAnother && (stage === 'begun' || stage === 'served'), isAnother };
 }
@@ -46,8 +47,8 @@ interface AboutToStop {
  * Nodes that cannot be stopped keep the old data. Returns why that blocks the restore, or null if the operator accepted
  * those nodes and they are not a quorum.
  */
-export function whoKeepsOldData(
-  accepted: DataConsent,
+export function describeNodesKeepingOldData(
+  accepted: DataLossConsent,
   { away, stopped, voters, quorumSize }: AboutToStop,
 ): string | null {
   const left = voters.filter((voter) => !stopped.includes(voter)).length;
@@ -55,5 +56,5 @@ export function whoKeepsOldData(
     left < quorumSize
       ? null
       : `${pluralize(left, 'voter')} cannot be stopped, and would keep running with the old data`;
-  return dataChangedSince(accepted, { ...accepted, data: { ...accepted.data, away: [...away] } }) ?? quorum;
+  return dataChangeSinceConsent(accepted, { ...accepted, data: { ...accepted.data, away: [...away] } }) ?? quorum;
 }

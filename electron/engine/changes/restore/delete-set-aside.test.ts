@@ -1,20 +1,24 @@
 import { expect, it, vi } from 'vitest';
-import type { SetAsideData } from '../../../contract/restore.ts';
+import type { OldGenerationData } from '../../../contract/restore.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { nodes } from '../install/cluster/nodes-under-test.ts';
 import type { ClusterStepContext } from '../install/cluster/rollout.ts';
 import { callFailure } from '../runner/fleet-under-test.ts';
-import { setAsideDeletion } from './delete-set-aside.ts';
-import { deleteSetAsideCopies } from './set-aside-data.ts';
+import { deleteOldGenerationsChange } from './delete-set-aside.ts';
+import { deleteMemberOldGenerations } from './set-aside-data.ts';
 
 vi.mock('./set-aside-data.ts');
 
 const cluster = { clusterId: 'c-1', name: 'orders' } as StoredCluster;
 const copy = { node: 'node-1', host: 'db1', path: '/data/generation-1', bytes: 1024 };
 
-function planOf(copies: SetAsideData['generations'][number]['copies'], shown?: number[], unknownOn: string[] = []) {
+function planOf(
+  copies: OldGenerationData['generations'][number]['copies'],
+  shown?: number[],
+  unknownOn: string[] = [],
+) {
   const generations = [2, 1].map((generation) => ({ generation, untilUnixMs: null, hasServed: true, copies }));
-  return setAsideDeletion.plan(
+  return deleteOldGenerationsChange.plan(
     { clusterId: 'c-1', generations: shown },
     { cluster, members: nodes.map(({ member }) => member), generations, unknownOn },
   );
@@ -40,9 +44,9 @@ it('leaves the data of former members alone', () => {
 it('deletes only at the members that have a copy, and says what is left', async () => {
   const work = {} as ClusterStepContext;
   const plan = planOf([copy, { ...copy, node: 'node-2', isFormer: true }], undefined, ['db3']);
-  vi.mocked(deleteSetAsideCopies).mockResolvedValue();
+  vi.mocked(deleteMemberOldGenerations).mockResolvedValue();
   await plan.steps[0]?.run(work);
-  expect(vi.mocked(deleteSetAsideCopies).mock.calls.map(([, { name }]) => name)).toEqual(['node-1']);
+  expect(vi.mocked(deleteMemberOldGenerations).mock.calls.map(([, { name }]) => name)).toEqual(['node-1']);
   expect(await plan.outcome(work)).toMatch(/deleted: 2(\.0)? KiB\. db3 did not respond.* are removed: node-2\.$/);
   expect(await planOf([]).outcome(work)).toBe('No member of orders has data set aside.');
 });

@@ -1,14 +1,14 @@
 /** Deletes the data of earlier generations at the members whose hosts answer. */
 import { formatBytes, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { SetAsideData } from '../../../contract/restore.ts';
+import type { OldGenerationData } from '../../../contract/restore.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
-import type { ClusterStep, ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { ClusterStep, ProvisioningDeps } from '../install/cluster/rollout.ts';
 import type { Change } from '../runner/change.ts';
-import { halfAbandoned } from './facts.ts';
-import { deleteSetAsideCopies, findSetAside } from './set-aside-data.ts';
+import { unfinishedAbandonError } from './facts.ts';
+import { deleteMemberOldGenerations, findOldGenerationData } from './set-aside-data.ts';
 
 interface Order {
   readonly clusterId: string;
@@ -16,24 +16,24 @@ interface Order {
   readonly generations?: readonly number[] | undefined;
 }
 
-interface Facts extends SetAsideData {
+interface Facts extends OldGenerationData {
   readonly cluster: StoredCluster;
   readonly members: readonly StoredMember[];
   readonly blocking?: FailureError | null;
 }
 
-export const setAsideDeletion: Change<Order, Facts, ProvisioningParts> = {
+export const deleteOldGenerationsChange: Change<Order, Facts, ProvisioningDeps> = {
   name: 'deleteSetAside',
   planLater: {
-    outline(parts, { clusterId }) {
-      const cluster = parts.store.cluster(clusterId);
-      return { ...headOf(cluster), refusals: [halfAbandoned(parts, cluster, []) ?? []].flat(), steps: [] };
+    outline(deps, { clusterId }) {
+      const cluster = deps.store.cluster(clusterId);
+      return { ...headOf(cluster), refusals: [unfinishedAbandonError(deps, cluster, []) ?? []].flat(), steps: [] };
     },
   },
-  async observe(parts, { clusterId }) {
-    const cluster = parts.store.cluster(clusterId);
-    const [members, blocking] = [parts.store.listMembers(clusterId), halfAbandoned(parts, cluster, [])];
-    return { ...(await findSetAside(parts, cluster)), cluster, members, blocking };
+  async observe(deps, { clusterId }) {
+    const cluster = deps.store.cluster(clusterId);
+    const [members, blocking] = [deps.store.listMembers(clusterId), unfinishedAbandonError(deps, cluster, [])];
+    return { ...(await findOldGenerationData(deps, cluster)), cluster, members, blocking };
   },
   plan(order, facts) {
     const { cluster, generations } = facts;
@@ -52,7 +52,7 @@ export const setAsideDeletion: Change<Order, Facts, ProvisioningParts> = {
       title: 'Delete the data that was set aside',
       risk: 'touchesData',
       says: copies.map(({ host, path, bytes }) => `${host}: delete ${path} (${formatBytes(bytes)})`),
-      run: (work) => mapHostsInParallel(members, (member) => deleteSetAsideCopies(work, member)),
+      run: (work) => mapHostsInParallel(members, (member) => deleteMemberOldGenerations(work, member)),
     };
     const bytes = copies.reduce((sum, copy) => sum + copy.bytes, 0);
     return {
@@ -81,7 +81,7 @@ function notShown({ name }: StoredCluster, unseen: readonly number[]): FailureEr
   });
 }
 
-function describeLeft({ generations, unknownOn }: SetAsideData): string {
+function describeLeft({ generations, unknownOn }: OldGenerationData): string {
   const former = new Set(
     generations.flatMap((one) => one.copies.flatMap(({ isFormer, node }) => (isFormer ? node : []))),
   );

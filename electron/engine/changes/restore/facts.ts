@@ -1,29 +1,29 @@
 /** Reads what a restore in place depends on: its source, the hosts that answer, and any unfinished request. */
 
 import type { ClusterKeysView } from '../../../contract/certificates.ts';
-import type { KeyChanges, RestoreInPlace } from '../../../contract/restore.ts';
+import type { KeyChangeCounts, InPlaceRestoreRequest } from '../../../contract/restore.ts';
 import { blockingReseedAdvice } from '../../monitoring/status/unfinished.ts';
 import {
   describeUnfinishedReseed,
   unfinishedReseed,
-  waitingForAbandon,
+  nodesAwaitingDataRollback,
 } from '../../monitoring/status/unfinished-order.ts';
 import type { FailureError } from '../../state/failures/failure.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { staleRecordAdvice } from '../cluster-record/shared-record.ts';
+import { staleClusterRecordAdvice } from '../cluster-record/shared-record.ts';
 import { catchRefusal } from '../runner/admission.ts';
 import { refuseIfUnfinished, unfinishedChangeError } from '../runner/conflicts.ts';
-import { awaitReports } from '../runner/follow.ts';
-import { stoppedOnPurpose } from '../runner/stopped-nodes.ts';
+import { awaitHostReports } from '../runner/follow.ts';
+import { nodesStoppedOnPurpose } from '../runner/stopped-nodes.ts';
 import { judgeRestoreCommand, pendingUndoGeneration } from './consent.ts';
-import { sourceFromBackupOrOrder } from './from-backup.ts';
-import { sourceFromSetAside } from './from-set-aside.ts';
-import { answeringNodes, keyChanges } from './present-data.ts';
+import { restoreSourceFromBackup } from './from-backup.ts';
+import { restoreSourceFromOldGeneration } from './from-set-aside.ts';
+import { answeringNodes, fetchRestoreImpact } from './present-data.ts';
 import type { ResolvedRestoreSource } from './source.ts';
 
-export interface RestoreInput extends RestoreInPlace {
+export interface RestoreInput extends InPlaceRestoreRequest {
   /** Only a preview reads all keys to compare them. */
   readonly isPreview?: true;
 }
@@ -42,7 +42,7 @@ export interface RestoreFacts {
   readonly isExpired: boolean;
   readonly certificates?: ClusterKeysView | null;
   readonly source: ResolvedRestoreSource;
-  readonly keys: KeyChanges | null;
+  readonly keys: KeyChangeCounts | null;
   /** The data is from a cluster that has recorded changes. */
   readonly hasStamps?: boolean;
   /** Whether authentication is on. null: unknown. */
@@ -61,24 +61,24 @@ const NOT_COMPARED = { keys: null, auth: { now: null, after: null } };
  * Throws FailureError `notFound`, `badBackup`, `nothingSetAside`, or `unfinishedChange` if an unfinished change keeps
  * the source from being found.
  */
-export async function observeRestore(parts: ClusterContext, order: RestoreInput): Promise<RestoreFacts> {
-  const before = parts.store.cluster(order.clusterId);
-  const [source, found] = await Promise.all([sourceOf(parts, before, order), circumstancesOf(parts, before)]);
+export async function observeRestore(deps: ClusterContext, order: RestoreInput): Promise<RestoreFacts> {
+  const before = deps.store.cluster(order.clusterId);
+  const [source, found] = await Promise.all([sourceOf(deps, before, order), circumstancesOf(deps, before)]);
   // Reread the cluster, because its nodes may have reported in the meantime that they are serving.
-  const cluster = parts.store.cluster(order.clusterId);
+  const cluster = deps.store.cluster(order.clusterId);
   const { continues, isAnother } = judgeRestoreCommand(cluster, source.command(order.revisionBump));
-  const other = isAnother ? blockingReseedAdvice(parts.nodes.status(cluster.clusterId)) : null;
-  const missingKey = await catchRefusal(parts.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name));
+  const other = isAnother ? blockingReseedAdvice(deps.nodes.status(cluster.clusterId)) : null;
+  const missingKey = await catchRefusal(deps.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name));
   const refusal =
-    missingKey ?? (other === null ? halfAbandoned(parts, cluster, found.away) : unfinishedChangeError(other));
+    missingKey ?? (other === null ? unfinishedAbandonError(deps, cluster, found.away) : unfinishedChangeError(other));
   const [compared, behind] =
     order.isPreview && refusal === null
       ? await Promise.all([
-          continues ? NOT_COMPARED : compare(parts, cluster, source),
-          staleRecordAdvice(parts, cluster),
+          continues ? NOT_COMPARED : compare(deps, cluster, source),
+          staleClusterRecordAdvice(deps, cluster),
         ])
       : [NOT_COMPARED, null];
-  const releaseVersion = parts.resources.nodeBundleVersion;
+  const releaseVersion = deps.resources.nodeBundleVersion;
   return { ...found, ...compared, cluster, generation: generationOf(before), source, behind, refusal, releaseVersion };
 }
 
@@ -86,26 +86,30 @@ export async function observeRestore(parts: ClusterContext, order: RestoreInput)
  * Returns an error if an interrupted abandonment is still pending on a reachable host. Unreachable hosts do not count,
  * because the restore skips them anyway.
  */
-export function halfAbandoned({ store, hosts }: ClusterContext, cluster: StoredCluster, away: readonly string[]) {
+export function unfinishedAbandonError(
+  { store, hosts }: ClusterContext,
+  cluster: StoredCluster,
+  away: readonly string[],
+) {
   const waiting = store
     .listMembers(cluster.clusterId)
-    .filter(({ nodeId }) => waitingForAbandon(cluster).includes(nodeId));
+    .filter(({ nodeId }) => nodesAwaitingDataRollback(cluster).includes(nodeId));
   const said =
     waiting.some(({ hostId }) => !away.includes(hosts.get(hostId).name)) && describeUnfinishedReseed(cluster);
   return said ? unfinishedChangeError(said) : null;
 }
 
 async function sourceOf(
-  parts: ClusterContext,
+  deps: ClusterContext,
   cluster: StoredCluster,
-  { source }: RestoreInPlace,
+  { source }: InPlaceRestoreRequest,
 ): Promise<ResolvedRestoreSource> {
-  if (source.kind === 'backup') return sourceFromBackupOrOrder(parts, cluster, source);
+  if (source.kind === 'backup') return restoreSourceFromBackup(deps, cluster, source);
   // Report an unfinished change first. Otherwise the error would only say that no data is set aside, and hide the cause.
-  if (unfinishedReseed(cluster)?.kind !== 'undoRestore') refuseIfUnfinished(await stillUnfinished(parts, cluster));
-  return sourceFromSetAside(
-    parts,
-    parts.store.cluster(cluster.clusterId),
+  if (unfinishedReseed(cluster)?.kind !== 'undoRestore') refuseIfUnfinished(await stillUnfinished(deps, cluster));
+  return restoreSourceFromOldGeneration(
+    deps,
+    deps.store.cluster(cluster.clusterId),
     source.generation ?? pendingUndoGeneration(cluster),
   );
 }
@@ -113,7 +117,7 @@ async function sourceOf(
 /** A newly started engine must wait for samples first, because the nodes may have served while it was down. */
 async function stillUnfinished({ nodes }: ClusterContext, cluster: StoredCluster): Promise<Advice | null> {
   const blocking = () => blockingReseedAdvice(nodes.status(cluster.clusterId));
-  if (blocking() !== null) await awaitReports(nodes, cluster, ({ members }) => members.every(({ fresh }) => fresh));
+  if (blocking() !== null) await awaitHostReports(nodes, cluster, ({ members }) => members.every(({ fresh }) => fresh));
   return blocking();
 }
 
@@ -122,7 +126,7 @@ async function circumstancesOf({ store, audit, hosts, dates, clock, port }: Clus
   const ends = await Promise.allSettled(members.map(({ hostId }) => port.connect({ hostId, asRoot: false })));
   const away = members.filter((_, at) => ends[at]?.status === 'rejected').map(({ hostId }) => hosts.get(hostId).name);
   const isExpired = (dates.expireAtUnixMs(cluster.clusterId) ?? Number.POSITIVE_INFINITY) < clock();
-  const stopped = stoppedOnPurpose({ store, audit }, cluster.clusterId);
+  const stopped = nodesStoppedOnPurpose({ store, audit }, cluster.clusterId);
   return {
     members,
     hosts: members.map(({ hostId }) => hosts.get(hostId)),
@@ -133,9 +137,9 @@ async function circumstancesOf({ store, audit, hosts, dates, clock, port }: Clus
   };
 }
 
-async function compare(parts: ClusterContext, cluster: StoredCluster, source: ResolvedRestoreSource) {
-  const [wanted, nodes] = await Promise.all([source.keys(), answeringNodes(parts, cluster)]);
-  const present = wanted && (await keyChanges(nodes, wanted));
+async function compare(deps: ClusterContext, cluster: StoredCluster, source: ResolvedRestoreSource) {
+  const [wanted, nodes] = await Promise.all([source.keys(), answeringNodes(deps, cluster)]);
+  const present = wanted && (await fetchRestoreImpact(nodes, wanted));
   const auth = { now: present?.isAuthEnabled ?? null, after: wanted?.isAuthEnabled ?? null };
   return { keys: present?.changes ?? null, auth, hasStamps: wanted?.hasStamps ?? false };
 }

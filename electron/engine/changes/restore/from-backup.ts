@@ -1,10 +1,14 @@
 import { stat } from 'node:fs/promises';
-import { formatDuration, roundDuration, utcTime } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  formatDuration,
+  roundDuration,
+  formatUtcTime,
+} from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { BackupContent } from '../../../contract/backup.ts';
 import { describeRestorePoint } from '../../../contract/restore.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
-import { transferReport } from '../../state/operations/transfer.ts';
+import { createTransferReporter } from '../../state/operations/transfer.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import { readBackup } from '../backup/backup-file.ts';
 import { keysOfBackup } from '../backup/backup-keys.ts';
@@ -18,13 +22,13 @@ interface BackupFile {
 }
 
 /** A restore that has begun its generation has its seed, so it can be continued after its file is gone. */
-export async function sourceFromBackupOrOrder(
-  parts: ClusterContext,
+export async function restoreSourceFromBackup(
+  deps: ClusterContext,
   cluster: StoredCluster,
   file: BackupFile,
 ): Promise<ResolvedRestoreSource> {
   const { command, stage } = unfinishedReseed(cluster) ?? {};
-  if (command?.kind !== 'restore' || command.file !== (file.name ?? file.path)) return fromBackup(parts, cluster, file);
+  if (command?.kind !== 'restore' || command.file !== (file.name ?? file.path)) return fromBackup(deps, cluster, file);
   const ordered: ResolvedRestoreSource = {
     command: (revisionBump) => ({ ...command, revisionBump }),
     ...namesOf(command, cluster),
@@ -37,23 +41,23 @@ export async function sourceFromBackupOrOrder(
   };
   if (stage === 'begun') return ordered;
   // Once the restored generation has served, another backup with the same name is a new request.
-  return fromBackup(parts, cluster, file).catch((error: unknown) =>
+  return fromBackup(deps, cluster, file).catch((error: unknown) =>
     stage === 'served' ? ordered : Promise.reject(error),
   );
 }
 
 /** Verifies the whole file. Throws FailureError `badBackup`. */
 async function fromBackup(
-  parts: ClusterContext,
+  deps: ClusterContext,
   cluster: StoredCluster,
   { path, name: file = path }: BackupFile,
 ): Promise<ResolvedRestoreSource> {
   const backup = await readBackup(path);
   const isDated = 'createdAtUnixMs' in backup;
   const atUnixMs = isDated ? backup.createdAtUnixMs : (await stat(path)).mtimeMs;
-  const ageMs = Math.max(0, parts.clock() - atUnixMs);
-  const [age, at] = [formatDuration(Math.max(1000, roundDuration(ageMs))), utcTime(atUnixMs)];
-  const restorePoint = describeRestorePoint(backup, utcTime);
+  const ageMs = Math.max(0, deps.clock() - atUnixMs);
+  const [age, at] = [formatDuration(Math.max(1000, roundDuration(ageMs))), formatUtcTime(atUnixMs)];
+  const restorePoint = describeRestorePoint(backup, formatUtcTime);
   const ordered = { file, ...(restorePoint !== null && { revision: backup.revision }) };
   const about = isDated
     ? `The backup is ${age} old: it was taken from ${backup.clusterName} at ${at}, at revision ${backup.revision}.`
@@ -67,7 +71,7 @@ async function fromBackup(
     warnings: doubtsAbout(backup, cluster),
     keys: () => keysOfBackup(path, backup),
     async makeSeed({ run }, { report }) {
-      const tell = transferReport(report);
+      const tell = createTransferReporter(report);
       let sentBytes = 0;
       const onChunk = ({ length }: Uint8Array) => {
         run.signal.throwIfAborted();
@@ -75,7 +79,7 @@ async function fromBackup(
       };
       const generation = generationOf(cluster) + 1;
       const order = { path, revisionBump: 0 };
-      const { seed, manifest } = await parts.seeds.take(cluster.clusterId, order, { generation, onChunk });
+      const { seed, manifest } = await deps.seeds.take(cluster.clusterId, order, { generation, onChunk });
       if (seed.sha256 !== backup.snapshotSha256)
         throw outdatedPreviewError('restore', cluster.name, `${file} was replaced`);
       return { seed, revision: manifest.revision };

@@ -2,33 +2,33 @@
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { formatDuration, formatList, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { SetAsideData } from '../../../contract/restore.ts';
+import type { OldGenerationData } from '../../../contract/restore.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { type RemoteReadOptions, connectToNodeHost, surveyFolder } from '../data-folders/read-folder.ts';
+import { type RemoteReadOptions, connectToNodeHost, surveyDataFolder } from '../data-folders/read-folder.ts';
 import { type SurveyedDisk, nodeNameOf, salvagePlanOf, writeSalvagedSnapshot } from '../data-folders/salvage.ts';
 import { nextSeedPath } from '../generations/phases.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { describeUnusedDisk } from '../install/plan/compatible-disks.ts';
 import type { SalvagePlan } from '../install/plan/salvage-plan.ts';
 import { recoveryCandidatesOf } from '../recover/remains.ts';
-import { findSetAside } from './set-aside-data.ts';
+import { findOldGenerationData } from './set-aside-data.ts';
 import type { ResolvedRestoreSource } from './source.ts';
 
 /** `wanted` null: the newest generation that has served. Throws FailureError `nothingSetAside`. */
-export async function sourceFromSetAside(
-  parts: ClusterContext,
+export async function restoreSourceFromOldGeneration(
+  deps: ClusterContext,
   cluster: StoredCluster,
   wanted: number | null,
 ): Promise<ResolvedRestoreSource> {
-  const all = await findSetAside(parts, cluster);
+  const all = await findOldGenerationData(deps, cluster);
   const found = all.generations.find((one) => (wanted === null ? one.hasServed : one.generation === wanted));
   if (found === undefined) throw nothingSetAside(cluster, all, wanted);
   const { generation, untilUnixMs, copies } = found;
   // Errors are ignored here, because building the seed reads the disks again and reports them.
-  const disks = await disksOf(parts, { ...found, cluster }, { signal: new AbortController().signal }).catch(() => []);
-  const { unused } = oneSideOf(parts, { cluster, generation }, disks);
-  const ageMs = untilUnixMs === null ? null : Math.max(0, parts.clock() - untilUnixMs);
+  const disks = await disksOf(deps, { ...found, cluster }, { signal: new AbortController().signal }).catch(() => []);
+  const { unused } = oneSideOf(deps, { cluster, generation }, disks);
+  const ageMs = untilUnixMs === null ? null : Math.max(0, deps.clock() - untilUnixMs);
   const since = ageMs === null ? '' : ` ${formatDuration(Math.max(1000, roundDuration(ageMs)))} ago`;
   return {
     command: (revisionBump) => ({ kind: 'undoRestore', generation, revisionBump }),
@@ -44,10 +44,10 @@ export async function sourceFromSetAside(
     keys: () => Promise.resolve(null),
     async makeSeed(rollout, given) {
       const at = { ...given, signal: rollout.run.signal };
-      const plan = oneSideOf(parts, { cluster, generation }, await disksOf(parts, { ...found, cluster }, at));
+      const plan = oneSideOf(deps, { cluster, generation }, await disksOf(deps, { ...found, cluster }, at));
       refuseGaps(plan, { cluster, generation });
       const { slot, sha256, bytes, revision } = await writeSalvagedSnapshot(
-        parts,
+        deps,
         { plan, to: nextSeedPath(rollout) },
         at,
       );
@@ -57,19 +57,19 @@ export async function sourceFromSetAside(
 }
 
 /** The log of an earlier generation. `node`: only what this former member has. Throws FailureError `nothingSetAside`. */
-export async function planOfSetAside(
-  parts: ClusterContext,
+export async function planOldGenerationSalvage(
+  deps: ClusterContext,
   { cluster, generation, node }: { cluster: StoredCluster; generation: number | null; node: string | null },
   at: RemoteReadOptions,
 ): Promise<{ plan: SalvagePlan<SurveyedDisk>; nodeName: string; untilUnixMs: number | null; doubts: string[] }> {
-  const all = await findSetAside(parts, cluster);
+  const all = await findOldGenerationData(deps, cluster);
   const found = all.generations
     .filter((one) => generation === null || one.generation === generation)
     .map((one) => ({ ...one, copies: one.copies.filter((copy) => node === null || copy.node === node) }))
     .find(({ copies }) => copies.length > 0);
   if (found === undefined) throw nothingToSave(cluster, all);
   const of = { cluster, generation: found.generation };
-  const plan = oneSideOf(parts, of, await disksOf(parts, { ...found, cluster }, at));
+  const plan = oneSideOf(deps, of, await disksOf(deps, { ...found, cluster }, at));
   refuseGaps(plan, of);
   const unused = new Set(plan.unused.flatMap(({ disk }) => nodeNameOf(disk) ?? []));
   const away = node === null ? all.unknownOn : [];
@@ -86,12 +86,12 @@ export async function planOfSetAside(
 
 /** Throws FailureError `nothingSetAside` if the logs diverge and no version has a majority. */
 function oneSideOf(
-  parts: ClusterContext,
+  deps: ClusterContext,
   { cluster, generation }: { cluster: StoredCluster; generation: number },
   disks: readonly SurveyedDisk[],
 ): SalvagePlan<SurveyedDisk> {
   const seedSlot = cluster.beginnings?.find((one) => one.generation === generation)?.seed.slot ?? 0;
-  const plan = salvagePlanOf(parts, cluster, disks, { seedSlot });
+  const plan = salvagePlanOf(deps, cluster, disks, { seedSlot });
   if (!plan.unused.some(({ why }) => why === 'undecided')) return plan;
   const { name } = cluster;
   const nodes = disks.flatMap((disk) => nodeNameOf(disk) ?? []);
@@ -106,7 +106,7 @@ function oneSideOf(
   });
 }
 
-type Generation = SetAsideData['generations'][number];
+type Generation = OldGenerationData['generations'][number];
 
 /** Warns if fewer than half of the disks can be read. Half is enough, because each acknowledged write is on a majority. */
 function doubtsAbout({ generation, copies }: Generation, { beginnings }: StoredCluster): string[] {
@@ -116,16 +116,16 @@ function doubtsAbout({ generation, copies }: Generation, { beginnings }: StoredC
 }
 
 async function disksOf(
-  parts: ClusterContext,
+  deps: ClusterContext,
   { cluster, generation, copies }: Generation & { readonly cluster: StoredCluster },
   at: RemoteReadOptions,
 ): Promise<SurveyedDisk[]> {
   const disks = await Promise.all(
-    recoveryCandidatesOf(parts, cluster).map(async (member) => {
+    recoveryCandidatesOf(deps, cluster).map(async (member) => {
       const path = copies.find(({ node }) => node === member.name)?.path;
       if (path === undefined) return [];
-      const source = { on: await connectToNodeHost(parts, { cluster, member }, at.signal), path };
-      return [{ memberSlot: member.memberSlot, source, survey: await surveyFolder(parts, source, at) }];
+      const source = { on: await connectToNodeHost(deps, { cluster, member }, at.signal), path };
+      return [{ memberSlot: member.memberSlot, source, survey: await surveyDataFolder(deps, source, at) }];
     }),
   );
   // A folder without a superblock names no generation, so fall back on the folder's name.
@@ -150,7 +150,11 @@ function refuseGaps(
   });
 }
 
-function nothingSetAside({ name }: StoredCluster, { generations, unknownOn }: SetAsideData, wanted: number | null) {
+function nothingSetAside(
+  { name }: StoredCluster,
+  { generations, unknownOn }: OldGenerationData,
+  wanted: number | null,
+) {
   const numbers = generations.map(({ generation }) => generation);
   const others = numbers.length === 0 ? '' : ` The hosts have generation ${formatList(numbers)}.`;
   const unknown = unknownOn.length === 0 ? '' : ` ${formatList(unknownOn)} did not respond.`;
@@ -162,7 +166,7 @@ function nothingSetAside({ name }: StoredCluster, { generations, unknownOn }: Se
   });
 }
 
-function nothingToSave({ name }: StoredCluster, { unknownOn }: SetAsideData): FailureError {
+function nothingToSave({ name }: StoredCluster, { unknownOn }: OldGenerationData): FailureError {
   const unknown = unknownOn.length === 0 ? '' : ` ${formatList(unknownOn)} did not respond.`;
   return new FailureError({
     kind: 'nothingSetAside',

@@ -1,10 +1,10 @@
 /** Finds the objections to an in-place restore. Pure. */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { formatList, formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { renewalRemedy } from '../../../contract/certificates.ts';
+import { formatList, formatDistinctByteSizes } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { certificateRenewalRemedy } from '../../../contract/certificates.ts';
 import { type Advice, advice, asLossWarning } from '../../state/failures/pure/advice.ts';
 import { settingLossWarnings } from '../install/cluster/new-settings.ts';
-import { describeOtherRelease } from '../runner/downgrade.ts';
+import { releaseChangeWarnings } from '../runner/downgrade.ts';
 import type { RestoreFacts } from './facts.ts';
 
 export function restoreRefusals({ cluster, members, away, isExpired, certificates, behind }: RestoreFacts): Advice[] {
@@ -23,7 +23,7 @@ export function restoreRefusals({ cluster, members, away, isExpired, certificate
     refusals.push(
       advice(
         `Certificates of ${name} have expired, so its nodes would be unable to reconnect to each other. Renew them first.`,
-        renewalRemedy(name, certificates),
+        certificateRenewalRemedy(name, certificates),
       ),
     );
   if (lifecycle === 'destroying')
@@ -64,7 +64,7 @@ export function restoreWarnings({
 }: RestoreFacts): Advice[] {
   const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
   const [bytes, quota] = [source.backup?.snapshotBytes ?? 0, cluster.settings?.quotaBytes ?? Infinity];
-  const [size, limit] = formatBytesApart(bytes, quota);
+  const [size, limit] = formatDistinctByteSizes(bytes, quota);
   const tooLarge = `The backup holds ${size}, so every put would be refused until you raise the quota of ${limit}.`;
   return [
     ...(bytes > quota ? [asLossWarning(tooLarge)] : []),
@@ -84,6 +84,6 @@ export function restoreWarnings({
     ),
     ...stopped.map((node) => `${node} was stopped on purpose, but will also be started.`),
     ...(unmanaged.length === 0 ? [] : [`Members that an etcd client has added are removed: ${formatList(unmanaged)}.`]),
-    ...describeOtherRelease(cluster, releaseVersion),
+    ...releaseChangeWarnings(cluster, releaseVersion),
   ];
 }

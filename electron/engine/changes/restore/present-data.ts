@@ -29,7 +29,7 @@ export async function answeringNodes(
 }
 
 /** Compares with the first of the nodes that sends all its keys. null: none does. */
-export async function keyChanges(
+export async function fetchRestoreImpact(
   nodes: readonly AnsweringNode[],
   wanted: RestoredContent,
 ): Promise<RestoreImpact | null> {

@@ -2,41 +2,41 @@ import { implement } from '@orpc/server';
 import { fromRestoreConsent } from '../../../contract/consent.ts';
 import { restoreCalls } from '../../../contract/restore.ts';
 import { mapStreamErrors } from '../../state/failures/failed-calls.ts';
-import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import { planChange } from '../runner/admission.ts';
-import { refuseConflict } from '../runner/conflicts.ts';
+import { refuseIfConflicting } from '../runner/conflicts.ts';
 import { beginChange } from '../runner/runner.ts';
-import { setAsideDeletion } from './delete-set-aside.ts';
+import { deleteOldGenerationsChange } from './delete-set-aside.ts';
 import { recordRestoreRun } from './point-in-time/unfinished.ts';
 import { lastRehearsals } from './point-in-time/last-rehearsals.ts';
 import type { PointInTimeRestores } from './point-in-time/restores.ts';
 import { restorePreviewOf, restoreChange } from './restore.ts';
-import { findSetAside } from './set-aside-data.ts';
+import { findOldGenerationData } from './set-aside-data.ts';
 
 const os = implement(restoreCalls);
 
-export function restoreHandlers(parts: ProvisioningParts, restorePoints: PointInTimeRestores) {
+export function restoreHandlers(deps: ProvisioningDeps, restorePoints: PointInTimeRestores) {
   return os.router({
     replay: os.replay.handler(({ input, signal }) => mapStreamErrors(restorePoints.replay(input, signal))),
     rehearse: os.rehearse.handler(({ input, signal }) => mapStreamErrors(restorePoints.rehearse(input, signal))),
-    lastRehearsals: os.lastRehearsals.handler(({ input }) => lastRehearsals(parts, input.clusterId)),
+    lastRehearsals: os.lastRehearsals.handler(({ input }) => lastRehearsals(deps, input.clusterId)),
     preview: os.preview.handler(async ({ input }) => {
       const order = { ...input, isPreview: true } as const;
-      return restorePreviewOf(order, (await planChange(parts, restoreChange, { order })).facts);
+      return restorePreviewOf(order, (await planChange(deps, restoreChange, { order })).facts);
     }),
     run: os.run.handler(async ({ input: { confirmName, why, acceptDowngrade, ...order } }) => {
       // Check first. Otherwise the error would name a running change's side effects, such as data not yet set aside.
-      refuseConflict(parts.operations, { cluster: parts.store.cluster(order.clusterId) });
+      refuseIfConflicting(deps.operations, { cluster: deps.store.cluster(order.clusterId) });
       const consent = order.consent && fromRestoreConsent(order.clusterId, order.consent);
-      const operation = await beginChange(parts, restoreChange, { order, confirmName, why, consent, acceptDowngrade });
+      const operation = await beginChange(deps, restoreChange, { order, confirmName, why, consent, acceptDowngrade });
       const name = (order.source.kind === 'backup' && order.source.name) || '';
-      recordRestoreRun(parts, order.clusterId, { name, operationId: operation.operationId });
+      recordRestoreRun(deps, order.clusterId, { name, operationId: operation.operationId });
       return operation;
     }),
-    setAside: os.setAside.handler(({ input }) => findSetAside(parts, parts.store.cluster(input.clusterId))),
+    setAside: os.setAside.handler(({ input }) => findOldGenerationData(deps, deps.store.cluster(input.clusterId))),
     deleteSetAside: os.deleteSetAside.handler(({ input: { confirmName, why, ...order } }) => {
-      refuseConflict(parts.operations, { cluster: parts.store.cluster(order.clusterId) });
-      return beginChange(parts, setAsideDeletion, { order, confirmName, why });
+      refuseIfConflicting(deps.operations, { cluster: deps.store.cluster(order.clusterId) });
+      return beginChange(deps, deleteOldGenerationsChange, { order, confirmName, why });
     }),
   });
 }

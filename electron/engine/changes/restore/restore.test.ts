@@ -3,10 +3,10 @@ import { fromRestoreConsent } from '../../../contract/consent.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { foundingMemberFields, type StoredCluster } from '../../state/store/records.ts';
 import { type ClusterStepContext, type Rollout } from '../install/cluster/rollout.ts';
-import { REPLACES_DATA } from '../runner/conflicts.ts';
+import { DATA_REPLACEMENT_SCOPE } from '../runner/conflicts.ts';
 import { callFailure } from '../runner/fleet-under-test.ts';
 import type { RestoreFacts } from './facts.ts';
-import { makeSeed, restorePreviewOf, restoreChange } from './restore.ts';
+import { makeRestoreSeed, restorePreviewOf, restoreChange } from './restore.ts';
 import type { ResolvedRestoreSource } from './source.ts';
 
 const backup = { format: 'etcd', slot: 1, revision: 7, auth: null, snapshotBytes: 512, snapshotSha256: '' } as const;
@@ -111,7 +111,7 @@ describe('the plan of a restore', () => {
       confirms: { name: 'orders' },
       lock: 'majority',
       unfinished: 'ends',
-      touches: REPLACES_DATA,
+      touches: DATA_REPLACEMENT_SCOPE,
     });
   });
 
@@ -143,14 +143,14 @@ describe('the plan of a restore', () => {
 
   it('checks before the stop that no quorum would keep the old data', async () => {
     const check = async (risk: string, stopped: number[]) => {
-      const parts = {
+      const deps = {
         nodes: { status: () => ({ voters: [1, 2, 3], quorumSize: 2 }) },
         store: { listMembers: () => stopped.map((memberSlot) => ({ ...foundingMemberFields, memberSlot })) },
         keysOf: () => ({ dir: '/nonexistent', known: () => null }),
         hosts: { get: () => ({}) },
         seeds: { of: () => null },
       };
-      const work = { parts, cluster, claim: {} } as unknown as ClusterStepContext;
+      const work = { deps, cluster, claim: {} } as unknown as ClusterStepContext;
       const [open, ...steps] = planOf({}).steps;
       await open?.run(work);
       for (const step of steps) if (step.risk === risk) step.checkConsent?.(work);
@@ -180,9 +180,9 @@ it.for([
 ])('goes on above revision $highest, whatever the backup ends at', async ({ seen, first, highest }) => {
   const step: OperationRun['step'] = (_, action) => action({ progress: () => undefined });
   const status = () => ({ members: [{ observation: { sample: { revision: seen } } }] });
-  const parts = { store: { listMembers: () => [] }, nodes: { status } };
-  const rollout = { parts, cluster: { ...cluster, beginnings: [{ revision: first }] }, run: { step } };
-  expect(await makeSeed(rollout as unknown as Rollout, source, 1e9)).toEqual({
+  const deps = { store: { listMembers: () => [] }, nodes: { status } };
+  const rollout = { deps, cluster: { ...cluster, beginnings: [{ revision: first }] }, run: { step } };
+  expect(await makeRestoreSeed(rollout as unknown as Rollout, source, 1e9)).toEqual({
     revision: highest + 1e9,
     seed: { ...seed, revisionBump: highest + 1e9 - 7 },
   });

@@ -4,27 +4,27 @@
  */
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { formatKeyCount } from '../../../contract/change-list.ts';
-import { asRestoreConsent, consentToData, type DataConsent } from '../../../contract/consent.ts';
+import { asRestoreConsent, consentToDataLoss, type DataLossConsent } from '../../../contract/consent.ts';
 import { downgradeTo } from '../../../contract/downgrade.ts';
-import type { KeyChanges, RestorePreview } from '../../../contract/restore.ts';
+import type { KeyChangeCounts, RestorePreview } from '../../../contract/restore.ts';
 import { generationOf, type StoredMember } from '../../state/store/records.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { snapshotRevisions } from '../data-folders/salvage-scripts.ts';
 import { describeSkippedRolloutHosts } from '../generations/left-out.ts';
 import {
-  continueGeneration,
-  generationSteps,
-  setLifecycleStep,
+  continueGenerationSteps,
+  prepareGenerationSteps,
+  setClusterLifecycleStep,
   type NextGeneration,
-  startGeneration,
+  startGenerationSteps,
 } from '../generations/phases.ts';
 import { bumpSeedRevision } from '../generations/revision.ts';
 import { reseedPlanDefaults } from '../generations/stored-order.ts';
-import { readRecordStep } from '../install/cluster/phases.ts';
-import { withVersions } from '../install/cluster/planning.ts';
+import { readClusterRecordStep } from '../install/cluster/phases.ts';
+import { withThisBuildVersions } from '../install/cluster/planning.ts';
 import {
-  onAllHosts,
-  type ProvisioningParts,
+  createRolloutSteps,
+  type ProvisioningDeps,
   type Rollout,
   type RolloutStep,
   CLUSTER_WIDE_STEP,
@@ -32,8 +32,8 @@ import {
 import { LEASES_END_WARNING } from '../install/plan/lease-words.ts';
 import { previewOfPlan } from '../runner/admission.ts';
 import { type Change, sharedStepValue } from '../runner/change.ts';
-import { dataChangedSince, outdatedPreviewError } from '../runner/data-consent.ts';
-import { judgeRestoreCommand, whoKeepsOldData } from './consent.ts';
+import { dataChangeSinceConsent, outdatedPreviewError } from '../runner/data-consent.ts';
+import { judgeRestoreCommand, describeNodesKeepingOldData } from './consent.ts';
 import { observeRestore, type RestoreFacts, type RestoreInput } from './facts.ts';
 import { restoreRefusals, restoreWarnings } from './objections.ts';
 import { answeringNodes } from './present-data.ts';
@@ -44,13 +44,13 @@ const FIND_HIGHEST = { ...CLUSTER_WIDE_STEP, step: 'Find the highest revision' }
 /** An upper bound on plausible revisions, because a damaged header may contain any value. */
 const MAX_BELIEVED = 2 ** 51;
 
-export const restoreChange: Change<RestoreInput, RestoreFacts, ProvisioningParts> = {
+export const restoreChange: Change<RestoreInput, RestoreFacts, ProvisioningDeps> = {
   name: 'restore',
   observe: observeRestore,
   plan(order, facts) {
     const { cluster, source } = facts;
     const found = consentOf(order, facts);
-    const change = dataChangedSince(found, { ...found, generation: generationOf(cluster) });
+    const change = dataChangeSinceConsent(found, { ...found, generation: generationOf(cluster) });
     const { steps, rollout } = found.data.continues ? continuing(facts) : beginning(order, facts, found);
     return {
       kind: 'clusterRestore',
@@ -101,7 +101,7 @@ export function restorePreviewOf(order: RestoreInput, facts: RestoreFacts): Rest
 function consentOf(
   { revisionBump }: RestoreInput,
   { cluster, generation, source, members, away }: RestoreFacts,
-): DataConsent {
+): DataLossConsent {
   const command = source.command(revisionBump);
   const { continues } = judgeRestoreCommand(cluster, command);
   const data = {
@@ -109,7 +109,7 @@ function consentOf(
     continues,
     source: command.kind === 'restore' ? command.sha256 : String(command.generation),
   };
-  return consentToData({
+  return consentToDataLoss({
     clusterId: cluster.clusterId,
     generation,
     members: members.map(({ nodeId }) => nodeId),
@@ -117,12 +117,12 @@ function consentOf(
   });
 }
 
-function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted: DataConsent) {
+function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted: DataLossConsent) {
   const { cluster, source, hosts } = facts;
   const nodes = startedNodes(facts);
   const [next, handOn] = sharedStepValue<NextGeneration>();
   const command = source.command(revisionBump);
-  const { aim, check, upload, fence, begin } = generationSteps({
+  const { aim, check, upload, fence, begin } = prepareGenerationSteps({
     command,
     hosts,
     place: cluster.place,
@@ -135,39 +135,43 @@ function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted
     // Check the consent here, because this step determines which nodes keep the old data.
     checkConsent: (rollout) => refuseOthersLeft(rollout, accepted),
   };
-  return onAllHosts([
-    readRecordStep,
+  return createRolloutSteps([
+    readClusterRecordStep,
     {
       title: 'Create the initial snapshot',
       risk: 'none',
       rows: [READ, FIND_HIGHEST],
-      run: async (rollout) => handOn(await makeSeed(rollout, source, revisionBump)),
+      run: async (rollout) => handOn(await makeRestoreSeed(rollout, source, revisionBump)),
     },
     aim,
     check,
     { ...upload, says: `Send ${source.name} to the hosts, while ${cluster.name} is still running.` },
     stop,
     begin,
-    ...startGeneration({
+    ...startGenerationSteps({
       setAside: 'Set the current data aside on each host. It is not deleted, and you can roll back to it.',
       start: `Start ${nodes} at a revision ${revisionBump.toLocaleString('en-US')} above the highest so far, so that watchers resynchronize.`,
     }),
-    setLifecycleStep('provisioned'),
+    setClusterLifecycleStep('provisioned'),
   ]);
 }
 
 /** Resuming keeps the writes that the nodes have acknowledged since the restore was interrupted. */
 function continuing(facts: RestoreFacts) {
   const says = `Set the old data aside and start ${startedNodes(facts)} with ${facts.source.name}, on the hosts where this has not been done yet.`;
-  const steps = [readRecordStep, ...continueGeneration(says), setLifecycleStep('provisioned')];
-  return onAllHosts(steps, ({ parts, cluster }) => ({ cluster: withVersions(parts, cluster) }));
+  const steps = [readClusterRecordStep, ...continueGenerationSteps(says), setClusterLifecycleStep('provisioned')];
+  return createRolloutSteps(steps, ({ deps, cluster }) => ({ cluster: withThisBuildVersions(deps, cluster) }));
 }
 
 function startedNodes({ members, away }: RestoreFacts): string {
   return pluralize(members.length - away.length, 'node');
 }
 
-export async function makeSeed(rollout: Rollout, source: ResolvedRestoreSource, bump: number): Promise<NextGeneration> {
+export async function makeRestoreSeed(
+  rollout: Rollout,
+  source: ResolvedRestoreSource,
+  bump: number,
+): Promise<NextGeneration> {
   const { run, log } = rollout;
   const made = await run.step(READ, async (report) => {
     const { seed, revision } = await source.makeSeed(rollout, { log, report });
@@ -180,10 +184,10 @@ export async function makeSeed(rollout: Rollout, source: ResolvedRestoreSource, 
   return bumpSeedRevision(made, { highest: highest.revision, bump });
 }
 
-function refuseOthersLeft({ parts, cluster, hosts, away }: Rollout, accepted: DataConsent): void {
-  const { voters, quorumSize } = parts.nodes.status(cluster.clusterId);
+function refuseOthersLeft({ deps, cluster, hosts, away }: Rollout, accepted: DataLossConsent): void {
+  const { voters, quorumSize } = deps.nodes.status(cluster.clusterId);
   const stopped = hosts.map(({ desired }) => desired.member.memberSlot);
-  const change = whoKeepsOldData(accepted, {
+  const change = describeNodesKeepingOldData(accepted, {
     away: away.map(({ desired }) => desired.host.name),
     stopped,
     voters,
@@ -192,7 +196,7 @@ function refuseOthersLeft({ parts, cluster, hosts, away }: Rollout, accepted: Da
   if (change !== null) throw outdatedPreviewError('restore', cluster.name, change);
 }
 
-function describeKeys(keys: KeyChanges | null): string {
+function describeKeys(keys: KeyChangeCounts | null): string {
   if (keys === null) return 'The number of keys that would change is unknown: no node responds.';
   const { added, changed, removed, unchanged } = keys;
   const figure = (count: number) => count.toLocaleString('en-US');
@@ -200,7 +204,7 @@ function describeKeys(keys: KeyChanges | null): string {
 }
 
 function outcomeOf(rollout: Rollout, source: ResolvedRestoreSource): string {
-  const { name, beginnings } = rollout.parts.store.cluster(rollout.cluster.clusterId);
+  const { name, beginnings } = rollout.deps.store.cluster(rollout.cluster.clusterId);
   rollout.run.recommend([{ kind: 'undoRestore', cluster: name }]);
   const nodes = pluralize(rollout.hosts.length, 'node');
   return `${name} serves ${source.name} on ${nodes}, from revision ${beginnings?.at(-1)?.revision}. Clients keep their endpoints and certificates. The previous data is set aside on the hosts.${describeSkippedRolloutHosts(rollout)}`;
@@ -218,14 +222,14 @@ interface Found {
  * snapshot.
  */
 async function highestRevision(rollout: Rollout): Promise<Found> {
-  const { parts, cluster } = rollout;
-  const answering = await answeringNodes(parts, cluster);
-  const silent = parts.store
+  const { deps, cluster } = rollout;
+  const answering = await answeringNodes(deps, cluster);
+  const silent = deps.store
     .listMembers(cluster.clusterId)
     .filter(({ nodeId }) => !answering.some(({ route }) => route.member.nodeId === nodeId));
   const disks = await Promise.all(silent.map((member) => onDisk(rollout, member).catch(() => [])));
-  const observed = parts.nodes.status(cluster.clusterId).members.map((one) => one.observation?.sample?.revision ?? 0);
-  const first = cluster.beginnings?.at(-1)?.revision ?? parts.seeds.of(cluster)?.revisionBump ?? 0;
+  const observed = deps.nodes.status(cluster.clusterId).members.map((one) => one.observation?.sample?.revision ?? 0);
+  const first = cluster.beginnings?.at(-1)?.revision ?? deps.seeds.of(cluster)?.revisionBump ?? 0;
   const all = [
     ...answering.map(({ route, revision }) => ({ revision, from: `reported by ${route.member.name}` })),
     ...disks.flat(),
@@ -234,10 +238,10 @@ async function highestRevision(rollout: Rollout): Promise<Found> {
   return all.reduce((highest, one) => (one.revision > highest.revision ? one : highest));
 }
 
-async function onDisk({ parts, cluster, run }: Rollout, member: StoredMember): Promise<Found[]> {
+async function onDisk({ deps, cluster, run }: Rollout, member: StoredMember): Promise<Found[]> {
   const { signal } = run;
-  const { login, dataDir } = await connectToNodeHost(parts, { cluster, member }, signal);
-  const revisions = await parts.port.read(snapshotRevisions, dataDir, { login, signal });
+  const { login, dataDir } = await connectToNodeHost(deps, { cluster, member }, signal);
+  const revisions = await deps.port.read(snapshotRevisions, dataDir, { login, signal });
   return revisions
     .filter((revision) => revision <= MAX_BELIEVED)
     .map((revision) => ({ revision, from: `in a snapshot of ${member.name}` }));

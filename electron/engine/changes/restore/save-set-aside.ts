@@ -3,24 +3,28 @@ import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { BackupFromDisks } from '../backup/backups.ts';
+import type { SaveOldGeneration } from '../backup/backups.ts';
 import { writeBackup } from '../backup/take-backup.ts';
 import { writeSalvagedSnapshot } from '../data-folders/salvage.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { planOfSetAside } from './from-set-aside.ts';
+import { planOldGenerationSalvage } from './from-set-aside.ts';
 
 /** Throws FailureError `nothingSetAside`, and those of writing the file. */
-export async function saveSetAside(
-  parts: ClusterContext,
-  ...[request, at]: Parameters<BackupFromDisks>
-): ReturnType<BackupFromDisks> {
+export async function saveOldGeneration(
+  deps: ClusterContext,
+  ...[request, at]: Parameters<SaveOldGeneration>
+): ReturnType<SaveOldGeneration> {
   const { cluster, generation, node } = request;
-  const { plan, nodeName, untilUnixMs, doubts } = await planOfSetAside(parts, { cluster, generation, node }, at);
+  const { plan, nodeName, untilUnixMs, doubts } = await planOldGenerationSalvage(
+    deps,
+    { cluster, generation, node },
+    at,
+  );
   // A restore or recovery may build its seed at the same time.
-  const folder = join(dirname(parts.seeds.pathOf(cluster.clusterId)), `saving-${randomBytes(4).toString('hex')}`);
+  const folder = join(dirname(deps.seeds.pathOf(cluster.clusterId)), `saving-${randomBytes(4).toString('hex')}`);
   try {
     const to = join(folder, 'snapshot');
-    const { slot, revision } = await writeSalvagedSnapshot(parts, { plan, to }, at);
+    const { slot, revision } = await writeSalvagedSnapshot(deps, { plan, to }, at);
     // The backup gets its data's timestamp, so that it is not mistaken for a fresh backup.
     const made = await writeBackup({ ...request, nowUnixMs: untilUnixMs ?? request.nowUnixMs }, async (writer) => {
       for await (const chunk of createReadStream(to, { highWaterMark: 1 << 20, signal: at.signal }))

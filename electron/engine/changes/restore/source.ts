@@ -2,7 +2,7 @@
 import type { BackupContent } from '../../../contract/backup.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
-import type { StepReport } from '../../state/operations/operations.ts';
+import type { StepProgressReporter } from '../../state/operations/operations.ts';
 import type { RestoredContent } from '../backup/backup-keys.ts';
 import type { Rollout } from '../install/cluster/rollout.ts';
 import type { SeedFile } from '../install/plan/desired.ts';
@@ -24,6 +24,6 @@ export interface ResolvedRestoreSource {
   /** Writes the seed to `nextSeedPath`. Its revision is not raised yet. */
   readonly makeSeed: (
     rollout: Rollout,
-    at: { log: CommandLog; report: StepReport },
+    at: { log: CommandLog; report: StepProgressReporter },
   ) => Promise<{ seed: SeedFile; revision: number }>;
 }

@@ -1,21 +1,27 @@
 /** Plans a change, and decides whether it may begin. */
 import type { Consent } from '../../../contract/consent.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
-import { blockingOrderAdvice } from '../../monitoring/status/unfinished.ts';
+import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { failureAsAdvice, objectionFields, adviceText } from '../../state/failures/pure/advice.ts';
+import { failureAsAdvice, refusalAndWarningFields, adviceText } from '../../state/failures/pure/advice.ts';
 import type { RunningOperation } from '../../state/operations/operations.ts';
-import { watchKnownRecords } from '../../state/store/known-records.ts';
+import { watchKnownClusterRecords } from '../../state/store/known-records.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import {
   type AcceptedRisks,
-  type AnyPlanOutline,
+  type AnyChangePlanOutline,
   type Change,
-  type ReadOnlyContext,
-  type RunnerContext,
+  type ReadOnlyChangeContext,
+  type ChangeRunnerContext,
   type ChangeStep,
 } from './change.ts';
-import { busyError, conflictOf, isConflict, describeRunningOperation, unfinishedChangeError } from './conflicts.ts';
+import {
+  operationConflictError,
+  findConflictingOperation,
+  conflictsWithOperation,
+  describeRunningOperation,
+  unfinishedChangeError,
+} from './conflicts.ts';
 import { consentOf, refuseOutdatedConsent } from './consent.ts';
 import { refuseDowngrade } from './downgrade.ts';
 import { withoutDoneSteps } from './progress.ts';
@@ -27,7 +33,7 @@ export interface ChangeRequest<Order> extends AcceptedRisks {
 
 /** A change with its request. The runner only passes the request and the facts on, so it need not know their types. */
 export interface ChangeJob {
-  readonly change: Change<unknown, unknown, RunnerContext, StoredCluster | null>;
+  readonly change: Change<unknown, unknown, ChangeRunnerContext, StoredCluster | null>;
   readonly request: ChangeRequest<unknown>;
 }
 
@@ -35,49 +41,59 @@ export const changeJobOf = (change: { readonly name: string }, request: ChangeJo
   ({ change, request }) as ChangeJob;
 
 /** For a preview: the plan has all refusals with which the call would fail now. */
-export async function planChange<Order, Facts, Context extends RunnerContext, Cluster extends StoredCluster | null>(
-  parts: ReadOnlyContext<Context>,
+export async function planChange<
+  Order,
+  Facts,
+  Context extends ChangeRunnerContext,
+  Cluster extends StoredCluster | null,
+>(
+  deps: ReadOnlyChangeContext<Context>,
   change: Change<Order, Facts, Context, Cluster>,
   request: ChangeRequest<Order>,
-): Promise<{ facts: Facts; plan: AnyPlanOutline }> {
+): Promise<{ facts: Facts; plan: AnyChangePlanOutline }> {
   const job = changeJobOf(change, request);
-  const { facts, plan } = await observeAndPlan(parts, job);
-  return { facts: facts as Facts, plan: withConflicts(parts, plan, job) };
+  const { facts, plan } = await observeAndPlanChange(deps, job);
+  return { facts: facts as Facts, plan: withConflictRefusals(deps, plan, job) };
 }
 
 /** Observes again if a conflicting operation ended or a newer record was imported meanwhile: the facts may be stale. */
-export async function observeAndPlan(parts: ReadOnlyContext<RunnerContext>, { change, request }: ChangeJob) {
+export async function observeAndPlanChange(
+  deps: ReadOnlyChangeContext<ChangeRunnerContext>,
+  { change, request }: ChangeJob,
+) {
   for (;;) {
     const seen = new Map<string, RunningOperation>();
-    const noteRunning = () => parts.operations.running().map((one) => seen.set(one.operationId, one));
+    const noteRunning = () => deps.operations.running().map((one) => seen.set(one.operationId, one));
     noteRunning();
-    const hasNewerRecord = watchKnownRecords(parts.store);
-    const stop = parts.operations.onChange(({ operationId }) => seen.has(operationId) || noteRunning());
-    const facts = await (async () => change.observe(parts, request.order))().finally(stop);
-    const plan = withoutDoneSteps(parts, change.plan(request.order, facts));
-    for (const { operationId } of parts.operations.running()) seen.delete(operationId);
-    const hasEnded = [...seen.values()].some((other) => isConflict({ ...plan, askedBy: request.askedBy }, other));
+    const hasNewerRecord = watchKnownClusterRecords(deps.store);
+    const stop = deps.operations.onChange(({ operationId }) => seen.has(operationId) || noteRunning());
+    const facts = await (async () => change.observe(deps, request.order))().finally(stop);
+    const plan = withoutDoneSteps(deps, change.plan(request.order, facts));
+    for (const { operationId } of deps.operations.running()) seen.delete(operationId);
+    const hasEnded = [...seen.values()].some((other) =>
+      conflictsWithOperation({ ...plan, askedBy: request.askedBy }, other),
+    );
     if (!hasEnded && !hasNewerRecord(plan.cluster?.clusterId ?? null)) return { facts, plan };
   }
 }
 
 /** Adds conflicts to the plan's refusals: a running operation, an unfinished change, or an unimportable record. */
-export function withConflicts(
-  parts: ReadOnlyContext<RunnerContext>,
-  plan: AnyPlanOutline,
+export function withConflictRefusals(
+  deps: ReadOnlyChangeContext<ChangeRunnerContext>,
+  plan: AnyChangePlanOutline,
   { change, request }: ChangeJob,
-): AnyPlanOutline {
+): AnyChangePlanOutline {
   const { cluster, refusals = [] } = plan;
-  const behind = behindFor(parts, plan);
+  const behind = behindFor(deps, plan);
   // Report only the outdated record, because other refusals may concern members that the cluster no longer has.
   if (behind !== null) return { ...plan, refusals: [behind] };
-  const running = conflictOf(parts.operations, { ...plan, askedBy: request.askedBy });
+  const running = findConflictingOperation(deps.operations, { ...plan, askedBy: request.askedBy });
   // A running change is stored in the same way as an unfinished change.
-  const isJudged = running || plan.unfinished || cluster === null || !parts.store.getCluster(cluster.clusterId);
-  const unfinished = isJudged ? null : blockingOrderAdvice(parts.nodes.status(cluster.clusterId), plan.kind);
+  const isJudged = running || plan.unfinished || cluster === null || !deps.store.getCluster(cluster.clusterId);
+  const unfinished = isJudged ? null : blockingChangeAdvice(deps.nodes.status(cluster.clusterId), plan.kind);
   const conflicts = change.conflictsAsRefused
     ? [running && describeRunningOperation(running), unfinished]
-    : [running && busyError(running, cluster), unfinished && unfinishedChangeError(unfinished)];
+    : [running && operationConflictError(running, cluster), unfinished && unfinishedChangeError(unfinished)];
   return { ...plan, refusals: [...new Set([...conflicts.filter((one) => one !== null), ...refusals])] };
 }
 
@@ -86,8 +102,8 @@ export function withConflicts(
  * check only the hosts that they keep.
  */
 function behindFor(
-  { store, nodes }: ReadOnlyContext<RunnerContext>,
-  { cluster, lock }: AnyPlanOutline,
+  { store, nodes }: ReadOnlyChangeContext<ChangeRunnerContext>,
+  { cluster, lock }: AnyChangePlanOutline,
 ): FailureError | null {
   if (cluster === null || typeof lock !== 'string' || !takesLock(lock) || !store.getCluster(cluster.clusterId))
     return null;
@@ -95,7 +111,7 @@ function behindFor(
   return behind ? new FailureError(behind) : null;
 }
 
-type Shown = Pick<AnyPlanOutline, 'title' | 'refusals' | 'warnings' | 'downgrade'> & {
+type Shown = Pick<AnyChangePlanOutline, 'title' | 'refusals' | 'warnings' | 'downgrade'> & {
   readonly steps: readonly ChangeStep<never>[];
 };
 
@@ -107,7 +123,7 @@ export function previewOfPlan(plan: Shown) {
   return {
     title,
     runs: previewStepsOf(plan),
-    ...objectionFields(texts, warnings),
+    ...refusalAndWarningFields(texts, warnings),
     ...(downgrade && { downgrade }),
     ...failure,
   };
@@ -123,10 +139,14 @@ export function previewStepsOf({ steps }: Pick<Shown, 'steps'>): string[] {
  * Throws the plan's refusals, and FailureError `consentOutdated`, `notAgreed`, `downgradeNotAccepted`, `notConfirmed`.
  * Then nothing was changed.
  */
-export function admitChange(parts: RunnerContext, plan: AnyPlanOutline, accepted: AcceptedRisks): Consent | undefined {
+export function admitChange(
+  deps: ChangeRunnerContext,
+  plan: AnyChangePlanOutline,
+  accepted: AcceptedRisks,
+): Consent | undefined {
   const { refusals: [refusal] = [], warnings = [], consent, confirms, cluster } = plan;
   const { consent: given, acceptOutage, confirmName } = accepted;
-  const status = () => parts.nodes.status(cluster?.clusterId ?? '');
+  const status = () => deps.nodes.status(cluster?.clusterId ?? '');
   // Report an outdated consent first, so that nobody is asked to accept data loss for a plan that they have not seen.
   const isLossRefusal = refusal instanceof FailureError && refusal.failure.kind === 'lossNotAccepted';
   if (consent && (refusal === undefined || isLossRefusal)) refuseOutdatedConsent(given, status(), consent);
@@ -144,7 +164,7 @@ export function admitChange(parts: RunnerContext, plan: AnyPlanOutline, accepted
       message: confirms.refusal,
       nextStep: `Type ${confirms.name} to confirm.`,
     });
-  plan.admit?.(parts);
+  plan.admit?.(deps);
   // A consent to data loss does not say which nodes serve, so it is not returned. The steps of a restore or recovery check
   // that consent themselves.
   if (given !== undefined || acceptOutage === undefined) return given?.data ? undefined : given;

@@ -1,4 +1,4 @@
-import type { LockResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
+import type { MaintenanceLockResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { failureOf } from '../../state/failures/failure.ts';
@@ -9,9 +9,9 @@ import { failureOf } from '../../state/failures/failure.ts';
  */
 export async function requestMaintenanceLock(
   { cluster, members, working }: ClusterStatus,
-  call: (asked: MemberStatus) => Promise<LockResult>,
+  call: (asked: MemberStatus) => Promise<MaintenanceLockResult>,
   first: (member: MemberStatus) => boolean,
-): Promise<LockResult> {
+): Promise<MaintenanceLockResult> {
   const rank = (one: MemberStatus) => 2 * Number(working.includes(one.memberSlot)) + Number(first(one));
   const problems: string[] = [];
   for (const asked of members.toSorted((a, b) => rank(b) - rank(a)))

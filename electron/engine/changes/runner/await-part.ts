@@ -1,12 +1,12 @@
 import type { Operation } from '../../../contract/model.ts';
-import type { StepReport } from '../../state/operations/operations.ts';
-import { type RunnerContext, type StepContext } from './change.ts';
+import type { StepProgressReporter } from '../../state/operations/operations.ts';
+import { type ChangeRunnerContext, type ChangeStepContext } from './change.ts';
 
 /** Shows a sub-operation's progress in a row of its parent until it ends. Stopping the parent stops it too. */
 export async function awaitSubOperation(
-  { parts: { operations }, run }: StepContext<RunnerContext, null>,
+  { deps: { operations }, run }: ChangeStepContext<ChangeRunnerContext, null>,
   { operationId }: Operation,
-  report: StepReport,
+  report: StepProgressReporter,
 ): Promise<Operation> {
   const stop = () => void operations.stop(operationId);
   if (run.signal.aborted) stop();

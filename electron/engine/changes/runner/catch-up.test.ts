@@ -4,7 +4,7 @@ import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/
 import { type Change, nodeIdOf } from '../../monitoring/status/observed-under-test.ts';
 import { down, ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { awaitCatchUp, type CatchUpTarget, requireCatchUp } from './catch-up.ts';
-import { ProgressMonitor } from './progress-monitor.ts';
+import { NodeProgressMonitor } from './progress-monitor.ts';
 
 const wanted = { clusterId: 'c-00000001', nodeId: nodeIdOf(2), head: 500, signal: new AbortController().signal };
 const at = (slot: number, more: Partial<NodeSample> = {}): Change => ({
@@ -71,7 +71,7 @@ it('gives a node that does not answer more time only while it computes', () => {
     const status = goingThrough([starting('compute', cpuSeconds)]).status();
     return { ...status, nowUnixMs: status.nowUnixMs + afterMs };
   };
-  const watch = new ProgressMonitor(seen(1, 0));
+  const watch = new NodeProgressMonitor(seen(1, 0));
   const isSlow = [seen(1, 1000), seen(2, 2000), seen(2, 8000)].map((one) => !watch.hasProgressed(one) && watch.isSlow);
   expect(isSlow).toEqual([false, true, false]);
 });
@@ -80,7 +80,7 @@ it('gives a node of an earlier release more time, and says so', () => {
   const older = at(0, { behind: 'it is fetching a snapshot', work: undefined });
   const progress = vi.fn();
   const isSlow = (state: Change) =>
-    new ProgressMonitor(goingThrough([state]).status(), { report: { progress } }).isSlow;
+    new NodeProgressMonitor(goingThrough([state]).status(), { report: { progress } }).isSlow;
   expect([fetching(1), older].map(isSlow)).toEqual([false, true]);
   expect(progress).toHaveBeenLastCalledWith(0, expect.stringContaining('node-2 runs an earlier release'));
 });

@@ -1,12 +1,12 @@
 /** Waits for a started node to catch up with its peers, for as long as it makes progress. All changes use this wait. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import { type ClusterStatus, hostNameOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import { asNextStep, seeLogAdvice } from '../../state/failures/pure/advice.ts';
-import type { StepReport } from '../../state/operations/operations.ts';
+import type { StepProgressReporter } from '../../state/operations/operations.ts';
 import { catchUpTargetSlot, isInSync, memberOf } from './follow.ts';
 import { waitWhileProgressing, describeNodeWork } from './progress-monitor.ts';
 
@@ -26,7 +26,7 @@ export interface CatchUpTarget {
   /** The node's old process, whose samples do not count. */
   readonly exceptPid?: number | null;
   readonly signal: AbortSignal;
-  readonly report?: StepReport;
+  readonly report?: StepProgressReporter;
   /** True if there is no point in waiting longer. Asked only once the new process reports. */
   readonly isPointless?: (status: ClusterStatus) => boolean;
 }
@@ -36,7 +36,7 @@ export type CatchUpResult =
   /** `why` continues the sentence "node-2 was restarted, but …". */
   | { readonly kind: 'logDiffers' | 'stalled' | 'outrun'; readonly why: string };
 
-export async function awaitCatchUp(port: NodePort, wanted: CatchUpTarget): Promise<CatchUpResult> {
+export async function awaitCatchUp(port: NodeAccess, wanted: CatchUpTarget): Promise<CatchUpResult> {
   let { head } = wanted;
   let [leastGap, inVain] = [Infinity, 0];
   for (;;) {
@@ -44,7 +44,7 @@ export async function awaitCatchUp(port: NodePort, wanted: CatchUpTarget): Promi
     const result = await reach(
       port,
       { ...wanted, head },
-      leastGap === Infinity ? Infinity : beganAtUnixMs + timeoutsMs.catchUp,
+      leastGap === Infinity ? Infinity : beganAtUnixMs + progressTimeoutsMs.catchUp,
     );
     if (result.kind !== 'caughtUp' || port.clock() - beganAtUnixMs <= SHORT_ROUND_MS) return result;
     head = catchUpTargetSlot(port.status(wanted.clusterId));
@@ -61,7 +61,7 @@ export async function awaitCatchUp(port: NodePort, wanted: CatchUpTarget): Promi
  * Runs one round. After `endAtUnixMs`, the round ends as soon as the node applies another slot. Otherwise the rounds of
  * a node that is falling behind would grow longer and longer.
  */
-async function reach(port: NodePort, wanted: CatchUpTarget, endAtUnixMs: number): Promise<CatchUpResult> {
+async function reach(port: NodeAccess, wanted: CatchUpTarget, endAtUnixMs: number): Promise<CatchUpResult> {
   const { clusterId, nodeId, head, exceptPid = null, signal, report, isPointless } = wanted;
   let before = Infinity;
   const probe = (status: ClusterStatus): CatchUpResult | null => {
@@ -77,14 +77,14 @@ async function reach(port: NodePort, wanted: CatchUpTarget, endAtUnixMs: number)
   };
   const seen = await waitWhileProgressing(
     port,
-    { clusterId, nodeId, head, report, timeoutMs: timeoutsMs.catchUp, signal },
+    { clusterId, nodeId, head, report, timeoutMs: progressTimeoutsMs.catchUp, signal },
     probe,
   );
   return seen ?? { kind: 'stalled', why: describeStalled(memberOf(port.status(clusterId), nodeId), head) };
 }
 
 /** Like `awaitCatchUp`, as the result of a step. `did`: what the node did, such as "was restarted". Throws FailureError `notLevel`. */
-export async function requireCatchUp(port: NodePort, wanted: CatchUpTarget, did: string) {
+export async function requireCatchUp(port: NodeAccess, wanted: CatchUpTarget, did: string) {
   const result = await awaitCatchUp(port, wanted);
   if ('appliedUpTo' in result)
     return { state: 'succeeded', detail: `applied up to slot ${result.appliedUpTo}` } as const;
@@ -105,7 +105,7 @@ export async function requireCatchUp(port: NodePort, wanted: CatchUpTarget, did:
 function describeStalled(member: MemberStatus, head: number): string {
   const work = describeNodeWork(member);
   const distance = `${describeDistance(member, head)}${work === null ? '' : `; it ${work}`}`;
-  return `has not caught up, and has shown no progress for at least ${formatDuration(timeoutsMs.catchUp)}: ${distance}`;
+  return `has not caught up, and has shown no progress for at least ${formatDuration(progressTimeoutsMs.catchUp)}: ${distance}`;
 }
 
 function describeDistance({ fresh, sample, service }: MemberStatus, head: number): string {

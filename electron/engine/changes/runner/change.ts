@@ -8,29 +8,34 @@ import { type Consent } from '../../../contract/consent.ts';
 import type { Downgrade } from '../../../contract/downgrade.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { HostReader } from '../../hosts/port/host-port.ts';
-import type { NodePort, NodeReader } from '../../monitoring/live/node-port.ts';
+import type { NodeAccess, NodeReader } from '../../monitoring/live/node-port.ts';
 import type { AuditLog } from '../../state/audit/audit.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import type { FailureError } from '../../state/failures/failure.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
-import type { OperationBody, OperationRun, OperationManager, StepName } from '../../state/operations/operations.ts';
+import type {
+  OperationBody,
+  OperationRun,
+  OperationManager,
+  OperationStepName,
+} from '../../state/operations/operations.ts';
 import { type StoredCluster, type UnfinishedChange } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ConflictScope } from './conflicts.ts';
-import type { PlannedStop } from './stop-obstacles.ts';
+import type { PlannedNodeStop } from './stop-obstacles.ts';
 
 /**
  * `Cluster` is null for a change that works on hosts, or is a sequence of other changes. Those are its parts: each has
  * its own admission, operation and audit entry, and together they hold one lock.
  */
-export interface Change<Order, Facts, Context extends RunnerContext, Cluster = StoredCluster> {
+export interface Change<Order, Facts, Context extends ChangeRunnerContext, Cluster = StoredCluster> {
   /** Unique among all changes: "restart". */
   readonly name: string;
   /** The only I/O that a preview performs. Changes nothing on a host. Receives `work` once the operation runs. */
   observe(
-    parts: ReadOnlyContext<Context>,
+    deps: ReadOnlyChangeContext<Context>,
     order: Order,
-    work?: Pick<AnyStepContext, 'run' | 'log'>,
+    work?: Pick<AnyChangeStepContext, 'run' | 'log'>,
   ): Facts | Promise<Facts>;
   /** Pure. */
   plan(order: Order, facts: Facts): ChangePlan<Context, Cluster>;
@@ -38,7 +43,7 @@ export interface Change<Order, Facts, Context extends RunnerContext, Cluster = S
   readonly planLater?: {
     /** The preliminary plan for admitting the call, with the steps that precede `observe`. The call waits for it. */
     outline(
-      parts: ReadOnlyContext<Context>,
+      deps: ReadOnlyChangeContext<Context>,
       order: Order,
     ): Outline<Context, Cluster> | Promise<Outline<Context, Cluster>>;
     /** The operation's row for reading the facts. */
@@ -49,7 +54,7 @@ export interface Change<Order, Facts, Context extends RunnerContext, Cluster = S
 }
 
 /** A context without the means to change a host: changing scripts, agents, root's shell and the lock. */
-export type ReadOnlyContext<Context> = Omit<
+export type ReadOnlyChangeContext<Context> = Omit<
   Context,
   'port' | 'nodes' | 'agents' | 'privileges' | 'ledger' | 'newClaim' | 'newLock'
 > & {
@@ -57,7 +62,7 @@ export type ReadOnlyContext<Context> = Omit<
   readonly nodes: NodeReader;
 };
 
-export interface ChangePlan<Context extends RunnerContext, Cluster = StoredCluster> {
+export interface ChangePlan<Context extends ChangeRunnerContext, Cluster = StoredCluster> {
   readonly kind: Operation['kind'];
   readonly title: string;
   readonly cluster: Cluster;
@@ -88,12 +93,12 @@ export interface ChangePlan<Context extends RunnerContext, Cluster = StoredClust
    */
   readonly lock: LockRequirement | 'byStep' | 'respect' | 'ignore';
   /** Stores the desired state once the change is admitted, before its operation begins. */
-  admit?(parts: Context): void;
-  readonly steps: readonly ChangeStep<StepContext<Context, Cluster>>[];
+  admit?(deps: Context): void;
+  readonly steps: readonly ChangeStep<ChangeStepContext<Context, Cluster>>[];
   /** One sentence, after the last step. */
-  outcome(work: StepContext<Context, Cluster>): ChangeOutcome | Promise<ChangeOutcome>;
+  outcome(work: ChangeStepContext<Context, Cluster>): ChangeOutcome | Promise<ChangeOutcome>;
   /** Called before the lock is released, with the last `done` of the steps. Returns the error to report. */
-  onFailure?(work: StepContext<Context, Cluster>, error: unknown, done?: string): unknown;
+  onFailure?(work: ChangeStepContext<Context, Cluster>, error: unknown, done?: string): unknown;
 }
 
 /** What the runner stores after each step, until the change has succeeded. */
@@ -102,10 +107,10 @@ interface Resume extends Partial<Pick<UnfinishedChange, 'order' | 'skipsDone' | 
   readonly key?: string;
 }
 
-type Outline<Context extends RunnerContext, Cluster> = Omit<ChangePlan<Context, Cluster>, 'outcome'>;
-export type AnyPlan = ChangePlan<RunnerContext, StoredCluster | null>;
-export type AnyPlanOutline = Omit<AnyPlan, 'outcome'>;
-export type AnyStepContext = StepContext<RunnerContext, StoredCluster | null>;
+type Outline<Context extends ChangeRunnerContext, Cluster> = Omit<ChangePlan<Context, Cluster>, 'outcome'>;
+export type AnyChangePlan = ChangePlan<ChangeRunnerContext, StoredCluster | null>;
+export type AnyChangePlanOutline = Omit<AnyChangePlan, 'outcome'>;
+export type AnyChangeStepContext = ChangeStepContext<ChangeRunnerContext, StoredCluster | null>;
 export type ChangeOutcome = Awaited<ReturnType<OperationBody>>;
 
 /** `none`: changes no host, so it needs no lock. */
@@ -125,9 +130,9 @@ export interface ChangeStep<Given> {
    */
   readonly isDone?: boolean | 'ifStored';
   /** The step's progress rows in the operation. They are announced before the first step, and `run` fills them. */
-  readonly rows?: readonly StepName[];
+  readonly rows?: readonly OperationStepName[];
   /** The step stops this node first. The runner checks the consent and takes the maintenance lock (`stop-voter.ts`). */
-  readonly stops?: Pick<PlannedStop, 'nodeId' | 'verb'>;
+  readonly stops?: Pick<PlannedNodeStop, 'nodeId' | 'verb'>;
   /** A sentence that describes the state after this step. A failure includes the sentence of the last completed step. */
   readonly done?: string | (() => string);
   /** Evaluated right before the step. Default: the step always applies. */
@@ -163,12 +168,12 @@ export interface AcceptedRisks {
   /** The running operation that asks for the change. It does not count as a conflict. */
   readonly askedBy?: string | undefined;
   /** That operation's lock, if the change is a part of it. */
-  readonly outer?: OuterLock | undefined;
+  readonly outer?: ChangeSequenceLock | undefined;
 }
 
 /** What steps work with. */
-export interface StepContext<Context extends RunnerContext, Cluster = StoredCluster> {
-  readonly parts: Context;
+export interface ChangeStepContext<Context extends ChangeRunnerContext, Cluster = StoredCluster> {
+  readonly deps: Context;
   /** The cluster as it was planned. */
   readonly cluster: Cluster;
   readonly claim: Cluster extends null ? ClusterLock : ReturnType<Context['newClaim']>;
@@ -191,7 +196,7 @@ export interface StepContext<Context extends RunnerContext, Cluster = StoredClus
  */
 export type LockRequirement = 'majority' | 'some' | 'reachable' | { readonly nodeIds: readonly string[] };
 
-export interface ClaimRequest {
+export interface ClusterLockRequest {
   readonly cluster: StoredCluster;
   readonly kind: string;
   readonly title: string;
@@ -213,28 +218,28 @@ export interface ClusterLock {
 }
 
 /** The lock shared by a sequence of changes. Each change extends it to the hosts it needs, and none releases it. */
-export interface OuterLock {
+export interface ChangeSequenceLock {
   /** Never throws. */
   release(): Promise<void>;
 }
 
-export interface ClaimContext {
+export interface ClusterLockContext {
   readonly run: OperationRun;
   readonly log: CommandLog;
-  readonly outer?: OuterLock | undefined;
+  readonly outer?: ChangeSequenceLock | undefined;
 }
 
-export interface RunnerContext {
+export interface ChangeRunnerContext {
   readonly store: FleetStore;
   readonly operations: OperationManager;
   readonly audit: AuditLog;
   readonly port: HostReader;
-  readonly nodes: NodePort;
+  readonly nodes: NodeAccess;
   readonly log: Logger;
   readonly clock: () => number;
   /** Contacts no host. */
-  readonly newClaim: (request: ClaimRequest, at: ClaimContext) => ClusterLock;
-  readonly newLock: (title: string, at: ClaimContext) => OuterLock;
+  readonly newClaim: (request: ClusterLockRequest, at: ClusterLockContext) => ClusterLock;
+  readonly newLock: (title: string, at: ClusterLockContext) => ChangeSequenceLock;
   /** Throws FailureError `lockedByOther`. */
   readonly refuseWhileHeld: (cluster: StoredCluster) => Promise<void>;
 }

@@ -3,8 +3,8 @@ import type { Operation } from '../../../contract/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import {
-  ALL_BUT_DATA,
-  type ClusterPart,
+  NON_DATA_RESOURCES,
+  type ClusterResource,
   type OperationManager,
   type OperationSpec,
   type RunningOperation,
@@ -14,13 +14,13 @@ import type { StoredCluster } from '../../state/store/records.ts';
 /** A change conflicts with each running operation that changes something which it needs. */
 export interface ConflictScope extends Pick<OperationSpec, 'changes' | 'reserves'> {
   /** Default: the change needs the whole cluster, so it conflicts with every operation on that cluster. */
-  readonly needs?: readonly ClusterPart[];
+  readonly needs?: readonly ClusterResource[];
   /** Operations that have reserved this host count as being on the cluster. */
   readonly hostId?: string | undefined;
 }
 
-export const nodePart = (nodeId: string): ClusterPart => `node ${nodeId}`;
-export const REPLACES_DATA: ConflictScope = { changes: [...ALL_BUT_DATA, 'data'] };
+export const nodeResource = (nodeId: string): ClusterResource => `node ${nodeId}`;
+export const DATA_REPLACEMENT_SCOPE: ConflictScope = { changes: [...NON_DATA_RESOURCES, 'data'] };
 
 export interface ConflictCandidate {
   readonly cluster: (Pick<StoredCluster, 'clusterId' | 'name'> & Partial<Pick<StoredCluster, 'origin'>>) | null;
@@ -29,42 +29,45 @@ export interface ConflictCandidate {
   readonly askedBy?: string | undefined;
 }
 
-export function isConflict({ cluster, touches = {}, askedBy }: ConflictCandidate, other: RunningOperation): boolean {
+export function conflictsWithOperation(
+  { cluster, touches = {}, askedBy }: ConflictCandidate,
+  other: RunningOperation,
+): boolean {
   const { needs, hostId, reserves = [] } = touches;
   const sharesPlace = [other.clusterId, ...other.reserves].some(
     (id) => id && [cluster?.clusterId, hostId, ...reserves].includes(id),
   );
-  const isChanged = (part: ClusterPart) =>
+  const isChanged = (part: ClusterResource) =>
     other.changes.includes(part) || (part.startsWith('node ') && other.changes.includes('nodes'));
   const endsLab = other.kind === 'labDown' && cluster?.origin === 'lab';
   return (sharesPlace || endsLab) && other.operationId !== askedBy && (needs?.some(isChanged) ?? true);
 }
 
 /** The oldest running operation that conflicts with this scope. */
-export function conflictOf(
+export function findConflictingOperation(
   operations: Pick<OperationManager, 'running'>,
   claimant: ConflictCandidate,
 ): Operation | null {
   const running = operations.running();
   const whole = running.find(({ operationId }) => operationId === claimant.askedBy)?.partOf;
-  return running.find((other) => other.operationId !== whole && isConflict(claimant, other)) ?? null;
+  return running.find((other) => other.operationId !== whole && conflictsWithOperation(claimant, other)) ?? null;
 }
 
 /** For the refusals of a preview. */
 export function conflictRefusals(operations: Pick<OperationManager, 'running'>, claimant: ConflictCandidate): string[] {
-  const other = conflictOf(operations, claimant);
+  const other = findConflictingOperation(operations, claimant);
   return other === null ? [] : [describeRunningOperation(other)];
 }
 
 export const describeRunningOperation = ({ title }: Operation) => `"${title}" is still running; wait for it to finish.`;
 
 /** Throws FailureError `busy`. */
-export function refuseConflict(operations: Pick<OperationManager, 'running'>, claimant: ConflictCandidate): void {
-  const other = conflictOf(operations, claimant);
-  if (other !== null) throw busyError(other, claimant.cluster);
+export function refuseIfConflicting(operations: Pick<OperationManager, 'running'>, claimant: ConflictCandidate): void {
+  const other = findConflictingOperation(operations, claimant);
+  if (other !== null) throw operationConflictError(other, claimant.cluster);
 }
 
-export function busyError({ title }: Operation, cluster: ConflictCandidate['cluster']): FailureError {
+export function operationConflictError({ title }: Operation, cluster: ConflictCandidate['cluster']): FailureError {
   return new FailureError({
     kind: 'busy',
     message: cluster

@@ -1,10 +1,10 @@
 /** Builds the consent that goes with a preview, and explains why a consent no longer holds. Pure. */
-import { describeLimit } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
+import { describeClientLimit } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Consent } from '../../../contract/consent.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { dataChangedSince, outdatedPreviewError } from './data-consent.ts';
+import { dataChangeSinceConsent, outdatedPreviewError } from './data-consent.ts';
 
 /** `serving`: member slots. */
 export function consentOf(
@@ -49,7 +49,7 @@ export function changesSinceConsent(given: Consent, now: Consent, status: Cluste
     other.push('Another change would be abandoned.');
   const [shown, current] = [given.replacesLimit, now.replacesLimit];
   if (shown !== undefined && current && (shown === null || shown.version !== current.version))
-    other.push(`Another limit was set: ${describeLimit(current)}`);
+    other.push(`Another limit was set: ${describeClientLimit(current)}`);
   if (other.length > 0 || given.outage) return other;
   const lost = given.serving.filter((nodeId) => !now.serving.includes(nodeId));
   return [
@@ -79,7 +79,7 @@ export function refuseOutdatedConsent(given: Consent | undefined, status: Cluste
   if (given === undefined) return;
   const nodes = [...status.members, ...status.leaving];
   const hostOf = (id: string) => status.hosts.get(nodes.find(({ nodeId }) => nodeId === id)?.hostId ?? '')?.name ?? id;
-  const ofData = now && dataChangedSince(given, now, hostOf);
+  const ofData = now && dataChangeSinceConsent(given, now, hostOf);
   if (ofData) throw outdatedPreviewError(given.data?.kept ? 'recovery' : 'restore', status.cluster.name, ofData);
   const changes = given.data
     ? []

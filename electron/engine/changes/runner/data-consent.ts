@@ -3,7 +3,7 @@ import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
 
 /** Describes what is now worse than accepted, or makes a recovery unnecessary; else null. `hostOf` names a host. */
-export function dataChangedSince(
+export function dataChangeSinceConsent(
   given: Consent,
   found: Consent,
   hostOf: (away: string) => string = String,

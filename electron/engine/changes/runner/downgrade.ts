@@ -22,7 +22,7 @@ export function refuseDowngrade(cluster: string | undefined, planned?: Downgrade
  * Refuses a console that is older than the cluster, for changes that keep the cluster's release and so cannot downgrade
  * it. null: `release` is the same or later.
  */
-export function consoleTooOld({ name, releaseVersion }: Released, release: string): FailureFacts | null {
+export function oldConsoleFailure({ name, releaseVersion }: Released, release: string): FailureFacts | null {
   const downgrade = downgradeTo(release, [releaseVersion]);
   if (downgrade === undefined) return null;
   const { from, to } = downgrade;
@@ -36,12 +36,12 @@ export function consoleTooOld({ name, releaseVersion }: Released, release: strin
 
 /** `consoleTooOld` as the refusals of a preview. */
 export function oldConsoleRefusals(cluster: Released, release: string): Advice[] {
-  const failure = consoleTooOld(cluster, release);
+  const failure = oldConsoleFailure(cluster, release);
   return failure === null ? [] : [failureAsAdvice(failure)];
 }
 
 /** The warning of a restore or recovery, which also installs `release`. */
-export function describeOtherRelease({ releaseVersion }: Released, release: string): string[] {
+export function releaseChangeWarnings({ releaseVersion }: Released, release: string): string[] {
   const downgrade = downgradeTo(release, [releaseVersion]);
   if (downgrade) return [describeDowngrade(downgrade)];
   return releaseVersion === release ? [] : [`The nodes are also upgraded, from ${releaseVersion} to ${release}.`];

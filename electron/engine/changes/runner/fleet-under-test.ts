@@ -14,7 +14,7 @@ import { OperationManager } from '../../state/operations/operations.ts';
 import { storedClusterSchema } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { admitChange } from './admission.ts';
-import { type AnyPlanOutline, type RunnerContext } from './change.ts';
+import { type AnyChangePlanOutline, type ChangeRunnerContext } from './change.ts';
 
 export function fleetContext(clock = () => 1) {
   const dir = mkdtempSync(join(tmpdir(), 'synod-change-'));
@@ -27,20 +27,22 @@ export function fleetContext(clock = () => 1) {
     rmSync(dir, { recursive: true });
   });
   const newLock = () => ({ release: async () => {} });
-  const unused = {} as Pick<RunnerContext, 'port' | 'nodes' | 'newClaim' | 'refuseWhileHeld'>;
+  const unused = {} as Pick<ChangeRunnerContext, 'port' | 'nodes' | 'newClaim' | 'refuseWhileHeld'>;
   return { ...unused, ...services, store, operations, audit: new AuditLog({ ...services, store }), newLock };
 }
 
 /** How the call would fail with this consent, once the name is typed. */
 export function callFailure(
-  plan: Pick<AnyPlanOutline, 'refusals' | 'consent'>,
+  plan: Pick<AnyChangePlanOutline, 'refusals' | 'consent'>,
   consent?: Consent,
 ): Failure | undefined {
-  const parts = {
+  const deps = {
     nodes: { status: () => clusterStatusOf(observedExample({ voters: 3 })) },
-  } as unknown as RunnerContext;
+  } as unknown as ChangeRunnerContext;
   try {
-    return void admitChange(parts, { refusals: plan.refusals, consent: plan.consent } as AnyPlanOutline, { consent });
+    return void admitChange(deps, { refusals: plan.refusals, consent: plan.consent } as AnyChangePlanOutline, {
+      consent,
+    });
   } catch (error) {
     return failureOf(error);
   }

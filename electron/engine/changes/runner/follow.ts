@@ -4,8 +4,8 @@ import type { NodeReader } from '../../monitoring/live/node-port.ts';
 import { type ClusterStatus, memberById, memberBySlot } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { LeaderChange } from '../../monitoring/telemetry/leader-changes.ts';
-import type { StatusWait } from '../../monitoring/telemetry/observations.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import type { StatusWaitOptions } from '../../monitoring/telemetry/observations.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 
 export type StatusSource = Pick<NodeReader, 'observations' | 'status'>;
 
@@ -15,7 +15,7 @@ export type StatusSource = Pick<NodeReader, 'observations' | 'status'>;
  */
 export function waitForStatus<T>(
   port: StatusSource,
-  wait: StatusWait,
+  wait: StatusWaitOptions,
   probe: (status: ClusterStatus) => T | null,
 ): Promise<T | null> {
   const isSlow = () => wait.isSlow?.() === true || hasStartingAgent(port, wait.clusterId);
@@ -23,12 +23,12 @@ export function waitForStatus<T>(
 }
 
 /** The status once `holds` is true of it, or once all hosts have had time to report. */
-export async function awaitReports(
+export async function awaitHostReports(
   port: StatusSource,
   { clusterId, signal = new AbortController().signal }: { clusterId: string; signal?: AbortSignal | undefined },
   holds: (status: ClusterStatus) => boolean,
 ): Promise<ClusterStatus> {
-  const wait = { clusterId, timeoutMs: timeoutsMs.reports, signal };
+  const wait = { clusterId, timeoutMs: progressTimeoutsMs.reports, signal };
   return (await waitForStatus(port, wait, (now) => (holds(now) ? now : null))) ?? port.status(clusterId);
 }
 
@@ -85,7 +85,7 @@ export async function leaderChangeAfter(
   at: { clusterId: string; sinceUnixMs: number; signal: AbortSignal },
 ): Promise<LeaderChange | null> {
   const change = () => port.leaders.firstAfter(at.clusterId, at.sinceUnixMs);
-  const wait = { ...at, timeoutMs: timeoutsMs.nextSample };
+  const wait = { ...at, timeoutMs: progressTimeoutsMs.nextSample };
   return (await port.observations.waitFor(() => (change()?.isByLeader ? change() : null), wait)) ?? change();
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { joinOutcomes, withPartialProgress, stepResultOf } from './outcomes.ts';
+import { joinChangeOutcomes, withPartialProgress, stepResultOf } from './outcomes.ts';
 
 it.each(['no answer', 'no answer.'])('ends the cause with a full stop before it says what is done: %s', (cause) => {
   const failed = withPartialProgress(new Error(cause), 'node-4 is a learner.', 'Then add it again.');
@@ -7,9 +7,9 @@ it.each(['no answer', 'no answer.'])('ends the cause with a full stop before it 
 });
 
 it('several outcomes are unknown if one of them is', () => {
-  const joined = joinOutcomes(['Done.', { state: 'unknown', outcome: 'Perhaps.' }]);
+  const joined = joinChangeOutcomes(['Done.', { state: 'unknown', outcome: 'Perhaps.' }]);
   expect(stepResultOf(joined)).toEqual({ state: 'unknown', detail: 'Done. Perhaps.' });
-  expect(stepResultOf(joinOutcomes(['One.', 'Two.']))).toEqual({ state: 'succeeded', detail: 'One. Two.' });
+  expect(stepResultOf(joinChangeOutcomes(['One.', 'Two.']))).toEqual({ state: 'succeeded', detail: 'One. Two.' });
 });
 
 it('a failure stays as it is if no way on is known', () => {

@@ -9,17 +9,17 @@ import {
   remediesOf,
   adviceText,
 } from '../../state/failures/pure/advice.ts';
-import type { StepResult } from '../../state/operations/operations.ts';
+import type { OperationStepResult } from '../../state/operations/operations.ts';
 import type { ChangeOutcome, ChangeStep } from './change.ts';
 /** The outcome of a change that was one row of an operation. */
-export function stepResultOf(outcome: ChangeOutcome): StepResult & { detail: string } {
+export function stepResultOf(outcome: ChangeOutcome): OperationStepResult & { detail: string } {
   return typeof outcome === 'string'
     ? { state: 'succeeded', detail: outcome }
     : { state: 'unknown', detail: outcome.outcome };
 }
 
 /** The combined outcome is unknown if any outcome is unknown. */
-export function joinOutcomes(outcomes: readonly ChangeOutcome[]): ChangeOutcome {
+export function joinChangeOutcomes(outcomes: readonly ChangeOutcome[]): ChangeOutcome {
   const outcome = outcomes.map((one) => (typeof one === 'string' ? one : one.outcome)).join(' ');
   return outcomes.every((one) => typeof one === 'string') ? outcome : { state: 'unknown', outcome };
 }

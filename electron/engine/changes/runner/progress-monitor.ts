@@ -3,10 +3,10 @@ import type { NodeWorkProgress } from '../../../../cluster-node/shared/contract/
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { isSilentMember, type MemberStatus } from '../../monitoring/status/member-status.ts';
-import type { StatusWait } from '../../monitoring/telemetry/observations.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
-import type { StepReport } from '../../state/operations/operations.ts';
-import { transferReport } from '../../state/operations/transfer.ts';
+import type { StatusWaitOptions } from '../../monitoring/telemetry/observations.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
+import type { StepProgressReporter } from '../../state/operations/operations.ts';
+import { createTransferReporter } from '../../state/operations/transfer.ts';
 import { type StatusSource, waitForStatus, hasCaughtUp, catchUpTargetSlot } from './follow.ts';
 
 /** A node that begins more snapshots than this in one wait is going in circles. */
@@ -24,43 +24,43 @@ const doing: Record<NodeWorkProgress['kind'], string> = {
   replay: 'is replaying its log',
 };
 
-export interface ProgressTarget {
+export interface NodeProgressTarget {
   /** Default: all members. */
   readonly nodeId?: string;
   /** Decided and applied slots count as progress up to this slot. Default: the highest slot at the start. */
   readonly head?: number;
-  readonly report?: StepReport | undefined;
+  readonly report?: StepProgressReporter | undefined;
 }
 
 /** Like `waitForStatus`, but the timeout counts from the last progress of a node. */
 export function waitWhileProgressing<T>(
   port: StatusSource,
-  wait: StatusWait & ProgressTarget,
+  wait: StatusWaitOptions & NodeProgressTarget,
   probe: (status: ClusterStatus) => T | null,
 ) {
   let last = port.status(wait.clusterId);
-  const watch = new ProgressMonitor(last, wait);
+  const watch = new NodeProgressMonitor(last, wait);
   // If observations stop arriving, the last observation must not keep extending the wait.
   let heardAtMs = performance.now();
-  const isSlow = () => watch.isSlow && performance.now() - heardAtMs < timeoutsMs.reports;
+  const isSlow = () => watch.isSlow && performance.now() - heardAtMs < progressTimeoutsMs.reports;
   return waitForStatus(port, { ...wait, isSlow, hasProgressed: () => watch.hasProgressed(last) }, (status) => {
     heardAtMs = performance.now();
     return probe((last = status));
   });
 }
 
-export class ProgressMonitor {
+export class NodeProgressMonitor {
   /** A node is working but reports no progress: it only uses CPU, or its release has no progress reports. */
   isSlow = false;
-  readonly #watched: ProgressTarget;
+  readonly #watched: NodeProgressTarget;
   readonly #head: number;
   /** The highest progress seen for each task. A node that crashes and starts over does not exceed it. */
   readonly #marks = new Map<string, number>();
   #computedAtUnixMs = -Infinity;
   readonly #snapshots = new Set<number>();
-  #shown: { readonly key: string; readonly tell: ReturnType<typeof transferReport> } | null = null;
+  #shown: { readonly key: string; readonly tell: ReturnType<typeof createTransferReporter> } | null = null;
 
-  constructor(first: ClusterStatus, watched: ProgressTarget = {}) {
+  constructor(first: ClusterStatus, watched: NodeProgressTarget = {}) {
     this.#watched = watched;
     this.#head = watched.head ?? catchUpTargetSlot(first);
     this.hasProgressed(first);
@@ -73,7 +73,8 @@ export class ProgressMonitor {
     this.isSlow =
       members.some(isOlderAtWork) ||
       members.some(
-        (one) => isTooBusyToReport(one) && nowUnixMs - (one.observation?.observedAtUnixMs ?? 0) < timeoutsMs.start,
+        (one) =>
+          isTooBusyToReport(one) && nowUnixMs - (one.observation?.observedAtUnixMs ?? 0) < progressTimeoutsMs.start,
       ) ||
       nowUnixMs - this.#computedAtUnixMs < COMPUTES_FOR_MS;
     this.#show(members);
@@ -116,15 +117,15 @@ export class ProgressMonitor {
     if (member === undefined) return this.#showSlots(members, report);
     const work = workOf(member);
     if (!work || !hasBytes(work)) return report.progress(0, `${member.name} ${describeNodeWork(member)}`);
-    const progress: StepReport['progress'] = (ratio, figures) =>
+    const progress: StepProgressReporter['progress'] = (ratio, figures) =>
       report.progress(ratio, `${member.name} ${doing[work.kind]}: ${figures}`);
     const key = keyOf(member, work);
-    if (this.#shown?.key !== key) this.#shown = { key, tell: transferReport({ progress }) };
+    if (this.#shown?.key !== key) this.#shown = { key, tell: createTransferReporter({ progress }) };
     const isAbout = work.kind === 'import' || work.kind === 'write' || work.done > (work.total ?? 0);
     this.#shown.tell({ sentBytes: work.done, totalBytes: work.total, isAbout });
   }
 
-  #showSlots(members: readonly MemberStatus[], report: StepReport): void {
+  #showSlots(members: readonly MemberStatus[], report: StepProgressReporter): void {
     const behind = members.find((member) => member.sample !== null && !hasCaughtUp(member, this.#head));
     const applied = behind?.sample?.appliedUpTo ?? 0;
     report.progress(

@@ -10,10 +10,17 @@ import { isAbort } from '../../state/failures/failure.ts';
 import { type StoredCluster, type UnfinishedChange } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { unfinishedChangesOf } from '../../state/store/unfinished-change.ts';
-import type { AnyPlanOutline, AnyPlan, AnyStepContext, ReadOnlyContext, RunnerContext, ChangeStep } from './change.ts';
+import type {
+  AnyChangePlanOutline,
+  AnyChangePlan,
+  AnyChangeStepContext,
+  ReadOnlyChangeContext,
+  ChangeRunnerContext,
+  ChangeStep,
+} from './change.ts';
 import { clusterIdentityChanges } from './consent.ts';
 
-type AnyStep = ChangeStep<AnyStepContext>;
+type AnyStep = ChangeStep<AnyChangeStepContext>;
 
 /**
  * A step's key in the stored progress, which later releases read too. Do not reword the steps of a `skipsDone` change,
@@ -26,7 +33,10 @@ const keyOf = ({ title, says, saysOnHosts = says }: { title: string; says?: unkn
  * Marks or removes the steps that an interrupted run has completed. Each stored entry matches only one of several
  * identical steps.
  */
-export function withoutDoneSteps({ store, nodes }: ReadOnlyContext<RunnerContext>, plan: AnyPlan): AnyPlan {
+export function withoutDoneSteps(
+  { store, nodes }: ReadOnlyChangeContext<ChangeRunnerContext>,
+  plan: AnyChangePlan,
+): AnyChangePlan {
   const { cluster, resume, title, steps, warnings = [] } = plan;
   if (!cluster || !resume || !(resume.skipsDone || steps.some(({ isDone }) => isDone === 'ifStored'))) return plan;
   const isSame = (one: UnfinishedChange) => one.title === title && one.order?.folder === resume.order?.folder;
@@ -52,7 +62,10 @@ export function withoutDoneSteps({ store, nodes }: ReadOnlyContext<RunnerContext
 }
 
 /** Call `begin` before the first change, and `note` after each step, with the step or the key of a sub-step. */
-export function trackProgress({ parts: { store, clock }, consent: given }: AnyStepContext, plan: AnyPlanOutline) {
+export function trackChangeProgress(
+  { deps: { store, clock }, consent: given }: AnyChangeStepContext,
+  plan: AnyChangePlanOutline,
+) {
   const consent = given ?? plan.consent;
   const { kind, title, steps, resume: { order, skipsDone = false, progress, done: before = [] } = {} } = plan;
   const done = [...before];
@@ -89,7 +102,7 @@ export function isSameChange(stored: NamedChange, { kind, order }: NamedChange):
 /** null: the change is no longer unfinished. */
 function putChange(
   store: FleetStore,
-  { kind, cluster, resume }: Pick<AnyPlanOutline, 'kind' | 'cluster' | 'resume'>,
+  { kind, cluster, resume }: Pick<AnyChangePlanOutline, 'kind' | 'cluster' | 'resume'>,
   change: UnfinishedChange | null,
 ): void {
   const key = resume && (resume.key ?? cluster?.clusterId);
@@ -99,7 +112,7 @@ function putChange(
 }
 
 /** Call after the hosts have recorded the change's success. Replacing the data also ends all earlier changes. */
-export function markChangeFinished(store: FleetStore, plan: AnyPlanOutline): void {
+export function markChangeFinished(store: FleetStore, plan: AnyChangePlanOutline): void {
   const { cluster, unfinished } = plan;
   putChange(store, plan, null);
   if (!cluster || unfinished !== 'ends') return;
@@ -108,8 +121,8 @@ export function markChangeFinished(store: FleetStore, plan: AnyPlanOutline): voi
 }
 
 /** Forgets these changes. If some hosts still need an apply, stores the abandonment in place of the unfinished apply. */
-export function markAbandoned(
-  { store, clock }: RunnerContext,
+export function markChangesAbandoned(
+  { store, clock }: ChangeRunnerContext,
   cluster: StoredCluster,
   given: readonly UnfinishedWork[],
 ) {
@@ -122,7 +135,7 @@ export function markAbandoned(
 }
 
 /** Called after a failure, and when the engine starts, because the previous engine may have been killed. */
-export function markInterrupted(store: FleetStore, clusterId: string): void {
+export function markChangesInterrupted(store: FleetStore, clusterId: string): void {
   const cluster = store.getCluster(clusterId);
   if (cluster?.lifecycle === 'provisioning') store.putCluster({ ...cluster, lifecycle: 'incomplete' });
 }

@@ -1,32 +1,38 @@
-import { type AnyPlanOutline, type AnyPlan, type AnyStepContext, type ChangeStep, UNKNOWN_OUTCOME } from './change.ts';
+import {
+  type AnyChangePlanOutline,
+  type AnyChangePlan,
+  type AnyChangeStepContext,
+  type ChangeStep,
+  UNKNOWN_OUTCOME,
+} from './change.ts';
 import { consentOf, refuseOutdatedConsent } from './consent.ts';
-import { trackProgress } from './progress.ts';
+import { trackChangeProgress } from './progress.ts';
 import { stopVoter } from './stop-voter.ts';
 
 /** The loop that runs every change's steps. The simulated fleet uses its log to decide when to kill a console. */
-export async function runSteps(
-  given: AnyStepContext,
-  { name, plan }: { name: string; plan: AnyPlanOutline },
+export async function runChangeSteps(
+  given: AnyChangeStepContext,
+  { name, plan }: { name: string; plan: AnyChangePlanOutline },
   onDone?: (sentence: string) => void,
 ) {
-  const progress = trackProgress(given, plan);
+  const progress = trackChangeProgress(given, plan);
   const work = { ...given, noteDone: progress.note };
-  const { parts, cluster, run, claim } = work;
+  const { deps, cluster, run, claim } = work;
   const { steps, lock } = plan;
   const names = { change: name, cluster: cluster?.name };
-  parts.log.debug({ ...names, steps: steps.map(({ title }) => title) }, 'plan of a change');
+  deps.log.debug({ ...names, steps: steps.map(({ title }) => title) }, 'plan of a change');
   run.announce(steps.flatMap(({ rows = [] }) => rows));
   let isChanging = false;
   for (const step of steps) {
     if (step.applies?.(work) === false) continue;
-    parts.log.debug({ ...names, step: step.title }, 'step of a change');
+    deps.log.debug({ ...names, step: step.title }, 'step of a change');
     if (step.risk !== 'none') {
       run.signal.throwIfAborted();
       if (!isChanging) await beforeFirstChange(work, plan);
       if (takesLock(lock) && lock !== 'byStep') await claim.take();
       if (!isChanging) progress.begin();
       if (!isChanging)
-        await parts.audit.announce(run.operationId, cluster && lock === 'ignore' ? 'emergency' : 'planned');
+        await deps.audit.announce(run.operationId, cluster && lock === 'ignore' ? 'emergency' : 'planned');
       isChanging = true;
     }
     await step.checkConsent?.(work);
@@ -36,20 +42,23 @@ export async function runSteps(
   }
 }
 
-export function takesLock(lock: AnyPlan['lock']) {
+export function takesLock(lock: AnyChangePlan['lock']) {
   return lock !== 'respect' && lock !== 'ignore';
 }
 
-async function beforeFirstChange({ parts, cluster, consent }: AnyStepContext, { lock }: AnyPlanOutline): Promise<void> {
+async function beforeFirstChange(
+  { deps, cluster, consent }: AnyChangeStepContext,
+  { lock }: AnyChangePlanOutline,
+): Promise<void> {
   if (cluster === null || lock === 'ignore') return;
-  if (lock === 'respect') await parts.refuseWhileHeld(cluster);
-  if (consent !== undefined) refuseOutdatedConsent(consent, parts.nodes.status(cluster.clusterId));
+  if (lock === 'respect') await deps.refuseWhileHeld(cluster);
+  if (consent !== undefined) refuseOutdatedConsent(consent, deps.nodes.status(cluster.clusterId));
 }
 
-async function runStep(work: AnyStepContext, step: ChangeStep<AnyStepContext>): Promise<unknown> {
-  const { parts, cluster, run } = work;
+async function runStep(work: AnyChangeStepContext, step: ChangeStep<AnyChangeStepContext>): Promise<unknown> {
+  const { deps, cluster, run } = work;
   if (step.stops === undefined) return step.run(work);
   if (cluster === null) throw new Error('only a change of a cluster can stop its nodes');
-  const consent = work.consent ?? consentOf(parts.nodes.status(cluster.clusterId), { outage: false });
-  return stopVoter(parts.nodes, { ...step.stops, consent, signal: run.signal }, async () => step.run(work));
+  const consent = work.consent ?? consentOf(deps.nodes.status(cluster.clusterId), { outage: false });
+  return stopVoter(deps.nodes, { ...step.stops, consent, signal: run.signal }, async () => step.run(work));
 }

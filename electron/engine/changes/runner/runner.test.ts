@@ -11,17 +11,17 @@ import { planChange, previewOfPlan } from './admission.ts';
 import {
   type AcceptedRisks,
   type Change,
-  type ClaimRequest,
+  type ClusterLockRequest,
   type ClusterLock,
   type ChangePlan,
-  type RunnerContext,
+  type ChangeRunnerContext,
   type ChangeStep,
-  type StepContext,
+  type ChangeStepContext,
 } from './change.ts';
 import { currentConsent } from './consent.ts';
 import { fleetContext, storedExample as stored } from './fleet-under-test.ts';
 import { withPartialProgress } from './outcomes.ts';
-import { beginChange, runChange, runNested } from './runner.ts';
+import { beginChange, runChange, runNestedChange } from './runner.ts';
 
 const { clusterId } = stored;
 const failure = (kind: 'noQuorum' | 'lockLost' | 'lockedByOther' | 'noAuthorityKey' | 'consentOutdated') =>
@@ -31,8 +31,8 @@ const fail = (thrown: unknown) => () => {
 };
 
 let cluster: ScriptedCluster;
-let parts: RunnerContext;
-let claims: ClaimRequest[];
+let deps: ChangeRunnerContext;
+let claims: ClusterLockRequest[];
 let loss: FailureError | null;
 let lifecycle: StoredCluster['lifecycle'];
 
@@ -42,7 +42,7 @@ beforeEach(() => {
   cluster = new ScriptedCluster({ voters: 3 });
   [claims, loss, lifecycle] = [[], null, 'provisioned'];
   const status = () => ({ ...cluster.status(), cluster: { ...cluster.status().cluster, lifecycle } });
-  parts = {
+  deps = {
     ...services,
     port: {} as HostReader,
     nodes: { ...cluster, status },
@@ -68,18 +68,18 @@ function lockFor(run: ClusterLock['run']): ClusterLock {
   return lock;
 }
 
-type Part = Partial<ChangePlan<RunnerContext>> & { conflictsAsRefused?: true };
+type Part = Partial<ChangePlan<ChangeRunnerContext>> & { conflictsAsRefused?: true };
 const step = (
   title: string,
-  risk: ChangeStep<StepContext<RunnerContext>>['risk'],
-  more: Partial<ChangeStep<StepContext<RunnerContext>>> = {},
+  risk: ChangeStep<ChangeStepContext<ChangeRunnerContext>>['risk'],
+  more: Partial<ChangeStep<ChangeStepContext<ChangeRunnerContext>>> = {},
 ) => ({
   title,
   risk,
   run: () => cluster.happened.push(title),
   ...more,
 });
-const change: Change<Part, null, RunnerContext> = {
+const change: Change<Part, null, ChangeRunnerContext> = {
   name: 'example',
   observe: () => null,
   plan: (part) => ({
@@ -94,10 +94,10 @@ const change: Change<Part, null, RunnerContext> = {
 };
 
 async function run(order: Part, accepted: AcceptedRisks = {}): Promise<Operation> {
-  return parts.operations.settled(
+  return deps.operations.settled(
     (
       await beginChange(
-        parts,
+        deps,
         { ...change, ...(order.conflictsAsRefused && { conflictsAsRefused: true }) },
         { ...accepted, order },
       )
@@ -115,14 +115,11 @@ async function refusal(order: Part, accepted: AcceptedRisks = {}) {
 
 function other(about: { kind?: Operation['kind']; clusterId?: string } = { clusterId }) {
   const { promise, resolve } = Promise.withResolvers<string>();
-  const { operationId } = parts.operations.begin(
-    { kind: 'clusterBackup', title: 'Back up', ...about },
-    ({ signal }) => {
-      signal.addEventListener('abort', () => resolve(''));
-      return promise;
-    },
-  );
-  return { operationId, end: () => parts.operations.stop(operationId) };
+  const { operationId } = deps.operations.begin({ kind: 'clusterBackup', title: 'Back up', ...about }, ({ signal }) => {
+    signal.addEventListener('abort', () => resolve(''));
+    return promise;
+  });
+  return { operationId, end: () => deps.operations.stop(operationId) };
 }
 
 describe('steps', () => {
@@ -157,7 +154,7 @@ describe('steps', () => {
   it('are the lines of the preview and the rows of the operation', async () => {
     const rows = (name: string) => [{ hostId: null, host: null, step: name }];
     const steps = [step('a', 'none', { says: 'Look.', rows: rows('A') }), step('b', 'none', { rows: rows('B') })];
-    const { plan } = await planChange(parts, change, { order: { steps, warnings: ['Slow.'] } });
+    const { plan } = await planChange(deps, change, { order: { steps, warnings: ['Slow.'] } });
     expect(previewOfPlan(plan)).toMatchObject({ runs: ['Look.'], warnings: ['Slow.'], refusals: [] });
     expect(cluster.happened).toEqual([]);
     expect((await run({ steps })).steps.map((one) => one.step)).toEqual(['A', 'B']);
@@ -165,21 +162,21 @@ describe('steps', () => {
 
   it('of a nested change run under the same lock', async () => {
     const order = { steps: [step('inner', 'changesHost')] };
-    const nests = step('nests', 'changesHost', { run: (work) => runNested(work, change, { order }) });
+    const nests = step('nests', 'changesHost', { run: (work) => runNestedChange(work, change, { order }) });
     await run({ steps: [nests, step('outer', 'changesHost')] });
     expect(cluster.happened.join()).toBe('locks,inner,outer,records Done.');
   });
 
   it('can be part of a larger operation, which is no conflict', async () => {
-    const { operationId } = parts.operations.begin({ kind: 'labUp', title: 'Lab', clusterId }, (inner) =>
-      runChange(parts, change, { order: {}, run: inner, why: 'a trial' }),
+    const { operationId } = deps.operations.begin({ kind: 'labUp', title: 'Lab', clusterId }, (inner) =>
+      runChange(deps, change, { order: {}, run: inner, why: 'a trial' }),
     );
-    expect(await parts.operations.settled(operationId)).toMatchObject({ state: 'succeeded', outcome: 'Done.' });
-    expect(parts.audit.list({ limit: 5 })).toMatchObject([{ operationId, why: 'a trial' }]);
+    expect(await deps.operations.settled(operationId)).toMatchObject({ state: 'succeeded', outcome: 'Done.' });
+    expect(deps.audit.list({ limit: 5 })).toMatchObject([{ operationId, why: 'a trial' }]);
   });
 
   it('change nothing more once the operation is stopped', async () => {
-    const stops = step('stops', 'changesHost', { run: (work) => void parts.operations.stop(work.run.operationId) });
+    const stops = step('stops', 'changesHost', { run: (work) => void deps.operations.stop(work.run.operationId) });
     expect(await run({ steps: [stops, step('writes', 'changesHost')] })).toMatchObject({ state: 'unknown' });
     expect(cluster.happened).not.toContain('writes');
   });
@@ -196,7 +193,7 @@ describe('the call fails, and nothing happens,', () => {
   });
 
   it('with a refusal of its own kind, which the preview shows too', async () => {
-    const { plan } = await planChange(parts, change, { order: { refusals: [failure('noAuthorityKey')] } });
+    const { plan } = await planChange(deps, change, { order: { refusals: [failure('noAuthorityKey')] } });
     expect(previewOfPlan(plan)).toMatchObject({
       refusals: ['It is noAuthorityKey. Look.'],
       failure: { kind: 'noAuthorityKey' },
@@ -272,7 +269,7 @@ it('facts are read again if another change has ended while they were read', asyn
   const ending = [other(), other({ clusterId: 'c-00000009' })];
   let inspects = 0;
   const observe = async () => (await ending[inspects++]?.end(), null);
-  await planChange(parts, { ...change, observe }, { order: {} });
+  await planChange(deps, { ...change, observe }, { order: {} });
   expect(inspects).toBe(2);
 });
 
@@ -336,7 +333,7 @@ describe('a failure', () => {
       remedies: [{ kind: 'applyPlan' }],
     });
     expect(cluster.happened.join()).toBe(`a,b,c,locks,records ${message}`);
-    expect(parts.audit.list({ limit: 5 })).toMatchObject([
+    expect(deps.audit.list({ limit: 5 })).toMatchObject([
       { title: 'Change orders', result: 'failed', outcome: message, why: 'old', plan: 'abc' },
     ]);
   });
@@ -350,7 +347,7 @@ describe('a failure', () => {
   it('by a stop is unknown, with the way on', async () => {
     const stops = step('a', 'none', {
       done: 'One is done.',
-      run: (work) => void parts.operations.stop(work.run.operationId),
+      run: (work) => void deps.operations.stop(work.run.operationId),
     });
     expect(await run({ steps: [stops, step('b', 'changesHost')], ...saysRouteOn })).toMatchObject({
       state: 'unknown',
@@ -373,14 +370,14 @@ describe('a failure', () => {
 it('an unknown outcome stays unknown in the audit log', async () => {
   expect(await run({ outcome: () => ({ state: 'unknown', outcome: 'Perhaps.' }) })).toMatchObject({ state: 'unknown' });
   expect(cluster.happened.at(-1)).toBe('records Perhaps.');
-  expect(parts.audit.list({ limit: 5 })).toMatchObject([{ result: 'unknown', outcome: 'Perhaps.' }]);
+  expect(deps.audit.list({ limit: 5 })).toMatchObject([{ result: 'unknown', outcome: 'Perhaps.' }]);
 });
 
 it('only the success of the change that ends a stored order clears it', async () => {
   const orders: unknown[] = [];
   const order = { command: 'restore' };
-  parts.store.cluster = () => ({ ...stored, order }) as unknown as StoredCluster;
-  parts.store.putCluster = (put) => void orders.push(put.order);
+  deps.store.cluster = () => ({ ...stored, order }) as unknown as StoredCluster;
+  deps.store.putCluster = (put) => void orders.push(put.order);
   await run({ unfinished: 'judged' });
   await run({ unfinished: 'ends', steps: [step('fails', 'changesHost', { run: fail(failure('noQuorum')) })] });
   expect(orders).toEqual([]);
@@ -390,7 +387,7 @@ it('only the success of the change that ends a stored order clears it', async ()
 
 it('a success that cannot be recorded on the hosts is a failure, and the plan is told', async () => {
   const succeed = () => Promise.reject(failure('lockLost'));
-  parts = { ...parts, newClaim: (_, at) => ({ ...lockFor(at.run), succeed }) };
+  deps = { ...deps, newClaim: (_, at) => ({ ...lockFor(at.run), succeed }) };
   const ended = await run({ onFailure: (_, error) => (cluster.happened.push('is told'), error) });
   expect(ended.failure?.kind).toBe('lockLost');
   expect(cluster.happened).toContain('is told');

@@ -9,63 +9,68 @@ import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
 import { asNextStep } from '../../state/failures/pure/advice.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import { watchKnownRecords } from '../../state/store/known-records.ts';
+import { watchKnownClusterRecords } from '../../state/store/known-records.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import {
   admitChange,
   type ChangeJob,
   changeJobOf,
-  observeAndPlan,
+  observeAndPlanChange,
   type ChangeRequest,
-  withConflicts,
+  withConflictRefusals,
 } from './admission.ts';
 import type {
-  AnyPlanOutline,
-  AnyPlan,
-  AnyStepContext,
+  AnyChangePlanOutline,
+  AnyChangePlan,
+  AnyChangeStepContext,
   Change,
   ClusterLock,
   ChangeOutcome,
-  OuterLock,
-  RunnerContext,
-  StepContext,
+  ChangeSequenceLock,
+  ChangeRunnerContext,
+  ChangeStepContext,
 } from './change.ts';
 import { stepResultOf } from './outcomes.ts';
-import { markChangeFinished, markInterrupted, withoutDoneSteps } from './progress.ts';
-import { runSteps, takesLock } from './run-steps.ts';
+import { markChangeFinished, markChangesInterrupted, withoutDoneSteps } from './progress.ts';
+import { runChangeSteps, takesLock } from './run-steps.ts';
 
 /** Returns without waiting for the operation. Throws the errors of `observe` and `admitChange`. */
-export async function beginChange<Order, Facts, Context extends RunnerContext, Cluster extends StoredCluster | null>(
-  parts: Context,
-  change: Change<Order, Facts, Context, Cluster>,
-  request: ChangeRequest<Order>,
-): Promise<Operation> {
+export async function beginChange<
+  Order,
+  Facts,
+  Context extends ChangeRunnerContext,
+  Cluster extends StoredCluster | null,
+>(deps: Context, change: Change<Order, Facts, Context, Cluster>, request: ChangeRequest<Order>): Promise<Operation> {
   const job = changeJobOf(change, request);
   const { planLater } = job.change;
-  const hasNewerRecord = planLater && watchKnownRecords(parts.store);
-  const plan = await (planLater?.outline(parts, request.order) ?? planOf(parts, job));
-  if (plan.cluster && hasNewerRecord?.(plan.cluster.clusterId)) return beginChange(parts, change, request);
-  const consent = admitChange(parts, withConflicts(parts, plan, job), request);
+  const hasNewerRecord = planLater && watchKnownClusterRecords(deps.store);
+  const plan = await (planLater?.outline(deps, request.order) ?? planOf(deps, job));
+  if (plan.cluster && hasNewerRecord?.(plan.cluster.clusterId)) return beginChange(deps, change, request);
+  const consent = admitChange(deps, withConflictRefusals(deps, plan, job), request);
   const { kind, title, cluster, nodeId = null, touches } = plan;
   const partOf = request.outer && request.askedBy;
   const spec = { ...touches, kind, title, clusterId: cluster?.clusterId ?? null, nodeId, partOf };
-  return parts.operations.begin(spec, (run) => underLock({ parts, run, consent }, job, plan));
+  return deps.operations.begin(spec, (run) => underLock({ deps, run, consent }, job, plan));
 }
 
 /** Runs a change, with a lock of its own, as part of the operation `run`. */
-export async function runChange<Order, Facts, Context extends RunnerContext>(
-  parts: Context,
+export async function runChange<Order, Facts, Context extends ChangeRunnerContext>(
+  deps: Context,
   change: Change<Order, Facts, Context>,
   { run, ...request }: ChangeRequest<Order> & { readonly run: OperationRun },
 ): Promise<ChangeOutcome> {
   const job = changeJobOf(change, { ...request, askedBy: run.operationId });
-  const plan = await planOf(parts, job);
-  return underLock({ parts, run, consent: admitChange(parts, withConflicts(parts, plan, job), request) }, job, plan);
+  const plan = await planOf(deps, job);
+  return underLock(
+    { deps, run, consent: admitChange(deps, withConflictRefusals(deps, plan, job), request) },
+    job,
+    plan,
+  );
 }
 
 /** Runs a change as a step of another change, which holds the lock and excludes other changes. */
-export async function runNested<Order, Facts, Context extends RunnerContext>(
-  work: StepContext<Context>,
+export async function runNestedChange<Order, Facts, Context extends ChangeRunnerContext>(
+  work: ChangeStepContext<Context>,
   change: Change<Order, Facts, Context>,
   request: ChangeRequest<Order>,
 ): Promise<ChangeOutcome> {
@@ -73,44 +78,44 @@ export async function runNested<Order, Facts, Context extends RunnerContext>(
   return carryOut({ ...work, cluster: plan.cluster, consent }, change.name, plan);
 }
 
-async function planOf(parts: RunnerContext, job: ChangeJob): Promise<AnyPlan> {
-  return (await observeAndPlan(parts, job)).plan;
+async function planOf(deps: ChangeRunnerContext, job: ChangeJob): Promise<AnyChangePlan> {
+  return (await observeAndPlanChange(deps, job)).plan;
 }
 
-async function planWithin(work: AnyStepContext, { change, request }: ChangeJob) {
+async function planWithin(work: AnyChangeStepContext, { change, request }: ChangeJob) {
   const row = change.planLater?.row;
   const read = async () => {
-    const facts = await change.observe(work.parts, request.order, work);
-    const plan = withoutDoneSteps(work.parts, change.plan(request.order, facts));
-    const consent = admitChange(work.parts, plan, request);
+    const facts = await change.observe(work.deps, request.order, work);
+    const plan = withoutDoneSteps(work.deps, change.plan(request.order, facts));
+    const consent = admitChange(work.deps, plan, request);
     return { state: 'succeeded', detail: row?.detail(facts) ?? null, plan, consent } as const;
   };
   return row ? work.run.step({ hostId: null, host: null, step: row.step }, read) : read();
 }
 
 function underLock(
-  { parts, run, consent }: Pick<AnyStepContext, 'parts' | 'run' | 'consent'>,
+  { deps, run, consent }: Pick<AnyChangeStepContext, 'deps' | 'run' | 'consent'>,
   job: ChangeJob,
-  admitted: AnyPlanOutline,
+  admitted: AnyChangePlanOutline,
 ) {
   const { cluster, lock, unfinished, resume } = admitted;
   const { operationId } = run;
   const { why = null, outer, acceptDowngrade } = job.request;
   const { name, planLater } = job.change;
   const { kind, title, plan: hash = null } = { ...admitted, ...admitted.audit };
-  return parts.audit.of({ operationId, kind, title, cluster: cluster?.name ?? null, why, plan: hash }, async (log) => {
+  return deps.audit.of({ operationId, kind, title, cluster: cluster?.name ?? null, why, plan: hash }, async (log) => {
     const needs = lock === 'byStep' || !takesLock(lock) ? 'majority' : lock;
     const { order, skipsDone = false } = resume ?? {};
     const change = resume && { kind: admitted.kind, title: admitted.title, order, skipsDone };
-    const claim: ClusterLock & { shared?: OuterLock } = cluster
-      ? parts.newClaim({ cluster, kind, title, needs, change, endsOrder: unfinished === 'ends' }, { run, log, outer })
-      : lockForParts(parts.newLock(title, { run, log }), run);
+    const claim: ClusterLock & { shared?: ChangeSequenceLock } = cluster
+      ? deps.newClaim({ cluster, kind, title, needs, change, endsOrder: unfinished === 'ends' }, { run, log, outer })
+      : lockForParts(deps.newLock(title, { run, log }), run);
     const asPart = { askedBy: operationId, outer: claim.shared, why };
-    const work = { parts, cluster, claim, run: claim.run, log, consent, acceptDowngrade, asPart };
-    const checkPuts = checkPutsAfterChange(parts, admitted);
+    const work = { deps, cluster, claim, run: claim.run, log, consent, acceptDowngrade, asPart };
+    const checkPuts = checkPutsAfterChange(deps, admitted);
     try {
-      if (planLater) await runSteps(work, { name, plan: admitted });
-      const planned = planLater ? await planWithin(work, job) : { plan: admitted as AnyPlan, consent };
+      if (planLater) await runChangeSteps(work, { name, plan: admitted });
+      const planned = planLater ? await planWithin(work, job) : { plan: admitted as AnyChangePlan, consent };
       const outcome = await carryOut(
         { ...work, consent: planned.consent, cluster: planned.plan.cluster },
         name,
@@ -120,12 +125,12 @@ function underLock(
       const stoppedPuts = checkPuts(detail);
       if (!stoppedPuts) await claim.succeed(detail).catch((error: unknown) => fail(work, planned.plan, { error }));
       // This must come last, because from here on the same command counts as a new request.
-      if (typeof outcome === 'string') markChangeFinished(parts.store, planned.plan);
+      if (typeof outcome === 'string') markChangeFinished(deps.store, planned.plan);
       if (stoppedPuts) throw stoppedPuts;
       return outcome;
     } catch (error) {
       const cause = claim.loss ?? error;
-      if (cluster && takesLock(lock)) markInterrupted(parts.store, cluster.clusterId);
+      if (cluster && takesLock(lock)) markChangesInterrupted(deps.store, cluster.clusterId);
       await claim.fail(failureOf(cause).message, isAbort(cause));
       throw cause;
     }
@@ -133,15 +138,15 @@ function underLock(
 }
 
 /** A change without a cluster records nothing. Its parts take the lock, and its end releases it. */
-function lockForParts(shared: OuterLock, run: OperationRun) {
+function lockForParts(shared: ChangeSequenceLock, run: OperationRun) {
   const release = () => shared.release();
   return { shared, run, isTaken: false, loss: null, take: async () => {}, succeed: release, fail: release };
 }
 
-async function carryOut(work: AnyStepContext, name: string, plan: AnyPlan): Promise<ChangeOutcome> {
+async function carryOut(work: AnyChangeStepContext, name: string, plan: AnyChangePlan): Promise<ChangeOutcome> {
   let done: string | undefined;
   try {
-    await runSteps(work, { name, plan }, (sentence) => (done = sentence));
+    await runChangeSteps(work, { name, plan }, (sentence) => (done = sentence));
     return await plan.outcome(work);
   } catch (error) {
     return fail(work, plan, { error, done });
@@ -149,8 +154,8 @@ async function carryOut(work: AnyStepContext, name: string, plan: AnyPlan): Prom
 }
 
 async function fail(
-  work: AnyStepContext,
-  plan: AnyPlan,
+  work: AnyChangeStepContext,
+  plan: AnyChangePlan,
   { error, done }: { error: unknown; done?: string | undefined },
 ): Promise<never> {
   throw plan.onFailure ? await plan.onFailure(work, error, done) : error;
@@ -164,7 +169,7 @@ const isFull = ({ observation }: MemberStatus) =>
  * so that repairs can run. Call this before the change and the returned function after it. That function returns null
  * unless the change has stopped puts.
  */
-function checkPutsAfterChange({ store, nodes }: RunnerContext, { kind, cluster, touches }: AnyPlanOutline) {
+function checkPutsAfterChange({ store, nodes }: ChangeRunnerContext, { kind, cluster, touches }: AnyChangePlanOutline) {
   const stored = cluster && store.getCluster(cluster.clusterId);
   if (!stored || touches?.changes?.includes('members') === false) return () => null;
   const { clusterId, name } = stored;

@@ -10,13 +10,13 @@ import {
   type Change,
   type ClusterLock,
   type ChangePlan,
-  type RunnerContext,
+  type ChangeRunnerContext,
   type ChangeStep,
-  type StepContext,
+  type ChangeStepContext,
 } from './change.ts';
 import { outdatedPreviewError } from './data-consent.ts';
 import { fleetContext } from './fleet-under-test.ts';
-import { beginChange, runNested } from './runner.ts';
+import { beginChange, runNestedChange } from './runner.ts';
 
 const cluster = storedClusterSchema.parse({
   ...observedExample({ voters: 3 }).cluster,
@@ -24,10 +24,10 @@ const cluster = storedClusterSchema.parse({
   releaseVersion: 'v',
 });
 
-type Parts = RunnerContext;
-type Actions = readonly ChangeStep<StepContext<Parts>>['run'][];
+type Deps = ChangeRunnerContext;
+type Actions = readonly ChangeStep<ChangeStepContext<Deps>>['run'][];
 
-const change: Change<Actions, null, RunnerContext> = {
+const change: Change<Actions, null, ChangeRunnerContext> = {
   name: 'example',
   observe: () => null,
   plan: (actions) => ({
@@ -40,24 +40,24 @@ const change: Change<Actions, null, RunnerContext> = {
   }),
 };
 
-const part = (...order: Actions): ChangeStep<StepContext<Parts, null>> => ({
+const part = (...order: Actions): ChangeStep<ChangeStepContext<Deps, null>> => ({
   title: 'Part',
   risk: 'none',
   run: async (work) =>
-    awaitSubOperation(work, await beginChange(work.parts, change, { order, ...work.asPart }), { progress() {} }),
+    awaitSubOperation(work, await beginChange(work.deps, change, { order, ...work.asPart }), { progress() {} }),
 });
 
-const intruder: ChangeStep<StepContext<Parts, null>> = {
+const intruder: ChangeStep<ChangeStepContext<Deps, null>> = {
   title: 'Intrude',
   risk: 'none',
-  run: ({ parts }) => beginChange(parts, change, { order: [] }),
+  run: ({ deps }) => beginChange(deps, change, { order: [] }),
 };
 
 function setUp() {
   const happened: string[] = [];
   const note = async (what: string) => void happened.push(what);
   const lock = { release: () => note('releases') };
-  const parts: Parts = {
+  const deps: Deps = {
     ...fleetContext(),
     port: {} as HostReader,
     nodes: new ScriptedCluster({ voters: 3 }),
@@ -72,7 +72,7 @@ function setUp() {
       fail: async () => {},
     }),
   };
-  const sequence = async (plan: Pick<ChangePlan<Parts, null>, 'steps' | 'refusals'> & { cluster?: typeof cluster }) => {
+  const sequence = async (plan: Pick<ChangePlan<Deps, null>, 'steps' | 'refusals'> & { cluster?: typeof cluster }) => {
     const touches = { reserves: plan.cluster ? [cluster.clusterId] : [] };
     const whole = {
       kind: 'clusterCreate',
@@ -84,16 +84,16 @@ function setUp() {
       lock: 'ignore',
     } as const;
     const all = { name: 'sequence', conflictsAsRefused: true as const, observe: () => null, plan: () => whole };
-    return parts.operations.settled((await beginChange(parts, all, { order: null, why: 'a file' })).operationId);
+    return deps.operations.settled((await beginChange(deps, all, { order: null, why: 'a file' })).operationId);
   };
-  return { parts, happened, sequence, writes: () => note('writes') };
+  return { deps, happened, sequence, writes: () => note('writes') };
 }
 
 it('gives its lock and its reason to each part, and releases the lock after the last', async () => {
-  const { parts, happened, sequence, writes } = setUp();
+  const { deps, happened, sequence, writes } = setUp();
   expect(await sequence({ cluster, steps: [part(writes), part(writes)] })).toMatchObject({ state: 'succeeded' });
   expect(happened.join()).toBe('shares the lock,writes,shares the lock,writes,releases');
-  expect(parts.audit.list({ limit: 5 }).map(({ why }) => why)).toEqual(['a file', 'a file', 'a file']);
+  expect(deps.audit.list({ limit: 5 }).map(({ why }) => why)).toEqual(['a file', 'a file', 'a file']);
 });
 
 it('keeps other changes out until it ends, also of a cluster that a part has created', async () => {
@@ -107,25 +107,25 @@ it('keeps other changes out until it ends, also of a cluster that a part has cre
 
 it('is no conflict for a change that is nested in a part', async () => {
   const { happened, sequence, writes } = setUp();
-  await sequence({ cluster, steps: [part((work) => runNested(work, change, { order: [writes] }))] });
+  await sequence({ cluster, steps: [part((work) => runNestedChange(work, change, { order: [writes] }))] });
   expect(happened).toContain('writes');
 });
 
 it('is refused beside another operation on its cluster', async () => {
-  const { parts, sequence } = setUp();
+  const { deps, sequence } = setUp();
   const { promise, resolve } = Promise.withResolvers<string>();
-  parts.operations.begin({ kind: 'clusterBackup', title: 'Back up', clusterId: cluster.clusterId }, () => promise);
+  deps.operations.begin({ kind: 'clusterBackup', title: 'Back up', clusterId: cluster.clusterId }, () => promise);
   await expect(sequence({ cluster, steps: [] }).finally(() => resolve(''))).rejects.toMatchObject({
     failure: { kind: 'refused' },
   });
 });
 
 it('stops its part when it is stopped', async () => {
-  const { parts, happened, sequence, writes } = setUp();
+  const { deps, happened, sequence, writes } = setUp();
   const stopsWhole: Actions[0] = ({ run }) =>
     new Promise((resolve) => {
       run.signal.addEventListener('abort', resolve);
-      void parts.operations.stop(parts.operations.running()[0]?.operationId ?? '');
+      void deps.operations.stop(deps.operations.running()[0]?.operationId ?? '');
     });
   await sequence({ steps: [part(stopsWhole, writes)] });
   expect(happened.join()).toBe('shares the lock,releases');
@@ -141,11 +141,11 @@ it('does not begin with refusals', async () => {
 });
 
 it('stops a part that begins after it was stopped', async () => {
-  const { parts, sequence } = setUp();
-  const stops: ChangeStep<StepContext<Parts, null>> = {
+  const { deps, sequence } = setUp();
+  const stops: ChangeStep<ChangeStepContext<Deps, null>> = {
     title: 'Stop',
     risk: 'none',
-    run: ({ run }) => void parts.operations.stop(run.operationId),
+    run: ({ run }) => void deps.operations.stop(run.operationId),
   };
   let wasStopped = true;
   const inspects: Actions[0] = async ({ run }) => {
@@ -163,7 +163,7 @@ it.each([
 ])(
   'a change that is planned later reads its facts in its operation, before the lock (%#)',
   async (refusals, end, order) => {
-    const { parts, happened, writes } = setUp();
+    const { deps, happened, writes } = setUp();
     const checks = { title: 'Check', risk: 'none', run: () => happened.push('checks') } as const;
     const later: typeof change = {
       ...change,
@@ -174,8 +174,8 @@ it.each([
       observe: () => (happened.push('reads'), null),
       plan: () => ({ ...change.plan([writes], null), refusals }),
     };
-    const { operationId } = await beginChange(parts, later, { order: [] });
-    expect(await parts.operations.settled(operationId)).toMatchObject(end);
+    const { operationId } = await beginChange(deps, later, { order: [] });
+    expect(await deps.operations.settled(operationId)).toMatchObject(end);
     expect(happened.join()).toBe(order);
   },
 );

@@ -11,7 +11,7 @@ import { type Advice, advice, asNextStep, remediesOf } from '../../state/failure
 import { changesSinceConsent, consentOutdatedError, clusterIdentityChanges, currentConsent } from './consent.ts';
 import { memberOf } from './follow.ts';
 
-export interface PlannedStop {
+export interface PlannedNodeStop {
   readonly nodeId: string;
   readonly verb: 'stop' | 'restart' | 'kill';
   readonly consent: Consent;
@@ -26,18 +26,18 @@ export function canSpareNode(status: ClusterStatus, nodeId: string): boolean {
 }
 
 /** True if clients cannot write anyway, so that the stop costs them nothing. */
-export function isDownAnyway(status: ClusterStatus): boolean {
+export function isClusterAlreadyDown(status: ClusterStatus): boolean {
   return status.leader === null || isServing(status) === false;
 }
 
 /** null: nothing prevents the stop. */
-export function obstacleToStop(stop: PlannedStop, status: ClusterStatus): FailureError | null {
+export function obstacleToStop(stop: PlannedNodeStop, status: ClusterStatus): FailureError | null {
   const { nodeId, consent } = stop;
   const other = clusterIdentityChanges(consent, status);
   if (other.length > 0) return consentOutdatedError(status, other, 'No further node was stopped.');
   const { name, standing } = memberOf(status, nodeId);
   if (consent.outage || standing !== 'voter') return null;
-  const outage = !canSpareNode(status, nodeId) && !isDownAnyway(status);
+  const outage = !canSpareNode(status, nodeId) && !isClusterAlreadyDown(status);
   const changes = changesSinceConsent(consent, { ...currentConsent(status), outage }, status);
   if (changes.length === 0) return maintenanceConflict(stop, status, maintenanceOf(status)?.nodeId);
   if (consent.serving.length === 0) return wouldLoseQuorum(stop, status);
@@ -45,7 +45,7 @@ export function obstacleToStop(stop: PlannedStop, status: ClusterStatus): Failur
 }
 
 /** True if waiting for more samples would not change the verdict. */
-export function isStopDecided(stop: PlannedStop, status: ClusterStatus): boolean {
+export function isStopVerdictFinal(stop: PlannedNodeStop, status: ClusterStatus): boolean {
   const { nodeId, consent, away } = stop;
   if (consent.outage || clusterIdentityChanges(consent, status).length > 0) return true;
   const { memberSlot, standing } = memberOf(status, nodeId);
@@ -62,7 +62,7 @@ export function isStopDecided(stop: PlannedStop, status: ClusterStatus): boolean
 /** True if waiting cannot produce a quorum: too few voters, excluding `without`, run or will start automatically. */
 export function staysWithoutQuorum(
   { members, voters, quorumSize }: ClusterStatus,
-  { away = [], without }: Pick<PlannedStop, 'away'> & { without?: number } = {},
+  { away = [], without }: Pick<PlannedNodeStop, 'away'> & { without?: number } = {},
 ): boolean {
   // Wait until all reachable hosts have reported, because the caller's error explains why each node is missing.
   if (members.some(({ fresh, memberSlot }) => !fresh && !away.includes(memberSlot))) return false;
@@ -76,7 +76,7 @@ function staysOut({ service }: MemberStatus): boolean {
 
 /** A node in maintenance may go down at any moment, so the quorum must not need it, unless the preview warned of it. */
 export function maintenanceConflict(
-  { nodeId, verb, consent }: PlannedStop,
+  { nodeId, verb, consent }: PlannedNodeStop,
   status: ClusterStatus,
   holderId: string | undefined,
 ): FailureError | null {
@@ -95,7 +95,7 @@ export function maintenanceConflict(
   });
 }
 
-function wouldLoseQuorum({ nodeId, verb }: PlannedStop, status: ClusterStatus): FailureError {
+function wouldLoseQuorum({ nodeId, verb }: PlannedNodeStop, status: ClusterStatus): FailureError {
   const member = memberOf(status, nodeId);
   const out = status.members.filter((one) => !status.working.includes(one.memberSlot));
   const isByFault = out.some((one) => one.pausedBy !== null || one.disabledBy.length > 0 || isCutByFault(one, status));

@@ -1,7 +1,10 @@
 /** When a stop needs the nodes' turn. `actions/stop-voter.test.ts` holds stops to their previews. */
 import { expect, it } from 'vitest';
-import { STOP_LOCK_TTL_MS, type LockResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
-import type { NodePort } from '../../monitoring/live/node-port.ts';
+import {
+  NODE_STOP_LOCK_TTL_MS,
+  type MaintenanceLockResult,
+} from '../../../../cluster-node/shared/contract/services/maintenance.ts';
+import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import { type Example, nodeIdOf } from '../../monitoring/status/observed-under-test.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { down, ScriptedCluster } from '../actions/cluster-under-test.ts';
@@ -14,13 +17,13 @@ const withoutThird = { voters: 3, change: { 3: stopped } };
 const refusal = { kind: 'wouldLoseQuorum', reason: 'No.' } as const;
 
 /** Stops node-2. Returns the failure, or null. */
-function stop(port: NodePort, outage = false, serving: number[] = []) {
+function stop(port: NodeAccess, outage = false, serving: number[] = []) {
   const consent = consentOf(port.status('c-00000001'), { outage, serving });
   const planned = { nodeId: nodeIdOf(2), verb: 'stop', consent, signal: new AbortController().signal } as const;
   return stopVoter(port, planned, async () => null).catch(failureOf);
 }
 
-function answering(answer: LockResult, example: Example = whole): ScriptedCluster {
+function answering(answer: MaintenanceLockResult, example: Example = whole): ScriptedCluster {
   const cluster = new ScriptedCluster(example);
   cluster.answer = () => answer;
   return cluster;
@@ -80,10 +83,10 @@ it('asks another node that works, and releases only its own turn', async () => {
   });
   const requests: unknown[] = [];
   const call = async (_hostId: string, _name: string, request: unknown) => (requests.push(request), cluster.answer());
-  await stop({ ...cluster, agents: { call } as NodePort['agents'] });
+  await stop({ ...cluster, agents: { call } as NodeAccess['agents'] });
   const about = { nodeId: nodeIdOf(3), forNodeId: nodeIdOf(2) };
   expect(requests).toMatchObject([
-    { ...about, forMs: STOP_LOCK_TTL_MS, isStop: true, allowsDegraded: true },
+    { ...about, forMs: NODE_STOP_LOCK_TTL_MS, isStop: true, allowsDegraded: true },
     { ...about, turnId: 't', isForced: true },
   ]);
 });

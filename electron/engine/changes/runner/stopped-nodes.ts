@@ -1,8 +1,8 @@
 /** Nodes that any console has stopped and nobody has started since. Updates after a host change leave them stopped. */
-import type { RunnerContext } from './change.ts';
+import type { ChangeRunnerContext } from './change.ts';
 
-export function stoppedOnPurpose(
-  { store, audit }: Pick<RunnerContext, 'store' | 'audit'>,
+export function nodesStoppedOnPurpose(
+  { store, audit }: Pick<ChangeRunnerContext, 'store' | 'audit'>,
   clusterId: string,
 ): ReadonlySet<string> {
   const stops = audit.logs.stops(clusterId);

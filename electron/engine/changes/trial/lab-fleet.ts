@@ -10,17 +10,17 @@ import type { labStatusSchema } from '../../../contract/lab.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { type LabStatus, labDown, labStatus, labUp } from '../../hosts/lab/lab.ts';
 import type { LabState } from '../../hosts/lab/lab-state.ts';
-import { labResidue, type ResidueScope, residueAfterSettling } from '../../hosts/lab/residue.ts';
+import { labResidue, type LabResidueScope, settledLabResidue } from '../../hosts/lab/residue.ts';
 import { whyCannotHostNodes } from '../../state/computer/system.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import { createClusterChange } from '../clusters/new-cluster.ts';
-import { applyChange } from '../clusters/provisioning.ts';
+import { clusterApplyChange } from '../clusters/provisioning.ts';
 import { destroyClusterChange } from '../install/cluster/removal.ts';
-import { type ProvisioningParts, CLUSTER_WIDE_STEP } from '../install/cluster/rollout.ts';
+import { type ProvisioningDeps, CLUSTER_WIDE_STEP } from '../install/cluster/rollout.ts';
 import { forgetOrphanedNodesIn } from '../members/returned-host.ts';
-import { refuseConflict } from '../runner/conflicts.ts';
+import { refuseIfConflicting } from '../runner/conflicts.ts';
 import { stepResultOf } from '../runner/outcomes.ts';
 import { runChange } from '../runner/runner.ts';
 import { labPortsOf } from './lab-scope.ts';
@@ -28,14 +28,14 @@ import { labPortsOf } from './lab-scope.ts';
 const CLUSTER_NAME = 'demo';
 const LAB_CLUSTER = { peerPort: null, clientPort: null, place: 'home', dataFolders: {} } as const;
 
-export interface LabParts extends ProvisioningParts {
+export interface LabDeps extends ProvisioningDeps {
   /** The lab's folder. */
   readonly root: string;
 }
 
-export async function viewLab(parts: LabParts): Promise<z.infer<typeof labStatusSchema>> {
+export async function viewLab(deps: LabDeps): Promise<z.infer<typeof labStatusSchema>> {
   if (whyCannotHostNodes !== null) return { running: false, hosts: [], residue: [], obstacle: whyCannotHostNodes };
-  const { root, store } = parts;
+  const { root, store } = deps;
   const { running, state } = await labStatus(root);
   const residue = running ? [] : await labResidue(root, { hosts: state?.hosts ?? [], ports: labPortsOf(store) });
   return {
@@ -52,45 +52,45 @@ export async function viewLab(parts: LabParts): Promise<z.infer<typeof labStatus
 }
 
 /** Throws FailureError `noLab` on other systems than Linux, and `busy` while an operation runs on the lab or its clusters. */
-function refuseUnlessReady(parts: LabParts): void {
+function refuseUnlessReady(deps: LabDeps): void {
   if (whyCannotHostNodes !== null) throw new FailureError({ kind: 'noLab', ...whyCannotHostNodes });
-  const ofLab = parts.store.listClusters().flatMap((one) => (one.origin === 'lab' ? one.clusterId : []));
-  refuseConflict(parts.operations, { cluster: null, touches: { reserves: ['lab', ...ofLab] } });
+  const ofLab = deps.store.listClusters().flatMap((one) => (one.origin === 'lab' ? one.clusterId : []));
+  refuseIfConflicting(deps.operations, { cluster: null, touches: { reserves: ['lab', ...ofLab] } });
 }
 
-export function beginLabUp(parts: LabParts, hosts: number): Operation {
-  refuseUnlessReady(parts);
+export function beginLabUp(deps: LabDeps, hosts: number): Operation {
+  refuseUnlessReady(deps);
   const title = `Start ${hosts} hosts on this computer`;
-  return parts.operations.begin({ kind: 'labUp', title, reserves: ['lab'] }, async (run) => {
-    const added = await bringUp(parts, hosts, run);
+  return deps.operations.begin({ kind: 'labUp', title, reserves: ['lab'] }, async (run) => {
+    const added = await bringUp(deps, hosts, run);
     return `${added.length} hosts are running on this computer.`;
   });
 }
 
 /** Starts hosts and creates a cluster on them. If the lab already has a cluster, provisions that one again. */
-export function beginTrial(parts: LabParts, nodes: number): Operation {
-  refuseUnlessReady(parts);
+export function beginTrialCluster(deps: LabDeps, nodes: number): Operation {
+  refuseUnlessReady(deps);
   const title = `Try it on this computer with ${pluralize(nodes, 'node')}`;
-  return parts.operations.begin({ kind: 'labUp', title, reserves: ['lab'] }, async (run) => {
-    const hosts = await bringUp(parts, nodes, run);
-    const existing = parts.store.listClusters().find((one) => one.origin === 'lab' && one.lifecycle !== 'destroying');
+  return deps.operations.begin({ kind: 'labUp', title, reserves: ['lab'] }, async (run) => {
+    const hosts = await bringUp(deps, nodes, run);
+    const existing = deps.store.listClusters().find((one) => one.origin === 'lab' && one.lifecycle !== 'destroying');
     const hostIds = hosts.slice(0, nodes).map((host) => host.hostId);
     if (existing === undefined)
-      return runChange(parts, createClusterChange, { order: { ...LAB_CLUSTER, name: freeName(parts), hostIds }, run });
+      return runChange(deps, createClusterChange, { order: { ...LAB_CLUSTER, name: freeName(deps), hostIds }, run });
     run.concerns(existing.clusterId);
-    return runChange(parts, applyChange, { order: { clusterId: existing.clusterId }, run });
+    return runChange(deps, clusterApplyChange, { order: { clusterId: existing.clusterId }, run });
   });
 }
 
-function freeName(parts: LabParts): string {
-  const taken = new Set(parts.store.listClusters().map((cluster) => cluster.name));
+function freeName(deps: LabDeps): string {
+  const taken = new Set(deps.store.listClusters().map((cluster) => cluster.name));
   let name = CLUSTER_NAME;
   for (let number = 2; taken.has(name); number++) name = `${CLUSTER_NAME}-${number}`;
   return name;
 }
 
-async function bringUp(parts: LabParts, count: number, run: OperationRun): Promise<StoredHost[]> {
-  const { root, resources } = parts;
+async function bringUp(deps: LabDeps, count: number, run: OperationRun): Promise<StoredHost[]> {
+  const { root, resources } = deps;
   const script = resources.labServerPath;
   if (script === null || !existsSync(script))
     throw new FailureError({
@@ -109,18 +109,14 @@ async function bringUp(parts: LabParts, count: number, run: OperationRun): Promi
     return { state: isUnchanged ? 'unchanged' : 'succeeded', detail: `${lab.hosts.length} SSH servers`, lab };
   });
   const added = await run.step({ ...CLUSTER_WIDE_STEP, step: 'Add hosts' }, async () => {
-    const hosts = await Promise.all(lab.hosts.map((host) => addHost(parts, lab, host)));
+    const hosts = await Promise.all(lab.hosts.map((host) => addHost(deps, lab, host)));
     return { state: 'succeeded', detail: hosts.map((host) => host.name).join(', '), hosts };
   });
   return added.hosts;
 }
 
 /** Adds the host to the fleet, or updates its port, which may change when a lab is started again. */
-async function addHost(
-  { store, hosts }: LabParts,
-  lab: LabState,
-  host: LabState['hosts'][number],
-): Promise<StoredHost> {
+async function addHost({ store, hosts }: LabDeps, lab: LabState, host: LabState['hosts'][number]): Promise<StoredHost> {
   const known = store.listHosts().find((one) => one.origin === 'lab' && one.name === host.name);
   const address = {
     name: host.name,
@@ -138,30 +134,30 @@ async function addHost(
   return hosts.get(hostId);
 }
 
-export function beginLabDown(parts: LabParts): Operation {
-  refuseUnlessReady(parts);
+export function beginLabDown(deps: LabDeps): Operation {
+  refuseUnlessReady(deps);
   const title = 'Remove the hosts on this computer';
-  return parts.operations.begin({ kind: 'labDown', title, reserves: ['lab'] }, (run) => takeDown(parts, run));
+  return deps.operations.begin({ kind: 'labDown', title, reserves: ['lab'] }, (run) => takeDown(deps, run));
 }
 
-async function takeDown(parts: LabParts, run: OperationRun): Promise<string> {
-  const { root, store } = parts;
+async function takeDown(deps: LabDeps, run: OperationRun): Promise<string> {
+  const { root, store } = deps;
   const labHosts = store.listHosts().filter((host) => host.origin === 'lab');
-  const before = await statusBeforeDown(parts);
-  const scope: ResidueScope = { hosts: before.state?.hosts ?? [], ports: labPortsOf(store) };
-  if (before.running) await destroyClusters(parts, labHosts, run);
+  const before = await statusBeforeDown(deps);
+  const scope: LabResidueScope = { hosts: before.state?.hosts ?? [], ports: labPortsOf(store) };
+  if (before.running) await destroyClusters(deps, labHosts, run);
   await run.step({ ...CLUSTER_WIDE_STEP, step: 'Remove hosts' }, async () => {
-    await Promise.all(labHosts.map((host) => parts.agents.detach(host.hostId)));
+    await Promise.all(labHosts.map((host) => deps.agents.detach(host.hostId)));
     const { processesEnded } = await labDown(root);
     forgetOrphanedNodesIn(store, before.state?.root ?? root);
-    await forget(parts, labHosts);
+    await forget(deps, labHosts);
     return {
       state: 'succeeded',
       detail: `${processesEnded} ${processesEnded === 1 ? 'process' : 'processes'} terminated`,
     };
   });
   await run.step({ ...CLUSTER_WIDE_STEP, step: 'Verify' }, async () => {
-    const residue = await residueAfterSettling(root, scope, run.signal);
+    const residue = await settledLabResidue(root, scope, run.signal);
     if (residue.length === 0) return { state: 'succeeded', detail: 'nothing is left' };
     throw new FailureError({
       kind: 'residue',
@@ -173,9 +169,9 @@ async function takeDown(parts: LabParts, run: OperationRun): Promise<string> {
 }
 
 /** The lab can be removed even if lab.json is damaged. */
-async function statusBeforeDown(parts: LabParts): Promise<Pick<LabStatus, 'running' | 'state'>> {
+async function statusBeforeDown(deps: LabDeps): Promise<Pick<LabStatus, 'running' | 'state'>> {
   try {
-    return await labStatus(parts.root);
+    return await labStatus(deps.root);
   } catch (error) {
     if (failureOf(error).kind !== 'labUnreadable') throw error;
     return { running: false, state: null };
@@ -183,14 +179,14 @@ async function statusBeforeDown(parts: LabParts): Promise<Pick<LabStatus, 'runni
 }
 
 /** Destroys the clusters like on other hosts. If that fails, removing the hosts is enough. */
-async function destroyClusters(parts: LabParts, labHosts: readonly StoredHost[], run: OperationRun): Promise<void> {
-  const { store } = parts;
+async function destroyClusters(deps: LabDeps, labHosts: readonly StoredHost[], run: OperationRun): Promise<void> {
+  const { store } = deps;
   const ids = new Set(labHosts.flatMap((host) => store.listMembersOnHost(host.hostId).map((one) => one.clusterId)));
   for (const clusterId of ids) {
     const { name } = store.cluster(clusterId);
     await run.step({ ...CLUSTER_WIDE_STEP, step: `Destroy ${name}` }, async () => {
       try {
-        const outcome = await runChange(parts, destroyClusterChange, { order: { clusterId }, confirmName: name, run });
+        const outcome = await runChange(deps, destroyClusterChange, { order: { clusterId }, confirmName: name, run });
         return stepResultOf(outcome);
       } catch (error) {
         run.signal.throwIfAborted();
@@ -201,7 +197,7 @@ async function destroyClusters(parts: LabParts, labHosts: readonly StoredHost[],
 }
 
 /** Forgets the hosts, and clusters without members elsewhere. */
-async function forget({ store, hosts, keysOf }: LabParts, labHosts: readonly StoredHost[]): Promise<void> {
+async function forget({ store, hosts, keysOf }: LabDeps, labHosts: readonly StoredHost[]): Promise<void> {
   for (const host of labHosts) {
     for (const member of store.listMembersOnHost(host.hostId)) {
       store.removeMember(member.nodeId);

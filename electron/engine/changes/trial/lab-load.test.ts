@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { type LoadParts, lightLoad } from './lab-load.ts';
+import { type TrialLoadDeps, generateTrialLoad } from './lab-load.ts';
 
-function partsOf(given: Partial<StoredCluster>): LoadParts {
+function partsOf(given: Partial<StoredCluster>): TrialLoadDeps {
   const cluster = { name: 'orders', lifecycle: 'provisioned', ...given } as StoredCluster;
   return {
     store: { cluster: () => cluster, getCluster: () => cluster, listMembers: () => [] },
@@ -11,12 +11,12 @@ function partsOf(given: Partial<StoredCluster>): LoadParts {
 }
 
 it("writes nothing to a cluster on the operator's own hosts", async () => {
-  await expect(lightLoad(partsOf({ origin: 'operator' }), 'c-1').next()).rejects.toThrow(/not a trial cluster/);
+  await expect(generateTrialLoad(partsOf({ origin: 'operator' }), 'c-1').next()).rejects.toThrow(/not a trial cluster/);
 });
 
 it('ends when the cluster is destroyed, or the caller cancels', async () => {
   const end = async (given: Partial<StoredCluster>, signal?: AbortSignal) => {
-    const load = lightLoad(partsOf({ origin: 'lab', ...given }), 'c-1', signal);
+    const load = generateTrialLoad(partsOf({ origin: 'lab', ...given }), 'c-1', signal);
     await load.next();
     return (await load.next()).done;
   };

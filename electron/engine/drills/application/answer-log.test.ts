@@ -3,7 +3,7 @@ import type { AppProbe } from '../file/app-probes.ts';
 import { parseDrill } from '../file/drill-file.ts';
 import { builtInDrills } from '../file/library.ts';
 import { drillVerdictOf } from '../file/verdict.ts';
-import { ProbeLog } from '../probe/probe-log.ts';
+import { ProbeCallStats } from '../probe/probe-log.ts';
 import { type AppProbeAnswer, AppProbeAnswerLog } from './answer-log.ts';
 import { ApplicationProber } from './application.ts';
 
@@ -30,7 +30,7 @@ it.each([
     if (state) log.add({ state, detail: '', fromMs: at * 1000, toMs: at * 1000 + 100 });
     else log.begin();
   }
-  const clients = new ProbeLog(() => 0);
+  const clients = new ProbeCallStats(() => 0);
   const probes = [{ name: 'db', afterHealing: log.last?.state ?? null, ...log.figures() }];
   const figures = { ...clients.figures(), leaderChanges: 0, probes };
   const { expectations, verdict } = drillVerdictOf(drill.expect, { figures, ended: null, unhealed: [] });

@@ -1,7 +1,7 @@
 /** Turns one probe's results into outages, each from the start of a failed or late attempt to the next success. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ProbeMetrics } from '../../../contract/drills.ts';
-import { type AppProbe, DEFAULT_TIMEOUT_MS } from '../file/app-probes.ts';
+import { type AppProbe, DEFAULT_APP_PROBE_TIMEOUT_MS } from '../file/app-probes.ts';
 
 const MAX_OUTAGES = 100;
 const MAX_DETAIL = 200;
@@ -11,7 +11,7 @@ export interface AppProbeAnswer {
   readonly detail: string;
 }
 
-export interface TimedAnswer extends AppProbeAnswer {
+export interface TimedAppProbeAnswer extends AppProbeAnswer {
   readonly fromMs: number;
   readonly toMs: number;
 }
@@ -27,7 +27,7 @@ export function longestOutages(outages: readonly Outage[], count: number): Outag
 }
 
 export class AppProbeAnswerLog {
-  last: TimedAnswer | null = null;
+  last: TimedAppProbeAnswer | null = null;
   /** The number of unsuccessful attempts before `begin`. */
   falseStarts = 0;
   longestNotGoodMs = 0;
@@ -41,7 +41,7 @@ export class AppProbeAnswerLog {
 
   constructor({ mayFailMs, abortAfterMs, question }: AppProbe) {
     // Cap the probe's own timeout, because a generous timeout must not hide an application that hangs.
-    this.#lateMs = Math.min(DEFAULT_TIMEOUT_MS, mayFailMs || Infinity, abortAfterMs || Infinity);
+    this.#lateMs = Math.min(DEFAULT_APP_PROBE_TIMEOUT_MS, mayFailMs || Infinity, abortAfterMs || Infinity);
     // A slow Prometheus says nothing about the application.
     this.#lateState = question.kind === 'promql' ? 'unknown' : 'bad';
   }
@@ -51,7 +51,7 @@ export class AppProbeAnswerLog {
     this.#hasBegun = true;
   }
 
-  add(answer: TimedAnswer): void {
+  add(answer: TimedAppProbeAnswer): void {
     const { state, toMs } = answer;
     const detail = answer.detail.slice(0, MAX_DETAIL).toWellFormed();
     this.last = { ...answer, detail };
@@ -84,7 +84,7 @@ export class AppProbeAnswerLog {
     return this.#hasBegun && lengthOf(wait) > this.#lateMs;
   }
 
-  #count({ state, detail, fromMs, toMs }: TimedAnswer): void {
+  #count({ state, detail, fromMs, toMs }: TimedAppProbeAnswer): void {
     const open = this.#notGoodSinceMs === null ? undefined : this.#outages.at(-1);
     if (state !== 'good' && state !== open?.state) {
       this.#outages.push({ state, fromMs, toMs, detail });

@@ -2,14 +2,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DrillReport, ProbeMetrics } from '../../../contract/drills.ts';
 import type { AppProbe } from '../file/app-probes.ts';
-import { RECOVERY_TIMEOUT_MS } from '../file/actions.ts';
+import { DRILL_RECOVERY_TIMEOUT_MS } from '../file/actions.ts';
 import { Ended } from '../file/verdict.ts';
 import { type AppProbeAnswer, AppProbeAnswerLog } from './answer-log.ts';
 
 /** A first attempt may fail because something is cold. */
 const FIRST_ATTEMPTS = 3;
 
-interface ApplicationProberParts {
+interface ApplicationProberDeps {
   readonly ask: (probe: AppProbe, stopped: AbortSignal) => Promise<AppProbeAnswer>;
   readonly nowMs: () => number;
 }
@@ -29,15 +29,15 @@ export class ApplicationProber {
   #hasBegun = false;
 
   /** Starts asking. */
-  constructor(probes: readonly AppProbe[], parts: ApplicationProberParts) {
-    this.#nowMs = parts.nowMs;
+  constructor(probes: readonly AppProbe[], deps: ApplicationProberDeps) {
+    this.#nowMs = deps.nowMs;
     this.#asked = probes.map((probe) => ({
       probe,
       log: new AppProbeAnswerLog(probe),
       askedAtMs: null,
       afterHealing: null,
     }));
-    for (const asked of this.#asked) void this.#keepAsking(asked, parts);
+    for (const asked of this.#asked) void this.#keepAsking(asked, deps);
   }
 
   get notGoodMs(): Map<string, number> {
@@ -47,7 +47,7 @@ export class ApplicationProber {
   /** How long to wait for good answers after the healing. */
   get patienceMs(): number {
     const each = this.#asked.map(
-      ({ probe }) => Math.max(RECOVERY_TIMEOUT_MS, probe.mayFailMs) + probe.everyMs + probe.timeoutMs,
+      ({ probe }) => Math.max(DRILL_RECOVERY_TIMEOUT_MS, probe.mayFailMs) + probe.everyMs + probe.timeoutMs,
     );
     return this.#hasBegun ? Math.max(0, ...each) : 0;
   }
@@ -102,7 +102,7 @@ export class ApplicationProber {
     return askedAtMs === null ? null : { fromMs: askedAtMs, toMs: this.#nowMs() };
   }
 
-  async #keepAsking(asked: Asked, { ask, nowMs }: ApplicationProberParts): Promise<void> {
+  async #keepAsking(asked: Asked, { ask, nowMs }: ApplicationProberDeps): Promise<void> {
     const { probe, log } = asked;
     // Each probe gets its own signal, because Node warns if one signal has more than ten listeners.
     const signal = AbortSignal.any([this.#stopped.signal]);

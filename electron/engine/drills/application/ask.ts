@@ -5,9 +5,9 @@ import https from 'node:https';
 import { connect } from 'node:net';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { sh } from '../../hosts/ssh/basics/shell-command.ts';
-import type { Executor } from '../../hosts/ssh/elevation.ts';
+import type { CommandExecutor } from '../../hosts/ssh/elevation.ts';
 import { PrometheusServer } from '../../monitoring/telemetry/prometheus/server.ts';
-import { runLocalScript, type ScriptResult } from '../../state/computer/run-script.ts';
+import { runLocalScript, type LocalScriptResult } from '../../state/computer/run-script.ts';
 import type { AppProbe, AppProbeRequestOf } from '../file/app-probes.ts';
 import type { AppProbeAnswer } from './answer-log.ts';
 
@@ -17,13 +17,13 @@ const SSH_MS = 5000;
 /** The exit code of `timeout`. */
 const TIMED_OUT = 124;
 
-export interface AppProbeParts {
+export interface AppProbeDeps {
   readonly folder: string;
   readonly prometheusUrl: string | null;
-  readonly connectTo: (host: string, signal: AbortSignal) => Promise<Executor>;
+  readonly connectTo: (host: string, signal: AbortSignal) => Promise<CommandExecutor>;
 }
 
-interface Attempt extends AppProbeParts {
+interface Attempt extends AppProbeDeps {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
@@ -35,13 +35,13 @@ const tooLate = (ms: number) => `no response within ${formatDuration(ms)}`;
 /** Never rejects. */
 export async function runAppProbe(
   { question, timeoutMs }: AppProbe,
-  parts: AppProbeParts,
+  deps: AppProbeDeps,
   stopped: AbortSignal,
 ): Promise<AppProbeAnswer> {
   const host = question.kind === 'run' ? question.host : null;
   const limitMs = host === null ? timeoutMs : timeoutMs + SSH_MS;
   const timeout = AbortSignal.timeout(Math.ceil(limitMs));
-  const attempt = { ...parts, timeoutMs, signal: AbortSignal.any([stopped, timeout]) };
+  const attempt = { ...deps, timeoutMs, signal: AbortSignal.any([stopped, timeout]) };
   try {
     switch (question.kind) {
       case 'http':
@@ -108,7 +108,11 @@ async function askCommand(question: AppProbeRequestOf<'run'>, attempt: Attempt):
 }
 
 /** The host enforces the timeout even if the console dies. The exit code is printed to distinguish it from SSH's. */
-async function runOn(host: string, command: string, { connectTo, timeoutMs, signal }: Attempt): Promise<ScriptResult> {
+async function runOn(
+  host: string,
+  command: string,
+  { connectTo, timeoutMs, signal }: Attempt,
+): Promise<LocalScriptResult> {
   const script = sh`timeout -k 1 ${timeoutMs / 1000} /bin/sh -c ${command}; printf ' %s' $?`;
   const { stdout, stderr } = await (await connectTo(host, signal)).exec(script, {
     signal,

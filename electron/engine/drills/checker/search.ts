@@ -7,7 +7,7 @@ import type { ConsistencyModel, HistoryOperation } from './history.ts';
 /** Cost of storing a configuration, as a number of calls to the model. */
 const STEPS_PER_CONFIGURATION = 20;
 
-export interface SearchResult {
+export interface LinearizationResult {
   readonly verdict: 'ok' | 'violation' | 'unknown';
   /** The effort: calls to the model, plus the cost of stored configurations. */
   readonly steps: number;
@@ -74,7 +74,7 @@ export class LinearizationSearch<State extends object, Input, Output> {
     this.#isPlaced = new Uint8Array(byCall.length);
   }
 
-  run(): SearchResult {
+  run(): LinearizationResult {
     const stack: Frame<State>[] = [{ state: this.#model.initial, chain: [], placed: null, choices: null }];
     for (let top = stack.at(-1); top !== undefined; top = stack.at(-1)) {
       if (this.#low === this.#completedCount) return { verdict: 'ok', steps: this.#steps };

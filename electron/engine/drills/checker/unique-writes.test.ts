@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { HistoryOperation } from './history.ts';
 import { checkLinearizable } from './linearizability.ts';
 import { type RegisterInput, type RegisterOutput, registerModel } from './register.ts';
-import { checkUniqueWrites } from './unique-writes.ts';
+import { checkUniqueWriteHistory } from './unique-writes.ts';
 
 type RegisterOperation = HistoryOperation<RegisterInput, RegisterOutput>;
 
@@ -17,20 +17,20 @@ function read(value: string | null, calledAt: number, returnedAt: number): Regis
 
 test('tells what no order explains, in the few operations that show it', () => {
   const stale = [write('a', 0, 1), write('b', 2, 3), read('b', 4, 5), read('a', 6, 7)];
-  expect(checkUniqueWrites(stale)?.join()).toContain('read → a');
-  expect(checkUniqueWrites([read('never written', 0, 1)])).not.toBeNull();
-  expect(checkUniqueWrites([read('a', 0, 1), write('a', 2, 3)])).not.toBeNull();
-  expect(checkUniqueWrites([write('a', 0, 1), read(null, 2, 3)])).not.toBeNull();
+  expect(checkUniqueWriteHistory(stale)?.join()).toContain('read → a');
+  expect(checkUniqueWriteHistory([read('never written', 0, 1)])).not.toBeNull();
+  expect(checkUniqueWriteHistory([read('a', 0, 1), write('a', 2, 3)])).not.toBeNull();
+  expect(checkUniqueWriteHistory([write('a', 0, 1), read(null, 2, 3)])).not.toBeNull();
 });
 
 test('lets an unknown outcome take effect late or never, and what touches be concurrent', () => {
-  expect(checkUniqueWrites([write('a', 0, null), write('b', 1, 2), read('b', 3, 4), read('a', 5, 6)])).toBeNull();
-  expect(checkUniqueWrites([write('a', 0, null), read(null, 9, 10)])).toBeNull();
-  expect(checkUniqueWrites([write('a', 0, 1), read(null, 1, 2)])).toBeNull();
+  expect(checkUniqueWriteHistory([write('a', 0, null), write('b', 1, 2), read('b', 3, 4), read('a', 5, 6)])).toBeNull();
+  expect(checkUniqueWriteHistory([write('a', 0, null), read(null, 9, 10)])).toBeNull();
+  expect(checkUniqueWriteHistory([write('a', 0, 1), read(null, 1, 2)])).toBeNull();
 });
 
 test('refuses a history in which a value is written twice', () => {
-  expect(() => checkUniqueWrites([write('a', 0, 1), write('a', 2, 3)])).toThrow(RangeError);
+  expect(() => checkUniqueWriteHistory([write('a', 0, 1), write('a', 2, 3)])).toThrow(RangeError);
 });
 
 test('agrees with the search on random histories', () => {
@@ -52,7 +52,7 @@ test('agrees with the search on random histories', () => {
       history.push(read(seen === writes ? null : `${seen}`, calledAt, calledAt + draw(6)));
     }
     const { kind } = checkLinearizable(registerModel, history);
-    expect(checkUniqueWrites(history) === null ? 'ok' : 'violation', JSON.stringify(history)).toBe(kind);
+    expect(checkUniqueWriteHistory(history) === null ? 'ok' : 'violation', JSON.stringify(history)).toBe(kind);
     if (kind !== 'unknown') count[kind] += 1;
   }
   expect(Math.min(count.ok, count.violation)).toBeGreaterThan(500);

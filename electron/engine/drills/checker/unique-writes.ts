@@ -28,7 +28,7 @@ interface Cluster {
  * Describes a few operations that no order explains. null: the history is linearizable. Throws RangeError if a value
  * is written twice.
  */
-export function checkUniqueWrites(history: readonly RegisterOperation[]): readonly string[] | null {
+export function checkUniqueWriteHistory(history: readonly RegisterOperation[]): readonly string[] | null {
   const clusters = new Map<RegisterOutput, Cluster>();
   const nothing = { write: null, first: null, firstReturn: Number.NEGATIVE_INFINITY };
   clusters.set(null, { ...nothing, last: null, lastCall: Number.NEGATIVE_INFINITY, isRead: false });

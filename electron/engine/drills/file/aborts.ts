@@ -2,8 +2,8 @@
 
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AppProbe } from './app-probes.ts';
-import type { DrillEntries } from './entries.ts';
-import { MAX_LEADER_CHANGES } from './expectations.ts';
+import type { DrillFileSection } from './entries.ts';
+import { MAX_EXPECTED_LEADER_CHANGES } from './expectations.ts';
 
 /** The error rate is computed over this many recent calls, so that a long good period cannot hide a bad one. */
 export const ERROR_RATE_WINDOW_CALLS = 100;
@@ -33,7 +33,7 @@ const above = (figure: Exclude<keyof DrillVitals, 'notGoodMs'>, limit: number, t
 });
 const gapAbove = (ms: number) => above('longestGapMs', ms, `nothing was written for ${formatDuration(ms)}`);
 
-export const abortKinds = {
+export const abortConditionKinds = {
   'write gap': (given, key) => gapAbove(given.time(key).toMs),
   errors: (given, key) =>
     above(
@@ -43,16 +43,20 @@ export const abortKinds = {
       `more than ${given.text(key)} of the last ${ERROR_RATE_WINDOW_CALLS} requests failed`,
     ),
   'leader changes': (given, key) =>
-    above('leaderChanges', given.count(key, 0, MAX_LEADER_CHANGES), `leader changes exceeded ${given.text(key)}`),
+    above(
+      'leaderChanges',
+      given.count(key, 0, MAX_EXPECTED_LEADER_CHANGES),
+      `leader changes exceeded ${given.text(key)}`,
+    ),
   'nodes down': (given, key) =>
     above('nodesDown', given.count(key, 0, 31), `more than ${given.text(key)} of the nodes did not respond`),
-} satisfies Record<string, (given: DrillEntries, key: string) => AbortCondition>;
+} satisfies Record<string, (given: DrillFileSection, key: string) => AbortCondition>;
 
-export function readAbortConditions(file: DrillEntries, budgetMs: number): AbortCondition[] {
-  const given = file.map('abort', Object.keys(abortKinds));
+export function readAbortConditions(file: DrillFileSection, budgetMs: number): AbortCondition[] {
+  const given = file.map('abort', Object.keys(abortConditionKinds));
   return [
     ...(given?.has('write gap') ? [] : [gapAbove(DEFAULT_GAP_MS)]),
-    ...Object.entries(abortKinds).flatMap(([key, read]) => (given?.has(key) ? [read(given, key)] : [])),
+    ...Object.entries(abortConditionKinds).flatMap(([key, read]) => (given?.has(key) ? [read(given, key)] : [])),
     above('elapsedMs', budgetMs, `the steps took longer than the budget of ${formatDuration(budgetMs)}`),
   ];
 }

@@ -5,25 +5,25 @@
 import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import type { Action } from '../../../contract/actions.ts';
 import type { NodeView } from '../../../contract/model.ts';
-import { findTargets } from '../../../shared/targets.ts';
+import { findTargetNodes } from '../../../shared/targets.ts';
 
 export const drillEvents = ['writes', 'no writes', 'new leader', 'healthy', 'new lock holder'] as const;
 export type DrillEvent = (typeof drillEvents)[number];
 /** `until: no writes` waits for a write gap of this length. */
-export const NO_WRITES_MS = 1000;
+export const NO_WRITES_THRESHOLD_MS = 1000;
 /** A refused step is tried again for this long, because the step before may have caused an election or a restart. */
-export const STEP_RETRY_MS = 20_000;
+export const DRILL_STEP_RETRY_TIMEOUT_MS = 20_000;
 /** How long a cluster may take to recover after the last step. */
-export const RECOVERY_TIMEOUT_MS = 60_000;
+export const DRILL_RECOVERY_TIMEOUT_MS = 60_000;
 
 /** As it is written in a `run` step. */
-export interface CustomCommand {
+export interface CustomFaultCommand {
   readonly run: string;
   readonly undo: string;
   readonly on: string;
 }
 
-interface CommandMove extends CustomCommand {
+interface CommandMove extends CustomFaultCommand {
   readonly kind: 'command';
   readonly clusterId: string;
   readonly hostId: string;
@@ -67,7 +67,7 @@ export interface DrillStepContext extends DrilledCluster {
 }
 
 /** Returns an error message if the step is currently impossible. */
-export type StepPlanner = (context: DrillStepContext) => DrillAction | string;
+export type DrillStepPlanner = (context: DrillStepContext) => DrillAction | string;
 
 export interface DrillStep {
   readonly verb: string;
@@ -75,8 +75,8 @@ export interface DrillStep {
   readonly name: string;
   /** The step's line in the file. */
   readonly line: number;
-  readonly plan: StepPlanner;
-  readonly command?: CustomCommand;
+  readonly plan: DrillStepPlanner;
+  readonly command?: CustomFaultCommand;
 }
 
 /** Generates the actions of one run. Each step has its own seed, so trying it again changes no other step. */
@@ -98,7 +98,7 @@ export class DrillActionGenerator {
     const find = (targets: string) => {
       const text = targets.toLowerCase() === 'same' ? this.#same : targets;
       if (text === null) return '"same" needs an earlier step that names nodes';
-      const found = findTargets(text, {
+      const found = findTargetNodes(text, {
         ...drilled,
         runs: ({ alive }) => alive === true,
         pick: (all) => picking.pick(all),

@@ -1,11 +1,11 @@
 /** The `probes` of a drill file: checks of the operator's application, and how long each may fail. */
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DrillEntries } from './entries.ts';
+import type { DrillFileSection } from './entries.ts';
 import type { ExpectationRule } from './expectations.ts';
 import { readShellCommand } from './custom-fault.ts';
 
-export const MAX_PROBES = 20;
-export const DEFAULT_TIMEOUT_MS = 2000;
+export const MAX_APP_PROBES = 20;
+export const DEFAULT_APP_PROBE_TIMEOUT_MS = 2000;
 const MAX_NAME = 63;
 const MIN_MS = 100;
 const MAX_MS = 60_000;
@@ -38,15 +38,15 @@ const settingsOf = {
   promql: ['at least', 'at most', 'server'],
 } as const;
 const kinds = Object.keys(settingsOf) as AppProbeRequest['kind'][];
-export type ProbeEntry =
+export type AppProbeFileKey =
   | (typeof common)[number]
   | AppProbeRequest['kind']
   | (typeof settingsOf)[AppProbeRequest['kind']][number];
 
-const optional = (given: DrillEntries, key: string) => (given.has(key) ? given.literal(key) : null);
-const contentIn = (given: DrillEntries) => (given.has('contains') ? given.exact('contains') : null);
+const optional = (given: DrillFileSection, key: string) => (given.has(key) ? given.literal(key) : null);
+const contentIn = (given: DrillFileSection) => (given.has('contains') ? given.exact('contains') : null);
 
-const readers: { [K in AppProbeRequest['kind']]: (given: DrillEntries) => AppProbeRequestOf<K> } = {
+const readers: { [K in AppProbeRequest['kind']]: (given: DrillFileSection) => AppProbeRequestOf<K> } = {
   http: (given) => ({
     kind: 'http',
     url: urlIn(given, 'http'),
@@ -75,7 +75,7 @@ const readers: { [K in AppProbeRequest['kind']]: (given: DrillEntries) => AppPro
   },
 };
 
-function urlIn(given: DrillEntries, key: string): string {
+function urlIn(given: DrillFileSection, key: string): string {
   const url = URL.parse(given.literal(key));
   if (url === null || !['http:', 'https:'].includes(url.protocol))
     return given.refuse(key, `"${key}" must be a URL that starts with http:// or https://.`);
@@ -87,18 +87,18 @@ function urlIn(given: DrillEntries, key: string): string {
   return url.href;
 }
 
-export function readProbes(file: DrillEntries): AppProbe[] {
+export function readAppProbes(file: DrillFileSection): AppProbe[] {
   if (!file.has('probes')) return [];
   const probes: AppProbe[] = [];
   for (const given of file.list('probes', 'a probe must have entries such as "name: shop" and "tcp: db1:5432".')) {
     const probe = readProbe(given);
     if (probes.some(({ name }) => name === probe.name)) given.refuse('name', `two probes are called "${probe.name}".`);
-    if (probes.push(probe) > MAX_PROBES) given.refuse('name', `a drill can have at most ${MAX_PROBES} probes.`);
+    if (probes.push(probe) > MAX_APP_PROBES) given.refuse('name', `a drill can have at most ${MAX_APP_PROBES} probes.`);
   }
   return probes;
 }
 
-function readProbe(given: DrillEntries): AppProbe {
+function readProbe(given: DrillFileSection): AppProbe {
   const [kind, second] = kinds.filter((one) => given.has(one));
   if (kind === undefined || second)
     return given.refuse(second ?? '', `a probe must have exactly one of ${formatList(kinds)}.`);
@@ -117,7 +117,7 @@ function readProbe(given: DrillEntries): AppProbe {
     text: [...written, `every ${formatDuration(everyMs)}`].join(', '),
     question,
     everyMs,
-    timeoutMs: ms('timeout', MIN_MS, MAX_MS) ?? DEFAULT_TIMEOUT_MS,
+    timeoutMs: ms('timeout', MIN_MS, MAX_MS) ?? DEFAULT_APP_PROBE_TIMEOUT_MS,
     mayFailMs: ms('may fail for') ?? 0,
     abortAfterMs: ms('abort after'),
   };

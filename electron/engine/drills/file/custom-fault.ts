@@ -1,20 +1,20 @@
 /** The step `run`: an operator's command on a host, with the command that undoes it. */
-import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { faultTtlSetting } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { type Action, actionSchema } from '../../../contract/actions.ts';
 import { randomDurationMs } from './duration.ts';
-import type { DrillEntries } from './entries.ts';
-import type { DrillActionOf, CustomCommand, StepPlanner } from './actions.ts';
+import type { DrillFileSection } from './entries.ts';
+import type { DrillActionOf, CustomFaultCommand, DrillStepPlanner } from './actions.ts';
 
 const MAX_SHOWN = 60;
 
 /** Operators consent to the command that they see, so it must contain nothing invisible. */
-export function readShellCommand(given: DrillEntries, key: string): string {
+export function readShellCommand(given: DrillFileSection, key: string): string {
   const command = given.literal(key);
   if (/[^\P{Cc}\n\t]|[\p{Cf}\p{Zl}\p{Zp}]/u.test(command)) given.refuse(key, 'the command has an invisible character.');
   return command;
 }
 
-export function readCustomCommand(given: DrillEntries): CustomCommand {
+export function readCustomFaultCommand(given: DrillFileSection): CustomFaultCommand {
   const run = readShellCommand(given, 'run');
   if (!given.has('undo'))
     given.refuse('run', '"run" needs an "undo". If it is enough to terminate the command, write "undo: true".');
@@ -22,9 +22,9 @@ export function readCustomCommand(given: DrillEntries): CustomCommand {
   return { run, undo: readShellCommand(given, 'undo'), on: given.literal('on') };
 }
 
-export function readCustomFault(given: DrillEntries): StepPlanner {
-  const command = readCustomCommand(given);
-  const lasts = given.time('for', faultTtl.min, faultTtl.max);
+export function readCustomFault(given: DrillFileSection): DrillStepPlanner {
+  const command = readCustomFaultCommand(given);
+  const lasts = given.time('for', faultTtlSetting.min, faultTtlSetting.max);
   const targets = given.text('stops');
   if (given.has('stops') && targets === '') given.refuse('stops', 'specify which nodes go down, or omit "stops".');
   for (const key of ['run', 'undo'] as const)

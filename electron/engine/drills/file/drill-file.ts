@@ -2,14 +2,14 @@
 
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type AbortCondition, abortConditionsOf, readAbortConditions } from './aborts.ts';
-import { type AppProbe, probeExpectationOf, readProbes } from './app-probes.ts';
-import { DrillEntries } from './entries.ts';
+import { type AppProbe, probeExpectationOf, readAppProbes } from './app-probes.ts';
+import { DrillFileSection } from './entries.ts';
 import { type ExpectationRule, readExpectations } from './expectations.ts';
-import { type DrillLoad, readLoad } from './load.ts';
+import { type DrillLoad, readDrillLoad } from './load.ts';
 import type { DrillStep } from './actions.ts';
-import { abridgeCommand, readCustomCommand } from './custom-fault.ts';
-import { DEFAULT_TIMING, type ClusterTiming } from './pace.ts';
-import { stepKinds } from './steps.ts';
+import { abridgeCommand, readCustomFaultCommand } from './custom-fault.ts';
+import { DEFAULT_CLUSTER_TIMING, type ClusterTiming } from './pace.ts';
+import { drillStepKinds } from './steps.ts';
 
 export interface Drill {
   readonly name: string;
@@ -33,8 +33,8 @@ const MAX_STEPS = 300;
 const DEFAULT_BUDGET_MS = 5 * 60_000;
 
 /** `source`: name of the file in error messages. `pace`: the cluster's timing. Throws FailureError `drillInvalid`. */
-export function parseDrill(text: string, source: string, pace: ClusterTiming = DEFAULT_TIMING): Drill {
-  const file = DrillEntries.ofFile(text, source).allowOnly(drillFileKeys);
+export function parseDrill(text: string, source: string, pace: ClusterTiming = DEFAULT_CLUSTER_TIMING): Drill {
+  const file = DrillFileSection.ofFile(text, source).allowOnly(drillFileKeys);
   const name = file.text('name');
   if (!NAME.test(name))
     file.refuse('name', 'a drill needs a "name" of lower-case letters, digits and "-", such as leader-alone.');
@@ -45,14 +45,14 @@ export function parseDrill(text: string, source: string, pace: ClusterTiming = D
     .map((step, at) => Object.assign({}, step, { name: `${at + 1}. ${step.name}` }));
   const budgetMs = file.has('budget') ? file.time('budget', 1000).toMs : DEFAULT_BUDGET_MS;
   const usesLock = steps.some(({ verb }) => verb === 'pause client');
-  const probes = readProbes(file);
+  const probes = readAppProbes(file);
   const expect = [...readExpectations(file, { usesLock, pace, budgetMs }), ...probes.map(probeExpectationOf)];
   const aborts = [...probes.flatMap(abortConditionsOf), ...readAbortConditions(file, budgetMs)];
   return {
     name,
     about: file.text('about'),
     steps,
-    load: readLoad(file, budgetMs),
+    load: readDrillLoad(file, budgetMs),
     probes,
     expect,
     aborts,
@@ -66,7 +66,7 @@ interface WrittenStep extends DrillStep {
   readonly waitForEnd: DrillStep | null;
 }
 
-function readSteps(within: DrillEntries): WrittenStep[] {
+function readSteps(within: DrillFileSection): WrittenStep[] {
   const steps: WrittenStep[] = [];
   for (const given of within.list('steps', 'a step must have entries such as "wait: 2 s".')) {
     const repeats = given.has('repeat');
@@ -78,14 +78,15 @@ function readSteps(within: DrillEntries): WrittenStep[] {
   return steps;
 }
 
-function readStep(given: DrillEntries): WrittenStep {
-  const [found, second] = Object.entries(stepKinds).filter(([verb]) => given.has(verb));
-  if (found === undefined) return given.allowOnly([...Object.keys(stepKinds), 'repeat']).refuse('', 'a step is empty.');
+function readStep(given: DrillFileSection): WrittenStep {
+  const [found, second] = Object.entries(drillStepKinds).filter(([verb]) => given.has(verb));
+  if (found === undefined)
+    return given.allowOnly([...Object.keys(drillStepKinds), 'repeat']).refuse('', 'a step is empty.');
   const [verb, kind] = found;
   if (second) given.refuse(second[0], `"${verb}" and "${second[0]}" are two steps: start each step with "-".`);
   const known = kind.settings.map(({ name }) => name);
   given.allowOnly([verb, ...known]);
-  const command = verb === 'run' ? readCustomCommand(given) : null;
+  const command = verb === 'run' ? readCustomFaultCommand(given) : null;
   const settings = known.filter((key) => given.has(key) && key !== 'undo');
   const words = settings.map((key) => `${key === 'for' ? '' : ','} ${key} ${given.text(key)}`);
   return {
@@ -98,7 +99,7 @@ function readStep(given: DrillEntries): WrittenStep {
   };
 }
 
-function waitForEnd(given: DrillEntries): DrillStep | null {
+function waitForEnd(given: DrillFileSection): DrillStep | null {
   if (!given.has('for')) return null;
   const ms = given.time('for', 0).toMs;
   return { verb: 'wait', name: `wait ${formatDuration(ms)}`, line: given.line, plan: () => ({ kind: 'wait', ms }) };

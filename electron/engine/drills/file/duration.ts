@@ -3,7 +3,7 @@
  * a value.
  */
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import { readDuration, type ParseFailure } from '../../../contract/quantities.ts';
+import { parseDurationInput, type ParseFailure } from '../../../contract/quantities.ts';
 
 export interface DurationRange {
   readonly fromMs: number;
@@ -14,7 +14,7 @@ export function parseDuration(text: string): DurationRange | ParseFailure {
   const [, from = text, to = text] = /^(.*?[^\s-])\s*(?:to|-|–)\s*([\d.].*)$/i.exec(text) ?? [];
   // In "2 to 5 s", both numbers are seconds.
   const sharedUnit = /^[\d.]+$/.test(from) ? (/\p{L}+/u.exec(to)?.[0] ?? '') : '';
-  const [fromMs, toMs] = [readDuration(from + sharedUnit), readDuration(to)];
+  const [fromMs, toMs] = [parseDurationInput(from + sharedUnit), parseDurationInput(to)];
   if (typeof toMs !== 'number') return toMs;
   if (typeof fromMs !== 'number') return fromMs;
   return fromMs <= toMs ? { fromMs, toMs } : { kind: 'impossible', message: 'the shorter time must come first' };

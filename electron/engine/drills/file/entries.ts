@@ -2,7 +2,7 @@
 import { HOUR_MS } from '../../../contract/period.ts';
 import { isMap, isScalar, isSeq, type Node, type Pair } from 'yaml';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { readPercent } from '../../../contract/quantities.ts';
+import { parsePercentInput } from '../../../contract/quantities.ts';
 import { encodingProblem } from '../../../contract/text-file.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import {
@@ -20,13 +20,13 @@ interface DrillText {
 }
 
 /** All methods throw FailureError `drillInvalid`. */
-export class DrillEntries {
+export class DrillFileSection {
   readonly #node: Node | null;
   readonly #pairs = new Map<string, Pair<Node, Node | null>>();
   readonly #file: DrillText;
 
   /** `source`: name of the file in error messages. */
-  static ofFile(text: string, source: string): DrillEntries {
+  static ofFile(text: string, source: string): DrillFileSection {
     const lineAt = (offset = 0) => text.slice(0, offset).split('\n').length;
     const refuseAt = (offset: number | undefined, message: string): never => {
       const line = lineAt(offset);
@@ -39,7 +39,7 @@ export class DrillEntries {
     };
     const contents = parseLenientYaml(text, 'drill', refuseAt);
     const hint = 'a drill needs the entries "name" and "steps", but this file has no entries.';
-    return new DrillEntries(contents, hint, {
+    return new DrillFileSection(contents, hint, {
       lineOf: (node) => lineAt(node?.range?.[0]),
       refuse: (at, message) => refuseAt(at?.range?.[0], message),
     });
@@ -122,7 +122,7 @@ export class DrillEntries {
 
   /** Reads a percentage within these bounds, and returns it as a ratio. */
   share(key: string, from = 0, upTo = 100): number {
-    const ratio = readPercent(this.text(key), { min: from / 100, max: upTo / 100 });
+    const ratio = parsePercentInput(this.text(key), { min: from / 100, max: upTo / 100 });
     return typeof ratio === 'number'
       ? ratio
       : this.#wrong(key, `a percentage from ${from} % to ${upTo} %; ${ratio.message}`);
@@ -134,18 +134,18 @@ export class DrillEntries {
   }
 
   /** null: it is missing, or has no value. */
-  map(key: string, known: readonly string[]): DrillEntries | null {
+  map(key: string, known: readonly string[]): DrillFileSection | null {
     const value = this.#value(key);
     if (value === null || (isScalar(value) && value.value === null)) return null;
     const hint = `"${key}" must have entries such as "${known[0]}: …".`;
-    return new DrillEntries(value, hint, this.#file).allowOnly(known);
+    return new DrillFileSection(value, hint, this.#file).allowOnly(known);
   }
 
   /** `hint`: the message for an item that is not a map. */
-  list(key: string, hint: string): DrillEntries[] {
+  list(key: string, hint: string): DrillFileSection[] {
     const value = this.#value(key);
     if (!isSeq<Node>(value) || value.items.length === 0) return this.#wrong(key, 'a list whose lines start with "-"');
-    return value.items.map((item) => new DrillEntries(item, hint, this.#file));
+    return value.items.map((item) => new DrillFileSection(item, hint, this.#file));
   }
 
   #value(key: string): Node | null {

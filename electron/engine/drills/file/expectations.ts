@@ -2,11 +2,11 @@
 
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { GuaranteeResult, DrillMetrics, DrillExpectation } from '../../../contract/drills.ts';
-import type { DrillEntries } from './entries.ts';
-import { allowedGapMs, type ClusterTiming } from './pace.ts';
+import type { DrillFileSection } from './entries.ts';
+import { allowedWriteGapMs, type ClusterTiming } from './pace.ts';
 
 /** The engine remembers only 200 leader changes, so it could not detect that a higher limit was exceeded. */
-export const MAX_LEADER_CHANGES = 199;
+export const MAX_EXPECTED_LEADER_CHANGES = 199;
 /** The writers time out after 1.5 s, so they could not detect that a higher limit was exceeded. */
 const MAX_LATENCY_MS = 1400;
 const MAX_FAILOVERS = 100;
@@ -23,7 +23,7 @@ export interface ExpectationRule extends Pick<DrillExpectation, 'name' | 'wanted
 
 const gapAtMost = (ms: number) => atMost(ms, ({ writeGapMs }) => writeGapMs, formatDuration);
 
-export const limitKinds = {
+export const expectationLimitKinds = {
   'write gap': (given, key) => gapAtMost(given.time(key).toMs),
   'p99 latency': (given, key) => atMost(given.time(key, 0, MAX_LATENCY_MS).toMs, ({ p99Ms }) => p99Ms, formatDuration),
   errors: (given, key) =>
@@ -33,8 +33,8 @@ export const limitKinds = {
       (ratio) => `${Number((100 * ratio).toPrecision(3))} %`,
     ),
   'leader changes': (given, key) =>
-    atMost(given.count(key, 0, MAX_LEADER_CHANGES), ({ leaderChanges }) => leaderChanges),
-} satisfies Record<string, (given: DrillEntries, key: string) => Judge>;
+    atMost(given.count(key, 0, MAX_EXPECTED_LEADER_CHANGES), ({ leaderChanges }) => leaderChanges),
+} satisfies Record<string, (given: DrillFileSection, key: string) => Judge>;
 
 const guarantee = (name: string, wanted: string, judge: Judge): ExpectationRule => ({
   name,
@@ -82,24 +82,24 @@ interface Setting {
 }
 
 /** Parses a limit such as `write gap: 2 failovers`. null: the entry has another form. */
-function gapInFailovers(given: DrillEntries, key: string, { pace, budgetMs }: Setting) {
+function gapInFailovers(given: DrillFileSection, key: string, { pace, budgetMs }: Setting) {
   const number = /^(.*)failovers?$/i.exec(given.text(key))?.[1];
   if (key !== 'write gap' || number === undefined) return null;
   const failovers = Number(number);
   if (!(failovers >= 1 && failovers <= MAX_FAILOVERS))
     given.refuse(key, `"${key}" must be a duration, or 1 to ${MAX_FAILOVERS} failovers, such as "2 failovers".`);
-  const limitMs = allowedGapMs(failovers, pace, budgetMs);
+  const limitMs = allowedWriteGapMs(failovers, pace, budgetMs);
   return { wanted: `${formatDuration(limitMs)} (${given.text(key)}) at most`, judge: gapAtMost(limitMs) };
 }
 
-export function readExpectations(file: DrillEntries, setting: Setting): ExpectationRule[] {
+export function readExpectations(file: DrillFileSection, setting: Setting): ExpectationRule[] {
   const guarantees = setting.usesLock ? [...storeGuarantees, lockGuarantee] : [...storeGuarantees];
-  const given = file.map('expect', [...Object.keys(limitKinds), ...guarantees.map(({ name }) => name)]);
+  const given = file.map('expect', [...Object.keys(expectationLimitKinds), ...guarantees.map(({ name }) => name)]);
   if (given === null) return guarantees;
   for (const { name, wanted } of guarantees)
     if (given.has(name) && given.text(name).toLowerCase() !== wanted)
       given.refuse(name, `"${name}" can only be ${wanted}.`);
-  const limits = Object.entries(limitKinds)
+  const limits = Object.entries(expectationLimitKinds)
     .filter(([name]) => given.has(name))
     .map(([name, read]) => {
       const { wanted, judge } = gapInFailovers(given, name, setting) ?? {

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { DrillEntry } from '../../../contract/drills.ts';
+import type { DrillGrammarEntry } from '../../../contract/drills.ts';
 import { parseDrill } from './drill-file.ts';
 import { drillGrammar } from './grammar.ts';
 
-const valuesOf = ({ name, values, names }: DrillEntry) =>
+const valuesOf = ({ name, values, names }: DrillGrammarEntry) =>
   name === 'steps' ? ['[{wait: 1 s}]'] : [...values, ...(names ? ['one'] : [])];
 
 it.each(drillGrammar.steps)('offers for $name only what the parser takes', (step) => {

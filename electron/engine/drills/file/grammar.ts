@@ -1,16 +1,16 @@
 /** What a drill's file may contain. The entries come from the tables that the parser reads; this file adds examples. */
-import type { DrillEntry, DrillGrammar } from '../../../contract/drills.ts';
-import type { abortKinds } from './aborts.ts';
-import type { ProbeEntry } from './app-probes.ts';
+import type { DrillGrammarEntry, DrillGrammar } from '../../../contract/drills.ts';
+import type { abortConditionKinds } from './aborts.ts';
+import type { AppProbeFileKey } from './app-probes.ts';
 import type { drillFileKeys } from './drill-file.ts';
-import type { limitKinds } from './expectations.ts';
-import type { loadSectionKeys } from './load.ts';
-import { stepKinds } from './steps.ts';
+import type { expectationLimitKinds } from './expectations.ts';
+import type { drillLoadKeys } from './load.ts';
+import { drillStepKinds } from './steps.ts';
 
 /** The type checker demands exactly the parser's entries. */
 function entries<Name extends string>(
   table: Record<Name, readonly [about: string, ...values: string[]]>,
-): DrillEntry[] {
+): DrillGrammarEntry[] {
   return Object.entries<readonly [string, ...string[]]>(table).map(([name, [about, ...values]]) => ({
     name,
     about,
@@ -29,23 +29,23 @@ export const drillGrammar: DrillGrammar = {
     abort: ['conditions that stop the drill early'],
     budget: ['time limit for the steps', '5 min'],
   }),
-  expect: entries<keyof typeof limitKinds>({
+  expect: entries<keyof typeof expectationLimitKinds>({
     'write gap': ['maximum time without a write', '5 s', '2 failovers'],
     'p99 latency': ['maximum p99 latency of requests', '50 ms'],
     errors: ['maximum percentage of failed requests', '5 %'],
     'leader changes': ['maximum number of elections and leadership transfers', '2'],
   }),
-  abort: entries<keyof typeof abortKinds>({
+  abort: entries<keyof typeof abortConditionKinds>({
     'write gap': ['aborts if nothing is written for longer than this', '30 s'],
     errors: ['aborts if more than this percentage of recent requests fail', '50 %'],
     'leader changes': ['aborts if the leader changes more often than this', '10'],
     'nodes down': ['aborts if more than this many nodes do not respond', '1'],
   }),
-  load: entries<(typeof loadSectionKeys)[number]>({
+  load: entries<(typeof drillLoadKeys)[number]>({
     rate: ['requests per second', '500'],
     'value size': ['size of each written value', '1 KiB'],
   }),
-  probes: entries<ProbeEntry>({
+  probes: entries<AppProbeFileKey>({
     name: ['name of the probe in the report'],
     http: ['requests a URL'],
     tcp: ['connects to ADDRESS:PORT'],
@@ -64,7 +64,7 @@ export const drillGrammar: DrillGrammar = {
     server: ["promql: the URL to query instead of the console's Prometheus"],
   }).map((entry) => (entry.name === 'on' ? Object.assign(entry, { names: 'hosts' as const }) : entry)),
   steps: [
-    ...Object.entries(stepKinds).map(([name, { about, takes, settings }]) => ({
+    ...Object.entries(drillStepKinds).map(([name, { about, takes, settings }]) => ({
       name,
       about,
       ...takes,

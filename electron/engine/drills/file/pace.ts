@@ -14,7 +14,7 @@ export interface ClusterTiming {
   readonly clientRoundTripMs?: number;
 }
 
-export const DEFAULT_TIMING = {
+export const DEFAULT_CLUSTER_TIMING = {
   heartbeatMs: DEFAULT_HEARTBEAT_MS,
   electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS,
   syncMs: 2,
@@ -26,10 +26,10 @@ const THINK_MS = 120;
 const MAX_ROUNDS = 4000;
 
 /** A writer's mean pause between two rounds. */
-export const meanThinkMs = (budgetMs: number): number => Math.max(THINK_MS, budgetMs / MAX_ROUNDS);
+export const meanThinkTimeMs = (budgetMs: number): number => Math.max(THINK_MS, budgetMs / MAX_ROUNDS);
 
 /** The longest write gap that so many failovers explain. */
-export function allowedGapMs(failovers: number, pace: ClusterTiming, budgetMs: number): number {
+export function allowedWriteGapMs(failovers: number, pace: ClusterTiming, budgetMs: number): number {
   const { electionTimeoutMs, heartbeatMs, roundTripMs, syncMs, clientRoundTripMs = 0 } = pace;
   // The followers detect the leader's absence, inform each other, and wait for a random delay.
   const noticingMs = electionTimeoutMs + 2 * heartbeatMs;
@@ -38,6 +38,6 @@ export function allowedGapMs(failovers: number, pace: ClusterTiming, budgetMs: n
   const electingMs = 4 * roundTripMs + 3 * syncMs;
   // Between two writes, a writer pauses up to twice, each time for up to 1.5 times the mean. It may also have to connect to
   // the next node.
-  const writerMs = 3 * meanThinkMs(budgetMs) + 6 * clientRoundTripMs;
+  const writerMs = 3 * meanThinkTimeMs(budgetMs) + 6 * clientRoundTripMs;
   return Math.round(failovers * (noticingMs + electingMs) + writerMs);
 }

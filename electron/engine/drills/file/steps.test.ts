@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import {
-  describeFault,
+  faultDescriptionOf,
   faultKinds,
   faultSettings,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
@@ -26,7 +26,7 @@ function movesOf(written: string) {
 }
 
 it.each(faultKinds)('has a step for %s, with its settings', (kind) => {
-  const { on, settings } = describeFault(kind);
+  const { on, settings } = faultDescriptionOf(kind);
   const entries = settings.map((name) => {
     const setting = faultSettings[name];
     return `, ${name}: ${inDefaultUnit(setting, setting.usual)} ${defaultUnitOf(setting)}`;

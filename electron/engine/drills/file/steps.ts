@@ -5,54 +5,60 @@ import { faultName, type Link } from '../../../../cluster-node/shared/contract/f
 import { type FaultSetting, faultLayers } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
 import {
   faultHelpText,
-  describeFault,
+  faultDescriptionOf,
   type FaultKindName,
   faultKinds,
   faultSettings,
-  faultTtl,
+  faultTtlSetting,
   faultLayersOf,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { type Action, actionSchema } from '../../../contract/actions.ts';
-import type { DrillEntry } from '../../../contract/drills.ts';
-import { readBandwidth, readSize } from '../../../contract/quantities.ts';
+import type { DrillGrammarEntry } from '../../../contract/drills.ts';
+import { parseBandwidthInput, parseSizeInput } from '../../../contract/quantities.ts';
 import {
-  CLIENTS_HELP,
-  LAYER_HELP,
+  FAULT_CLIENTS_HELP,
+  FAULT_LAYER_HELP,
   inDefaultUnit,
   defaultUnitOf,
   parseClientAddresses,
 } from '../../../shared/fault-forms.ts';
 import { namedPartition, type PartitionName, partitionNames } from '../../../shared/partitions.ts';
-import { targetRoles } from '../../../shared/targets.ts';
+import { nodeTargetRoles } from '../../../shared/targets.ts';
 import { matchKeyword } from '../../state/yaml/lenient-yaml.ts';
 import { randomDurationMs } from './duration.ts';
-import type { DrillEntries } from './entries.ts';
-import { type DrilledNode, drillEvents, type DrillStepContext, type DrillAction, type StepPlanner } from './actions.ts';
+import type { DrillFileSection } from './entries.ts';
+import {
+  type DrilledNode,
+  drillEvents,
+  type DrillStepContext,
+  type DrillAction,
+  type DrillStepPlanner,
+} from './actions.ts';
 import { readCustomFault } from './custom-fault.ts';
 
 /** What may be written after a verb. */
-type Takes = Pick<DrillEntry, 'values' | 'names'>;
+type Takes = Pick<DrillGrammarEntry, 'values' | 'names'>;
 
 interface StepKind {
   readonly about: string;
   readonly takes: Takes;
   /** The entries that the step accepts besides its verb. */
-  readonly settings: readonly DrillEntry[];
-  read(given: DrillEntries, verb: string): StepPlanner;
+  readonly settings: readonly DrillGrammarEntry[];
+  read(given: DrillFileSection, verb: string): DrillStepPlanner;
 }
 
 interface Aim<T> {
   readonly takes: Takes;
   /** Parses a step's target. The returned function resolves it when the step begins, or says why it cannot. */
-  readonly read: (given: DrillEntries, verb: string) => (context: DrillStepContext) => T | string;
+  readonly read: (given: DrillFileSection, verb: string) => (context: DrillStepContext) => T | string;
 }
 
 const someNodes: Aim<DrilledNode[]> = {
-  takes: { values: [...targetRoles, 'same'], names: 'nodes' },
+  takes: { values: [...nodeTargetRoles, 'same'], names: 'nodes' },
   read: (given, verb) => {
     const text =
       given.text(verb) ||
-      given.refuse(verb, `specify the nodes: ${targetRoles.join(', ')}, same, names, or a label such as rack=r1.`);
+      given.refuse(verb, `specify the nodes: ${nodeTargetRoles.join(', ')}, same, names, or a label such as rack=r1.`);
     return ({ find }) => find(text);
   },
 };
@@ -91,7 +97,7 @@ const theirClients: Aim<object> = {
 };
 const faultAims = { links: theirLinks, clients: theirClients, node: nodeId, nodes: nodeIds, cluster: word(['all']) };
 
-export const stepKinds: Readonly<Record<string, StepKind>> = {
+export const drillStepKinds: Readonly<Record<string, StepKind>> = {
   wait: {
     about: 'waits; the seed picks a time from a range',
     takes: { values: ['3 s', '2 to 5 s'] },
@@ -115,7 +121,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
     about: 'pauses the client that holds a lock',
     takes: { values: ['lock holder'] },
     settings: [
-      entryOf('for', faultTtl),
+      entryOf('for', faultTtlSetting),
       {
         name: 'fencing',
         about: "the client's writes check that it still holds the lock",
@@ -131,7 +137,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
     settings: [
       { name: 'undo', about: 'the command that ends the fault', values: ['COMMAND'] },
       { name: 'on', about: 'the host that runs both commands, or a node on that host', ...aHost },
-      entryOf('for', faultTtl),
+      entryOf('for', faultTtlSetting),
       { name: 'stops', about: 'the nodes that go down', ...someNodes.takes, isOptional: true },
     ],
     read: readCustomFault,
@@ -155,24 +161,24 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
   },
 };
 
-function readWait(given: DrillEntries, verb: string): StepPlanner {
+function readWait(given: DrillFileSection, verb: string): DrillStepPlanner {
   const lasts = given.time(verb);
   return ({ random }) => ({ kind: 'wait', ms: randomDurationMs(lasts, random) });
 }
 
-function readClientPause(given: DrillEntries, verb: string): StepPlanner {
+function readClientPause(given: DrillFileSection, verb: string): DrillStepPlanner {
   given.oneOf(verb, ['lock holder']);
-  const lasts = given.time('for', faultTtl.min, faultTtl.max);
+  const lasts = given.time('for', faultTtlSetting.min, faultTtlSetting.max);
   const isFenced = !given.has('fencing') || given.oneOf('fencing', ['true', 'false']) === 'true';
   return ({ random }) => ({ kind: 'pauseClient', ms: randomDurationMs(lasts, random), isFenced });
 }
 
-function readAddition(given: DrillEntries, verb: string): StepPlanner {
+function readAddition(given: DrillFileSection, verb: string): DrillStepPlanner {
   const comesOn = given.text(verb) || given.refuse(verb, 'specify the host for the new node.');
   return () => ({ kind: 'members', leaves: null, comesOn });
 }
 
-function readReplacement(given: DrillEntries, verb: string): StepPlanner {
+function readReplacement(given: DrillFileSection, verb: string): DrillStepPlanner {
   const host = given.text('on');
   if (given.has('on') && host === '') given.refuse('on', 'specify the host for the new node, or omit "on".');
   return refined(oneNode, (leaves): DrillAction => ({ kind: 'members', leaves, comesOn: host || leaves.hostId })).read(
@@ -187,16 +193,16 @@ function plain<T extends object>(about: string, aim: Aim<T>, moveOf: (found: T) 
 
 /** Packet-level faults can target a partition shape as well as nodes. */
 function aimOf(kind: FaultKindName): Aim<object> {
-  const { on } = describeFault(kind);
+  const { on } = faultDescriptionOf(kind);
   return on === 'links' && faultLayersOf(kind).includes('kernel') ? shapeOrNodes : faultAims[on];
 }
 
 function injecting(kind: FaultKindName, aim = aimOf(kind), about = faultHelpText(kind)): StepKind {
-  const settings = describeFault(kind).settings.map((name) => [name, faultSettings[name]] as const);
-  const step = { ...acting(kind, aim, { for: faultTtl, ...Object.fromEntries(settings) }), about };
+  const settings = faultDescriptionOf(kind).settings.map((name) => [name, faultSettings[name]] as const);
+  const step = { ...acting(kind, aim, { for: faultTtlSetting, ...Object.fromEntries(settings) }), about };
   if (aim !== theirClients) return step;
-  const from = { name: 'from', about: CLIENTS_HELP, ...aHost, isOptional: true };
-  const layer = { name: 'in', about: LAYER_HELP, values: faultLayersOf(kind), isOptional: true };
+  const from = { name: 'from', about: FAULT_CLIENTS_HELP, ...aHost, isOptional: true };
+  const layer = { name: 'in', about: FAULT_LAYER_HELP, values: faultLayersOf(kind), isOptional: true };
   return { ...step, settings: [...step.settings, from, layer] };
 }
 
@@ -255,7 +261,7 @@ function linksOf(
   return typeof links === 'string' ? links : { links };
 }
 
-function entryOf(name: string, setting: FaultSetting): DrillEntry {
+function entryOf(name: string, setting: FaultSetting): DrillGrammarEntry {
   const { label, unit, usual, min, max } = setting;
   const say =
     unit === 'ms' ? formatDuration : (value: number) => `${inDefaultUnit(setting, value)} ${defaultUnitOf(setting)}`;
@@ -263,12 +269,12 @@ function entryOf(name: string, setting: FaultSetting): DrillEntry {
 }
 
 /** Parses one entry of a step. The returned function picks the value for the action's field. */
-function readSetting(given: DrillEntries, key: string, setting: FaultSetting) {
+function readSetting(given: DrillFileSection, key: string, setting: FaultSetting) {
   const { field, unit, usual } = setting;
   const [min, max] = [inDefaultUnit(setting, setting.min), inDefaultUnit(setting, setting.max)];
   if (usual === 0 && !given.has(key)) return () => ({ [field]: 0 });
   if (unit === 'bytes' || unit === 'bytesPerSecond') {
-    const bytes = (unit === 'bytes' ? readSize : readBandwidth)(given.text(key), setting);
+    const bytes = (unit === 'bytes' ? parseSizeInput : parseBandwidthInput)(given.text(key), setting);
     return typeof bytes === 'number' ? () => ({ [field]: bytes }) : given.refuse(key, `"${key}": ${bytes.message}.`);
   }
   const value = unit === 'ms' ? given.time(key, min, max) : given.share(key, min, max);
@@ -280,7 +286,7 @@ function readSetting(given: DrillEntries, key: string, setting: FaultSetting) {
  * null: the target has no arrow. The returned function finds the links when the step begins, or says why it cannot.
  */
 function readNamedLinks(
-  given: DrillEntries,
+  given: DrillFileSection,
   verb: string,
 ): ((context: DrillStepContext) => { links: Link[] } | string) | null {
   const pairs = given

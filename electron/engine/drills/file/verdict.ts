@@ -1,7 +1,12 @@
 /** Decides between the five outcomes of a drill, real or simulated. */
 
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type DrillMetrics, type DrillOutcome, type DrillVerdict, verdictLabels } from '../../../contract/drills.ts';
+import {
+  type DrillMetrics,
+  type DrillOutcome,
+  type DrillVerdict,
+  drillVerdictLabels,
+} from '../../../contract/drills.ts';
 import { type ExpectationRule, judgeExpectations } from './expectations.ts';
 
 /** Why a drill was not carried out as it is written. */
@@ -27,7 +32,7 @@ export function drillVerdictOf(
 ): Pick<DrillOutcome, 'verdict' | 'summary' | 'expectations'> {
   const say = (verdict: DrillVerdict, why: string) => ({
     verdict,
-    summary: [`${verdictLabels[verdict]}: ${why.replace(/\.$/, '')}.`, ...unhealed].join(' '),
+    summary: [`${drillVerdictLabels[verdict]}: ${why.replace(/\.$/, '')}.`, ...unhealed].join(' '),
     expectations: judgeExpectations(expected, figures),
   });
   const deciding = judgeExpectations(ended === null ? expected : expected.filter((one) => one.isGuarantee), figures);

@@ -3,7 +3,7 @@ import { type LibraryDrill, libraryDrillSchema } from '../../../contract/drills.
 import { FailureError } from '../../state/failures/failure.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { parseDrill } from '../file/drill-file.ts';
-import { DrillEntries } from '../file/entries.ts';
+import { DrillFileSection } from '../file/entries.ts';
 import { drillQuestions, builtInDrills } from '../file/library.ts';
 
 const KIND = 'savedDrill';
@@ -34,7 +34,7 @@ export function saveDrill(
   const { name, about } = parseDrill(text, source);
   const before = listDrills(store).find((drill) => drill.name === name);
   if (before && !before.isSaved)
-    DrillEntries.ofFile(text, source).refuse(
+    DrillFileSection.ofFile(text, source).refuse(
       'name',
       `${name} is a built-in drill. Choose another name for your drill.`,
     );

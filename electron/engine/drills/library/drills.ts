@@ -4,7 +4,7 @@ import type {
   DrillRequest,
   DrillPreview,
   DrillInput,
-  Latencies,
+  ClusterLatencies,
   LiveDrill,
   DrillPrediction,
   SimulationRequest,
@@ -12,35 +12,35 @@ import type {
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { clusterStepName } from '../../changes/actions/node-service.ts';
-import type { ProvisioningParts } from '../../changes/install/cluster/rollout.ts';
-import { beginMembersChange } from '../../changes/members/members.ts';
+import type { ProvisioningDeps } from '../../changes/install/cluster/rollout.ts';
+import { beginMembershipChange } from '../../changes/members/members.ts';
 import type { ChangeOutcome } from '../../changes/runner/change.ts';
 import { conflictRefusals } from '../../changes/runner/conflicts.ts';
 import { prometheusUrl } from '../../monitoring/telemetry/history-answers.ts';
-import { lockHolderOf, localUserAtHost } from '../../state/audit/this-console.ts';
+import { consoleLockHolderId, localUserAtHost } from '../../state/audit/this-console.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { ApplicationProber } from '../application/application.ts';
-import { type AppProbeParts, runAppProbe } from '../application/ask.ts';
+import { type AppProbeDeps, runAppProbe } from '../application/ask.ts';
 import type { AppProbeRequest } from '../file/app-probes.ts';
 import { type Drill, parseDrill } from '../file/drill-file.ts';
 import { judgeExpectations } from '../file/expectations.ts';
 import { DrillProbe, type ProbedNode } from '../probe/probe.ts';
 import { probeCharts, writesChart } from '../report/charts.ts';
-import { saveReport } from '../report/reports.ts';
+import { saveDrillReport } from '../report/reports.ts';
 import { membersChangeOf } from '../run/change-members.ts';
-import { ClusterMonitor } from '../run/cluster-monitor.ts';
-import { diskReader } from '../run/disk-reading.ts';
-import { DiskMonitor } from '../run/disk-monitor.ts';
+import { DrillClusterMonitor } from '../run/cluster-monitor.ts';
+import { nodeDiskReader } from '../run/disk-reading.ts';
+import { DurabilityMonitor } from '../run/disk-monitor.ts';
 import { DrillCaveats } from '../run/doubts.ts';
 import { ExternalHealDetector } from '../run/foreign-heals.ts';
 import { CustomFaults } from '../run/custom-faults.ts';
 import { runDrill } from '../run/run-drill.ts';
-import { type DrillPort, type RunningDrill, waitUntil } from '../run/running.ts';
-import { SharedHosts } from '../run/shared-hosts.ts';
-import { possibleCommands, drillPreviewOf } from './preview.ts';
-import { defaultModel, clusterModelOf, predictDrills, type SimulatorRequest } from './simulator.ts';
-import { DRILL_PREFIX } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
+import { type DrillDeps, type RunningDrill, waitUntil } from '../run/running.ts';
+import { SharedHostLocks } from '../run/shared-hosts.ts';
+import { possibleDrillCommands, drillPreviewOf } from './preview.ts';
+import { defaultClusterModel, clusterModelOf, predictDrills, type SimulatorRequest } from './simulator.ts';
+import { DRILL_KEY_PREFIX } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
 
 /** How long drills may continue after healing when the engine closes. Its connections stay open slightly longer. */
 const PARTING_MS = 1500;
@@ -48,7 +48,7 @@ const PARTING_MS = 1500;
 const HEALING_MS = 10_000;
 const FAILURE_KINDS = { fail: 'drillFailed', aborted: 'drillAborted', notInjected: 'drillNotInjected' } as const;
 
-type DrillServiceOptions = ProvisioningParts & Pick<DrillPort, 'faults'>;
+type DrillServiceOptions = ProvisioningDeps & Pick<DrillDeps, 'faults'>;
 
 function noStepOfDrills(): never {
   throw new Error('no step of a drill abandons a change or disarms an alarm');
@@ -56,7 +56,7 @@ function noStepOfDrills(): never {
 
 export class DrillService {
   readonly #options: DrillServiceOptions;
-  readonly #port: DrillPort;
+  readonly #port: DrillDeps;
   readonly #running = new Map<string, RunningDrill>();
   readonly #closed = new AbortController();
 
@@ -64,7 +64,7 @@ export class DrillService {
     this.#options = options;
     this.#port = {
       ...options,
-      changeMembers: (request) => beginMembersChange(options, request),
+      changeMembers: (request) => beginMembershipChange(options, request),
       probedNodes: (clusterId) => this.#probedNodes(clusterId),
       abandon: noStepOfDrills,
       disarm: noStepOfDrills,
@@ -83,9 +83,9 @@ export class DrillService {
     const { clusterId } = given;
     const preview = this.#check(given);
     const setting = { status: this.#options.nodes.status(clusterId), hosts: this.#options.store.listHosts() };
-    const moves = possibleCommands(this.#parse({ ...given, latencies: preview.latencies }), setting);
+    const moves = possibleDrillCommands(this.#parse({ ...given, latencies: preview.latencies }), setting);
     const hostIds = moves.flatMap(({ move }) => move.stops.map(({ hostId }) => hostId));
-    const shared = await new SharedHosts(this.#options, clusterId).warnings(hostIds);
+    const shared = await new SharedHostLocks(this.#options, clusterId).warnings(hostIds);
     return { ...preview, warnings: [...preview.warnings, ...shared] };
   }
 
@@ -114,7 +114,7 @@ export class DrillService {
     const { nodes, store } = this.#options;
     parseDrill(text, source);
     const model =
-      'nodes' in on ? defaultModel(on.nodes) : clusterModelOf(nodes.status(on.clusterId), store.listHosts());
+      'nodes' in on ? defaultClusterModel(on.nodes) : clusterModelOf(nodes.status(on.clusterId), store.listHosts());
     const latencies = 'nodes' in on ? undefined : (given ?? this.#measure(on.clusterId));
     return this.predictAll([{ text, seed, model, latencies }], signal).then(([only]) => only as DrillPrediction);
   }
@@ -175,17 +175,17 @@ export class DrillService {
   #start(operationId: string, order: DrillRequest, nodes: readonly ProbedNode[]): RunningDrill {
     const port = this.#port;
     const drill = this.#parse(order);
-    const watch = new ClusterMonitor(port, order.clusterId);
-    const prefix = `${DRILL_PREFIX}${lockHolderOf(port.store)}/`;
+    const watch = new DrillClusterMonitor(port, order.clusterId);
+    const prefix = `${DRILL_KEY_PREFIX}${consoleLockHolderId(port.store)}/`;
     const probe = new DrillProbe({ ...drill, nodes, prefix, runId: operationId, seed: order.seed });
     const foreignHeals = new ExternalHealDetector(port.faults, () => watch.status);
-    const parts: AppProbeParts = {
+    const deps: AppProbeDeps = {
       folder: order.folder ?? homedir(),
       prometheusUrl: prometheusUrl(this.#options),
       connectTo: (host, signal) => this.#options.hosts.connection(this.#idOfHost(host) ?? host, signal),
     };
     const application = new ApplicationProber(drill.probes, {
-      ask: (one, stopped) => runAppProbe(one, parts, stopped),
+      ask: (one, stopped) => runAppProbe(one, deps, stopped),
       nowMs: () => probe.log.elapsedMs,
     });
     return {
@@ -199,10 +199,10 @@ export class DrillService {
       foreignHeals,
       doubts: new DrillCaveats(port.faults),
       ownFaults: new CustomFaults({ commands: port.faults.commands, store: port.store }),
-      sharedHosts: new SharedHosts(this.#options, order.clusterId),
-      disks: new DiskMonitor(
+      sharedHosts: new SharedHostLocks(this.#options, order.clusterId),
+      disks: new DurabilityMonitor(
         {
-          ...diskReader(this.#options, this.#options.store.cluster(order.clusterId)),
+          ...nodeDiskReader(this.#options, this.#options.store.cluster(order.clusterId)),
           glance: ({ hostId, nodeId }) => port.faults.agents.call(hostId, 'glance', { nodeId }),
         },
         () => watch.status,
@@ -214,7 +214,7 @@ export class DrillService {
     return parseDrill(text, source, { ...clusterModelOf(this.#options.nodes.status(clusterId)), ...latencies });
   }
 
-  #measure(clusterId: string): Latencies {
+  #measure(clusterId: string): ClusterLatencies {
     const { nodes, agents } = this.#options;
     const status = nodes.status(clusterId);
     // A host's clock is known to within half of the round trip to it.
@@ -240,7 +240,7 @@ export class DrillService {
     const { text, seed, clusterId, why } = order;
     const { status: before, startedAtUnixMs } = watch;
     const outcome = await runDrill(running, run, this.#closed.signal);
-    saveReport(this.#options.store, {
+    saveDrillReport(this.#options.store, {
       ...outcome,
       operationId,
       drill: drill.name,

@@ -7,7 +7,7 @@ import {
 } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { faultLayers, faultLayerLabels } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
 import type { DrillPreview } from '../../../contract/drills.ts';
-import { NO_CLIENT_SERVED, servesNoClient } from '../../changes/actions/faults/traffic.ts';
+import { NO_CLIENT_SERVED_MESSAGE, servesNoClient } from '../../changes/actions/faults/traffic.ts';
 import { actionKindOf } from '../../changes/actions/registry.ts';
 import { healthOf } from '../../monitoring/status/cluster-health.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
@@ -20,7 +20,7 @@ import {
 import { maintenanceCautions } from '../../monitoring/status/maintenance.ts';
 import { possiblyActiveFaults } from '../../monitoring/status/observed-cluster.ts';
 import { undoRemedies } from '../../monitoring/status/undo-remedies.ts';
-import { type Advice, advice, joinAdvice, objectionFields } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, joinAdvice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
 import type { AppProbeRequest } from '../file/app-probes.ts';
 import type { Drill } from '../file/drill-file.ts';
 import { quotaShortfall } from '../file/load.ts';
@@ -54,7 +54,7 @@ export function drillPreviewOf(drill: Drill, setting: Setting): DrillPreview {
     steps: drill.steps.map(({ name }) => name),
     expects: drill.expect.map(({ name, wanted }) => `${name}: ${wanted}`),
     aborts: drill.aborts.map(({ text }) => text),
-    ...objectionFields(refusals, [
+    ...refusalAndWarningFields(refusals, [
       ...(hasQuorum && status.working.length < status.voters.length ? [detail] : []),
       ...possiblyActiveFaults(status.faults).map(({ title }) => `The drill also heals the existing fault ${title}.`),
       ...maintenanceCautions(status).map(({ cause }) => cause),
@@ -80,7 +80,7 @@ export function drillPreviewOf(drill: Drill, setting: Setting): DrillPreview {
  * Lists the commands that the drill may run. Any node may hold a role by the time a step runs, so this tries every
  * leader and many seeds.
  */
-export function possibleCommands({ steps }: Drill, { status, hosts }: Pick<Setting, 'status' | 'hosts'>) {
+export function possibleDrillCommands({ steps }: Drill, { status, hosts }: Pick<Setting, 'status' | 'hosts'>) {
   if (!steps.some(({ command }) => command)) return [];
   const drilled = drilledClusterOf(status);
   return Array.from({ length: TRIED_SEEDS }, (_, seed) => {
@@ -94,7 +94,7 @@ export function possibleCommands({ steps }: Drill, { status, hosts }: Pick<Setti
 }
 
 function undosAtRisk(drill: Drill, setting: Setting): string[] {
-  const atRisk = possibleCommands(drill, setting).filter(({ move }) =>
+  const atRisk = possibleDrillCommands(drill, setting).filter(({ move }) =>
     move.stops.some(({ hostId }) => hostId === move.hostId),
   );
   const lines = new Set(atRisk.map(({ line }) => line));
@@ -139,7 +139,7 @@ function checkSteps({ steps, probes, load, budgetMs }: Drill, { status, seed, ho
       if (flaw !== null) refusals.push(`Step ${at + 1}: ${flaw}.`);
       hasOtherMembers = true;
     }
-    for (const message of objectionFields(refusals.slice(before), []).refusals)
+    for (const message of refusalAndWarningFields(refusals.slice(before), []).refusals)
       refusedLines.push({ line: step.line, message });
   }
   for (const { name, line, question } of probes) {
@@ -196,7 +196,7 @@ function forecast({ steps }: Drill, { status, seed, hosts }: Setting): Pick<Dril
     if ('ttlMs' in action) held.push({ after, shutsOut, untilMs: atMs + action.ttlMs });
     const closed = held.flatMap((one) => (one.untilMs > atMs ? one.shutsOut : []));
     if (servesNoClient(status, { after: connectivity(), shutsOut: closed }))
-      return { effects, stopsWrites: `Step "${step.name}" may stop writes: ${NO_CLIENT_SERVED}.` };
+      return { effects, stopsWrites: `Step "${step.name}" may stop writes: ${NO_CLIENT_SERVED_MESSAGE}.` };
     const movesLeader = action.kind === 'failover' || drilledIn(status, then).leader !== before.leader;
     const tolerated = working > size ? pluralize(working - size, 'further failure') : 'no further failure';
     const quorum = `${working} of ${voters} voters keep working and can tolerate ${tolerated}.`;

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import * as z from 'zod';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
-  latenciesSchema,
+  clusterLatenciesSchema,
   MAX_SIMULATED_NODES,
   type DrillPrediction,
   drillPredictionSchema,
@@ -18,7 +18,7 @@ import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { possiblyActiveFaults } from '../../monitoring/status/observed-cluster.ts';
 import type { EngineResources } from '../../state/computer/resources.ts';
 import { FailureError, isAbort } from '../../state/failures/failure.ts';
-import { DEFAULT_TIMING } from '../file/pace.ts';
+import { DEFAULT_CLUSTER_TIMING } from '../file/pace.ts';
 
 const TIMEOUT_MS = 5 * 60_000;
 const MAX_OUTPUT_BYTES = 16 * 1024 * 1024;
@@ -45,13 +45,13 @@ export const simulatorRequestSchema = z.object({
   seed: z.number().int(),
   model: modelSchema,
   /** The latencies from which the drill's limits are derived. Default: the model's latencies. */
-  latencies: latenciesSchema.optional(),
+  latencies: clusterLatenciesSchema.optional(),
 });
 export type SimulatorRequest = z.infer<typeof simulatorRequestSchema>;
 
-export function defaultModel(nodes: number): ClusterModel {
+export function defaultClusterModel(nodes: number): ClusterModel {
   const voters = Array.from({ length: nodes }, (_, at) => ({ name: `node-${at + 1}`, isDown: false, leads: at === 0 }));
-  return { ...DEFAULT_TIMING, voters, leftOut: [] };
+  return { ...DEFAULT_CLUSTER_TIMING, voters, leftOut: [] };
 }
 
 /** `fleet`: the hosts on which the drill may add nodes. */
@@ -73,8 +73,8 @@ export function clusterModelOf(
     hosts: fleet.flatMap(({ hostId, name, labels }) => (labels ? [{ hostId, name, labels }] : [])),
     heartbeatMs: cluster.heartbeatMs,
     electionTimeoutMs: cluster.electionTimeoutMs,
-    syncMs: median(samples, ({ fsyncLatency }) => fsyncLatency.p50Ms || null) ?? DEFAULT_TIMING.syncMs,
-    roundTripMs: median(roundTrips, (ms) => ms || null) ?? DEFAULT_TIMING.roundTripMs,
+    syncMs: median(samples, ({ fsyncLatency }) => fsyncLatency.p50Ms || null) ?? DEFAULT_CLUSTER_TIMING.syncMs,
+    roundTripMs: median(roundTrips, (ms) => ms || null) ?? DEFAULT_CLUSTER_TIMING.roundTripMs,
     leftOut: [
       ...members.filter(({ standing }) => standing !== 'voter').map(({ name }) => `${name}, which does not vote`),
       ...possiblyActiveFaults(faults).map(({ title }) => `the existing fault ${title}`),

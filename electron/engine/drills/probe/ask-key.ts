@@ -5,12 +5,16 @@ import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { KeyState, KeyValueInput, KeyValueOutput } from '../checker/key-value.ts';
 
-export type ProbeInput = Exclude<KeyValueInput, { kind: 'delete' }>;
+export type KeyOperationInput = Exclude<KeyValueInput, { kind: 'delete' }>;
 
 /** Each write also creates a key that nothing overwrites. So the end shows exactly which writes were lost or late. */
 export const receiptKeyOf = (value: string): string => `receipts/${value}`;
 
-export async function runKeyOperation(client: EtcdClient, prefix: string, input: ProbeInput): Promise<KeyValueOutput> {
+export async function runKeyOperation(
+  client: EtcdClient,
+  prefix: string,
+  input: KeyOperationInput,
+): Promise<KeyValueOutput> {
   const key = prefix + input.key;
   if (input.kind === 'get') return { kind: 'get', found: keyStateOf(await client.get(key)) };
   const guard = input.kind === 'cas' ? { key, modRevision: input.expected?.modRevision ?? 0 } : null;

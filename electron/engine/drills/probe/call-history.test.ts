@@ -3,7 +3,7 @@ import { parseDrill } from '../file/drill-file.ts';
 import { Ended, drillVerdictOf } from '../file/verdict.ts';
 import { receiptKeyOf } from './ask-key.ts';
 import { CallHistory } from './call-history.ts';
-import { ProbeLog } from './probe-log.ts';
+import { ProbeCallStats } from './probe-log.ts';
 
 /** Writes a, then b. `kept`: the receipts that the final read finds. null: there was no final read. */
 async function figuresWith(kept: readonly string[] | null) {
@@ -17,7 +17,7 @@ async function figuresWith(kept: readonly string[] | null) {
   keys.set('k1', { value: 'b', modRevision: 3 });
   const judged = await history.judge(kept && { calledAt: 50, returnedAt: 60, keys });
   const intact = { checks: 1, violations: 0, first: null };
-  return { ...new ProbeLog(() => 0).figures(), watches: intact, leases: intact, leaderChanges: 0, ...judged };
+  return { ...new ProbeCallStats(() => 0).figures(), watches: intact, leases: intact, leaderChanges: 0, ...judged };
 }
 
 it('finds a lost write that was overwritten before anybody read it', async () => {

@@ -6,7 +6,7 @@ import type { HistoryOperation } from '../checker/history.ts';
 import { type KeyState, type KeyValueOutput, keyValueModel } from '../checker/key-value.ts';
 import { countLateWrites, type SentWrite } from '../checker/late-writes.ts';
 import { checkLinearizable } from '../checker/linearizability.ts';
-import { type ProbeInput, receiptKeyOf } from './ask-key.ts';
+import { type KeyOperationInput, receiptKeyOf } from './ask-key.ts';
 import { PROBE_KEY_COUNT } from './load.ts';
 
 /**
@@ -17,12 +17,12 @@ const CALLS_PER_KEY = 200;
 /** The checker's limit for each key: about half a second. */
 const MAX_CHECK_STEPS = 5_000_000;
 
-type Call = HistoryOperation<ProbeInput, KeyValueOutput>;
-type WriteInput = Exclude<ProbeInput, { kind: 'get' }>;
+type Call = HistoryOperation<KeyOperationInput, KeyValueOutput>;
+type WriteInput = Exclude<KeyOperationInput, { kind: 'get' }>;
 type Judged = Pick<DrillMetrics, 'lostWrites' | 'lateWrites' | 'linearizable' | 'counterexample'>;
 
 /** All keys of the probe, as they were read after the load. */
-export interface FinalRead {
+export interface FinalProbeRead {
   readonly calledAt: number;
   readonly returnedAt: number;
   readonly keys: ReadonlyMap<string, KeyState | null>;
@@ -58,7 +58,7 @@ export class CallHistory {
   }
 
   /** `final` null: the cluster could not be read. */
-  async judge(final: FinalRead | null): Promise<Judged> {
+  async judge(final: FinalProbeRead | null): Promise<Judged> {
     const lost = this.#calls.flatMap(({ input, returned }) =>
       input.kind !== 'get' && returned && isWrite(returned.output) && !final?.keys.has(receiptKeyOf(input.value))
         ? [input]
@@ -87,7 +87,7 @@ export class CallHistory {
   }
 
   /** The receipt of a failed write shows whether it took effect, and in which revision. */
-  #writes({ keys }: FinalRead): SentWrite[] {
+  #writes({ keys }: FinalProbeRead): SentWrite[] {
     const succeeded = this.#calls.flatMap(({ input: { key }, calledAt, returned }) =>
       returned && 'revision' in returned.output
         ? { key, calledAt, failedAt: null, position: returned.output.revision }
@@ -110,7 +110,7 @@ export class CallHistory {
   }
 }
 
-function readOf(key: string, { calledAt, returnedAt, keys }: FinalRead): Call {
+function readOf(key: string, { calledAt, returnedAt, keys }: FinalProbeRead): Call {
   const output = { kind: 'get', found: keys.get(key) ?? null } as const;
   return { client: 0, input: { kind: 'get', key }, calledAt, returned: { at: returnedAt, output } };
 }

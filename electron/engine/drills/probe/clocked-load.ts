@@ -8,7 +8,7 @@ import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { DrillLoad } from '../file/load.ts';
 import { Ended } from '../file/verdict.ts';
 import { callErrorOf } from './ask-key.ts';
-import type { ProbeLog } from './probe-log.ts';
+import type { ProbeCallStats } from './probe-log.ts';
 
 const KEYS = 100;
 /** Each caller keeps its node until a call fails. */
@@ -22,18 +22,18 @@ const CALLS_AT_ONCE = 100;
 const MAX_LATE_MS = 500;
 const MIN_SENT_SHARE = 0.95;
 
-interface LoadParts {
+interface LoadDeps {
   readonly prefix: string;
-  readonly log: ProbeLog;
+  readonly log: ProbeCallStats;
   readonly clientAt: (attempt: number) => Pick<EtcdClient, 'get' | 'put'>;
   readonly isStopped: () => boolean;
   readonly pause?: (ms: number) => Promise<unknown>;
 }
 
 /** Resolves when the drill has stopped and all calls have ended. null: the console kept up with the rate. */
-export async function makeLoad(
+export async function generateDrillLoad(
   load: DrillLoad,
-  { prefix, log, clientAt, isStopped, pause = delay }: LoadParts,
+  { prefix, log, clientAt, isStopped, pause = delay }: LoadDeps,
 ): Promise<Ended | null> {
   const value = randomBytes(load.valueBytes);
   const attempts = new Map<number, number>();

@@ -2,10 +2,10 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { parseDrill } from '../file/drill-file.ts';
 import { quotaShortfall } from '../file/load.ts';
-import { makeLoad } from './clocked-load.ts';
+import { generateDrillLoad } from './clocked-load.ts';
 import { LeaseClients } from './lease-client.ts';
-import { ProbeLog } from './probe-log.ts';
-import { judgeWatch } from './watch-client.ts';
+import { ProbeCallStats } from './probe-log.ts';
+import { judgeWatchGuarantee } from './watch-client.ts';
 
 it.each([
   [[2, 4, 5], 0, null],
@@ -18,7 +18,7 @@ it.each([
 ])('judges a watch that got %j of the revisions 2, 4 and 5', (revisions, violations, first) => {
   const events = revisions.map((revision) => ({ key: 'k', revision, node: 'n' }));
   const written = new Map([1, 2, 4, 5].map((revision) => [revision, 'k']));
-  expect(judgeWatch({ events, excused: [{ from: 0, to: 2 }] }, written)).toMatchObject({ violations, first });
+  expect(judgeWatchGuarantee({ events, excused: [{ from: 0, to: 2 }] }, written)).toMatchObject({ violations, first });
 });
 
 it.each([
@@ -49,7 +49,7 @@ it.each([
 
 it('counts a stall of 10 s in 27 as 10 failed calls in 27', async () => {
   let nowMs = 0;
-  const log = new ProbeLog(() => nowMs);
+  const log = new ProbeCallStats(() => nowMs);
   const stall = Promise.withResolvers<never>();
   const call = () => (nowMs >= 5000 && nowMs < 15_000 ? stall.promise : Promise.resolve(null as never));
   const pause = async (ms: number) => {
@@ -57,18 +57,18 @@ it('counts a stall of 10 s in 27 as 10 failed calls in 27', async () => {
     nowMs += ms;
     if (nowMs === 15_000) stall.reject(new Error('no answer'));
   };
-  const parts = { prefix: '', log, pause, clientAt: () => ({ get: call, put: call }), isStopped: () => false };
-  expect(await makeLoad({ rate: 10, valueBytes: 1, lastsMs: 27_000 }, parts)).toBeNull();
+  const deps = { prefix: '', log, pause, clientAt: () => ({ get: call, put: call }), isStopped: () => false };
+  expect(await generateDrillLoad({ rate: 10, valueBytes: 1, lastsMs: 27_000 }, deps)).toBeNull();
   expect(log.figures()).toMatchObject({ operations: 270, errors: 100 });
 });
 
 it('does not blame the cluster for a console that is too slow for the rate, and keeps that console responsive', async () => {
   let nowMs = 0;
-  const log = new ProbeLog(() => nowMs);
+  const log = new ProbeCallStats(() => nowMs);
   const call = async () => (nowMs += 1) as never;
   const pause = vi.fn(() => nextTurn());
-  const parts = { prefix: '', log, pause, clientAt: () => ({ get: call, put: call }), isStopped: () => false };
-  const shortfall = await makeLoad({ rate: 4000, valueBytes: 1, lastsMs: 10_000 }, parts);
+  const deps = { prefix: '', log, pause, clientAt: () => ({ get: call, put: call }), isStopped: () => false };
+  const shortfall = await generateDrillLoad({ rate: 4000, valueBytes: 1, lastsMs: 10_000 }, deps);
   expect(shortfall).toMatchObject({
     verdict: 'unknown',
     message: expect.stringMatching(/only 10\d\d of 4000 requests/),

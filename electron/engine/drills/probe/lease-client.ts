@@ -15,7 +15,7 @@ const POLL_INTERVAL_MS = 100;
 /** While one holder waits for a partitioned node, the other holder keeps its lease alive through the election. */
 const HOLDERS = 2;
 
-interface LeaseParts {
+interface LeaseDeps {
   readonly clientAt: (attempt: number) => Pick<EtcdClient, 'grantLease' | 'renewLease'>;
   readonly pause?: (ms: number) => Promise<unknown>;
 }
@@ -30,20 +30,20 @@ function stopwatch(): () => number {
 }
 
 export class LeaseClients {
-  readonly #parts: Required<LeaseParts>;
+  readonly #deps: Required<LeaseDeps>;
   readonly #early: string[] = [];
   #checks = 0;
   #state: 'holding' | 'finishing' | 'closed' = 'holding';
 
-  constructor(parts: LeaseParts) {
-    this.#parts = { pause: delay, ...parts };
+  constructor(deps: LeaseDeps) {
+    this.#deps = { pause: delay, ...deps };
     for (let holder = 0; holder < HOLDERS; holder++) void this.#hold(holder);
   }
 
   /** If a short drill has checked no lease yet, renews immediately until a lease is checked or `signal` aborts. */
   async finish(signal: AbortSignal): Promise<GuaranteeResult> {
     this.#state = 'finishing';
-    while (this.#checks === 0 && !signal.aborted) await this.#parts.pause(POLL_INTERVAL_MS);
+    while (this.#checks === 0 && !signal.aborted) await this.#deps.pause(POLL_INTERVAL_MS);
     this.close();
     const checks = this.#checks;
     return { checks, violations: checks === 0 ? null : this.#early.length, first: this.#early[0] ?? null };
@@ -55,7 +55,7 @@ export class LeaseClients {
   }
 
   async #hold(firstAttempt: number): Promise<void> {
-    const { clientAt, pause } = this.#parts;
+    const { clientAt, pause } = this.#deps;
     let lease: { id: bigint; ageMs: () => number } | null = null;
     for (let attempt = firstAttempt; this.#state !== 'closed'; await pause(POLL_INTERVAL_MS))
       try {

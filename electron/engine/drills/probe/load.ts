@@ -1,21 +1,21 @@
 /** The shape of the probe's load. The simulator's clients follow it too. */
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import { meanThinkMs } from '../file/pace.ts';
+import { meanThinkTimeMs } from '../file/pace.ts';
 
-export const WRITER_COUNT = 4;
+export const PROBE_WRITER_COUNT = 4;
 export const PROBE_KEY_COUNT = 4;
-export const CALL_TIMEOUT_MS = 1500;
+export const PROBE_CALL_TIMEOUT_MS = 1500;
 /** Every second round is a put, because a compare-and-swap (a read, then a write) writes nothing if it loses the race. */
 const ROUNDS = ['get', 'put', 'cas', 'put'] as const;
 const CALLS_PER_ROUND = 1.25;
 
 /** The order is fixed, because a chance run of reads would look like a write gap. */
-export const kindOfRound = (round: number): (typeof ROUNDS)[number] => ROUNDS[round % ROUNDS.length] ?? 'put';
+export const probeOperationOfRound = (round: number): (typeof ROUNDS)[number] => ROUNDS[round % ROUNDS.length] ?? 'put';
 
 /** A writer's pause between two rounds. */
-export function thinkMs(budgetMs: number, random: Random): number {
-  return meanThinkMs(budgetMs) * random.between(0.5, 1.5);
+export function randomThinkTimeMs(budgetMs: number, random: Random): number {
+  return meanThinkTimeMs(budgetMs) * random.between(0.5, 1.5);
 }
 
 /** The mean time between the calls of a writer that is answered at once. */
-export const callsDueEveryMs = (budgetMs: number): number => meanThinkMs(budgetMs) / CALLS_PER_ROUND;
+export const meanCallIntervalMs = (budgetMs: number): number => meanThinkTimeMs(budgetMs) / CALLS_PER_ROUND;

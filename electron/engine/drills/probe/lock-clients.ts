@@ -12,7 +12,7 @@ import { putIfRevision } from './ask-key.ts';
 export const LOCK_LEASE_SECONDS = 2;
 const ROUND_MS = 250;
 
-interface LockParts {
+interface LockDeps {
   readonly prefix: string;
   readonly clientAt: (attempt: number) => EtcdClient;
   readonly nowMs: () => number;
@@ -40,16 +40,16 @@ interface Pause {
 }
 
 export class LockClients {
-  readonly #parts: LockParts;
+  readonly #deps: LockDeps;
   readonly #key: string;
   readonly #tenures: Tenure[] = [];
   readonly #pauses: Pause[] = [];
   readonly #writesAfterPause: { tenure: Tenure; write: Effect }[] = [];
   #wanted: DrillActionOf<'pauseClient'> | null = null;
 
-  constructor(parts: LockParts) {
-    this.#parts = parts;
-    this.#key = `${parts.prefix}lock`;
+  constructor(deps: LockDeps) {
+    this.#deps = deps;
+    this.#key = `${deps.prefix}lock`;
   }
 
   get periods(): DrillOutcome['faults'] {
@@ -75,12 +75,12 @@ export class LockClients {
 
   wake(): void {
     this.#wanted = null;
-    for (const pause of this.#pauses) pause.toMs = Math.min(pause.toMs, this.#parts.nowMs());
+    for (const pause of this.#pauses) pause.toMs = Math.min(pause.toMs, this.#deps.nowMs());
   }
 
   /** Runs one client until the probe stops. After a failed call it tries the next node. */
   async compete(number: number): Promise<void> {
-    const { clientAt, isStopped } = this.#parts;
+    const { clientAt, isStopped } = this.#deps;
     let tenure: Tenure | null = null;
     for (let attempt = number; !isStopped(); await delay(ROUND_MS))
       try {
@@ -108,18 +108,18 @@ export class LockClients {
     const key = this.#key;
     if ((await through.get(key)) !== null) return null;
     const lease = await through.grantLease(LOCK_LEASE_SECONDS);
-    const calledAtMs = this.#parts.nowMs();
+    const calledAtMs = this.#deps.nowMs();
     const { revision } = await putIfRevision(through, { key, modRevision: 0 }, [{ key, value: client, lease }]);
     if (revision === null) return null;
     const text = `take the lock → ok at revision ${revision}`;
-    const tenure = { revision, lease, call: { client, calledAtMs, returnedAtMs: this.#parts.nowMs(), text } };
+    const tenure = { revision, lease, call: { client, calledAtMs, returnedAtMs: this.#deps.nowMs(), text } };
     this.#tenures.push(tenure);
     return tenure;
   }
 
   /** One round of a holder. Returns false if it finds that it has lost the lock. */
   async #hold(through: EtcdClient, tenure: Tenure): Promise<boolean> {
-    const { prefix, nowMs } = this.#parts;
+    const { prefix, nowMs } = this.#deps;
     const { client } = tenure.call;
     const calledAtMs = nowMs();
     const pause = this.#pauses.find((one) => one.tenure === tenure && one.write === null);

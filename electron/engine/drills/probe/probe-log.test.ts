@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { ProbeLog } from './probe-log.ts';
+import { ProbeCallStats } from './probe-log.ts';
 
 it('tells the longest time without a write, the one that goes on included', () => {
   let now = 1000;
-  const log = new ProbeLog(() => now);
+  const log = new ProbeCallStats(() => now);
   const write = (atMs: number) => log.answered({ calledAt: atMs - 5, returnedAt: (now = atMs), isWrite: true });
   write(1100);
   write(1900);
@@ -36,7 +36,7 @@ it('tells the longest time without a write, the one that goes on included', () =
 
 it('takes neither the time to connect for a write gap, nor calls that were held up for quick ones', () => {
   let now = 0;
-  const log = new ProbeLog(() => now, 100);
+  const log = new ProbeCallStats(() => now, 100);
   for (const calledAt of [2000, 2400]) log.answered({ calledAt, returnedAt: (now = calledAt + 250), isWrite: true });
   expect(log.figures()).toMatchObject({ writeGapMs: 400, writes: 2, operations: 6, p50Ms: 250 });
 });

@@ -19,7 +19,7 @@ interface Gap {
   readonly ms: number;
 }
 
-export class ProbeLog {
+export class ProbeCallStats {
   readonly startedAtMs: number;
   readonly #clock: () => number;
   readonly #dueEveryMs: number;

@@ -13,17 +13,17 @@ import type { EtcdEndpoint, ConnectionRoute } from '../../hosts/etcd/open-sessio
 import type { KeyState, KeyValueOutput } from '../checker/key-value.ts';
 import type { Drill } from '../file/drill-file.ts';
 import type { Ended } from '../file/verdict.ts';
-import { runKeyOperation, callErrorOf, type ProbeInput, keyStateOf } from './ask-key.ts';
-import { CallHistory, type FinalRead, isWrite } from './call-history.ts';
-import { makeLoad } from './clocked-load.ts';
+import { runKeyOperation, callErrorOf, type KeyOperationInput, keyStateOf } from './ask-key.ts';
+import { CallHistory, type FinalProbeRead, isWrite } from './call-history.ts';
+import { generateDrillLoad } from './clocked-load.ts';
 import { LeaseClients } from './lease-client.ts';
-import { CALL_TIMEOUT_MS, callsDueEveryMs, kindOfRound, thinkMs } from './load.ts';
+import { PROBE_CALL_TIMEOUT_MS, meanCallIntervalMs, probeOperationOfRound, randomThinkTimeMs } from './load.ts';
 import { LockClients } from './lock-clients.ts';
-import { ProbeLog } from './probe-log.ts';
+import { ProbeCallStats } from './probe-log.ts';
 import { WatchClient } from './watch-client.ts';
 import { type WriterCursor, WriterRotation } from './writer-rotation.ts';
 
-const WRITER_TIMEOUTS = { callMs: CALL_TIMEOUT_MS, connectMs: CALL_TIMEOUT_MS };
+const WRITER_TIMEOUTS = { callMs: PROBE_CALL_TIMEOUT_MS, connectMs: PROBE_CALL_TIMEOUT_MS };
 const READER_TIMEOUTS = { callMs: 30_000, connectMs: 5000 };
 const RETRY_MS = 100;
 
@@ -54,7 +54,7 @@ interface Connections {
 }
 
 export class DrillProbe {
-  readonly log: ProbeLog;
+  readonly log: ProbeCallStats;
   readonly lock: LockClients;
   readonly #options: DrillProbeOptions;
   readonly #keyPrefix: string;
@@ -71,7 +71,7 @@ export class DrillProbe {
   /** Starts the load. */
   constructor(options: DrillProbeOptions) {
     this.#options = options;
-    this.log = new ProbeLog(undefined, options.load ? undefined : callsDueEveryMs(options.budgetMs));
+    this.log = new ProbeCallStats(undefined, options.load ? undefined : meanCallIntervalMs(options.budgetMs));
     this.#keyPrefix = `${options.prefix}${options.runId}/`;
     this.useNodes(options.nodes);
     this.lock = new LockClients({
@@ -151,7 +151,7 @@ export class DrillProbe {
     if (load === null) return null;
     // Connect first, so that connection time does not count against the cluster.
     await Promise.allSettled(this.#nodes.map(({ loading }) => loading.status()));
-    return makeLoad(load, {
+    return generateDrillLoad(load, {
       prefix: `${prefix}load/`,
       log: this.log,
       clientAt: (attempt) => this.#nodeAt(attempt).loading,
@@ -163,7 +163,7 @@ export class DrillProbe {
     const client = this.#history.addClient(`writer ${writer}`);
     // If the drill has a load, errors and latency are measured on the load's calls only.
     const isCounted = this.#options.load === null;
-    const ask = async (input: ProbeInput) => {
+    const ask = async (input: KeyOperationInput) => {
       const calledAt = performance.now();
       const output = await this.#ask(this.#nodeAt(own.attempt).writing, client, input);
       this.#attempts.note(own, { isAnswered: !(output instanceof EtcdCallError), nodes: this.#nodes.length });
@@ -175,12 +175,12 @@ export class DrillProbe {
       return output;
     };
     for (let round = 1; !this.#isStopped; round++) {
-      const kind = kindOfRound(writer + round);
+      const kind = probeOperationOfRound(writer + round);
       const key = this.#history.drawKey(random);
       const value = `${writer}.${round}`;
       const first = await ask(kind === 'put' ? { kind, key, value } : { kind: 'get', key });
       if (kind === 'cas' && first.kind === 'get') await ask({ kind, key, value, expected: first.found });
-      await delay(thinkMs(this.#options.budgetMs, random));
+      await delay(randomThinkTimeMs(this.#options.budgetMs, random));
     }
   }
 
@@ -188,11 +188,11 @@ export class DrillProbe {
     for (let attempt = 0; !this.#isStopped; attempt++) {
       const { reading, reader } = this.#nodeAt(attempt);
       void this.#ask(reading, reader, { kind: 'get', key: this.#history.drawKey(random) });
-      await delay(thinkMs(this.#options.budgetMs, random) / 2);
+      await delay(randomThinkTimeMs(this.#options.budgetMs, random) / 2);
     }
   }
 
-  async #ask(through: EtcdClient, client: number, input: ProbeInput): Promise<KeyValueOutput | EtcdCallError> {
+  async #ask(through: EtcdClient, client: number, input: KeyOperationInput): Promise<KeyValueOutput | EtcdCallError> {
     const calledAt = this.log.elapsedMs;
     try {
       const output = await runKeyOperation(through, this.#keyPrefix, input);
@@ -206,7 +206,7 @@ export class DrillProbe {
     }
   }
 
-  async #readAll(client: EtcdClient): Promise<FinalRead> {
+  async #readAll(client: EtcdClient): Promise<FinalProbeRead> {
     const calledAt = this.log.elapsedMs;
     const keys = new Map<string, KeyState | null>();
     for await (const found of client.listPrefix(this.#keyPrefix))

@@ -6,9 +6,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { GuaranteeResult } from '../../../contract/drills.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { EtcdEndpoint } from '../../hosts/etcd/open-session.ts';
-import { meanThinkMs } from '../file/pace.ts';
+import { meanThinkTimeMs } from '../file/pace.ts';
 import { receiptKeyOf } from './ask-key.ts';
-import type { FinalRead } from './call-history.ts';
+import type { FinalProbeRead } from './call-history.ts';
 
 /** How long the watch stays on one node, in writer rounds: about a second, and more in long drills. */
 const STAY_ROUNDS = 8;
@@ -35,7 +35,7 @@ export class WatchClient {
   #isClosed = false;
 
   constructor(prefix: string, nodeAt: NodeAt, budgetMs: number) {
-    this.#stayMs = STAY_ROUNDS * meanThinkMs(budgetMs);
+    this.#stayMs = STAY_ROUNDS * meanThinkTimeMs(budgetMs);
     this.#prefix = prefix;
     this.#nodeAt = nodeAt;
   }
@@ -48,14 +48,14 @@ export class WatchClient {
   }
 
   /** Waits for the last events until `signal` aborts. `final` null: the cluster could not be read. */
-  async finish(final: FinalRead | null, signal: AbortSignal): Promise<GuaranteeResult> {
+  async finish(final: FinalProbeRead | null, signal: AbortSignal): Promise<GuaranteeResult> {
     const written = new Map<number, string>();
     for (const [key, state] of final?.keys ?? [])
       if (state && key.startsWith(receiptKeyOf(''))) written.set(state.modRevision, key);
     const last = Math.max(0, ...written.keys());
     while (this.#nextRevision <= last && !signal.aborted) await delay(POLL_INTERVAL_MS);
     this.close();
-    return judgeWatch(this.#watched, written);
+    return judgeWatchGuarantee(this.#watched, written);
   }
 
   close(): void {
@@ -101,7 +101,10 @@ export class WatchClient {
 }
 
 /** `written`: the key written in each revision. If events are merely late, the result is unknown. */
-export function judgeWatch({ events, excused }: WatchedEvents, written: ReadonlyMap<number, string>): GuaranteeResult {
+export function judgeWatchGuarantee(
+  { events, excused }: WatchedEvents,
+  written: ReadonlyMap<number, string>,
+): GuaranteeResult {
   const lastWritten = Math.max(0, ...written.keys());
   const wrong: string[] = [];
   const seen = new Set<number>();

@@ -3,7 +3,7 @@
  * could drive all writers onto one node, and a fault there would then show a write gap as long as their timeout. So a
  * writer skips the node that all other writers use.
  */
-import { WRITER_COUNT } from './load.ts';
+import { PROBE_WRITER_COUNT } from './load.ts';
 
 export interface WriterCursor {
   /** The index of the writer's node, modulo the number of nodes. */
@@ -13,7 +13,7 @@ export interface WriterCursor {
 }
 
 export class WriterRotation {
-  readonly all: readonly WriterCursor[] = Array.from({ length: WRITER_COUNT }, (_, at) => ({
+  readonly all: readonly WriterCursor[] = Array.from({ length: PROBE_WRITER_COUNT }, (_, at) => ({
     attempt: at + 1,
     failures: 0,
   }));

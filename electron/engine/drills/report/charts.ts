@@ -1,10 +1,10 @@
 /** Charts of a drill over time, with its faults shaded. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DrillMetrics, DrillOutcome, DrillPicture } from '../../../contract/drills.ts';
-import { svgCaption, svgElement, svgPicture, CHART_WIDTH } from './markup.ts';
+import type { DrillMetrics, DrillOutcome, DrillReportSvg } from '../../../contract/drills.ts';
+import { svgCaption, svgElement, svgPicture, DRILL_CHART_WIDTH } from './markup.ts';
 
 const LEFT = 48;
-const RIGHT = CHART_WIDTH - 20;
+const RIGHT = DRILL_CHART_WIDTH - 20;
 const TOP = 8;
 const BOTTOM = 88;
 const AXIS_HEIGHT = 20;
@@ -21,7 +21,7 @@ const MARKED_GAP = { paces: 5, shareOfLongest: 0.2, ms: 50 };
 
 type Charted = Pick<DrillOutcome, 'figures' | 'faults'>;
 
-export function writesChart(run: Charted, title = 'Acknowledged writes per second'): DrillPicture {
+export function writesChart(run: Charted, title = 'Acknowledged writes per second'): DrillReportSvg {
   const { seconds, writeGaps = [] } = run.figures;
   const values = seconds.map(({ writes }) => writes);
   const [longest] = writeGaps;
@@ -44,7 +44,7 @@ export function writesChart(run: Charted, title = 'Acknowledged writes per secon
   return drawBars(run, title, { values, marks, footnote });
 }
 
-export function drillChartsOf(run: Charted): DrillPicture[] {
+export function drillChartsOf(run: Charted): DrillReportSvg[] {
   return [
     ...(run.faults.length > 0 ? [faultLanes(run)] : []),
     ...probeCharts(run),
@@ -54,7 +54,7 @@ export function drillChartsOf(run: Charted): DrillPicture[] {
   ];
 }
 
-export function probeCharts(run: Charted): DrillPicture[] {
+export function probeCharts(run: Charted): DrillReportSvg[] {
   const x = scaleOf(run);
   return (run.figures.probes ?? []).map(({ name, slowestMs, outages }) => {
     const marks = outages.map(({ state, fromMs, toMs }) =>
@@ -73,7 +73,7 @@ export function probeCharts(run: Charted): DrillPicture[] {
   });
 }
 
-function barChart(run: Charted, title: string, figure: keyof DrillMetrics['seconds'][number]): DrillPicture {
+function barChart(run: Charted, title: string, figure: keyof DrillMetrics['seconds'][number]): DrillReportSvg {
   const values = run.figures.seconds.map((second) => second[figure] ?? 0);
   return drawBars(run, title, { values, isBad: figure === 'errors' });
 }
@@ -88,7 +88,7 @@ interface Bars {
   readonly footnote?: string;
 }
 
-function drawBars(run: Charted, title: string, { values, isBad, marks = [], footnote = '' }: Bars): DrillPicture {
+function drawBars(run: Charted, title: string, { values, isBad, marks = [], footnote = '' }: Bars): DrillReportSvg {
   const most = Math.ceil(Math.max(1, ...values));
   const x = scaleOf(run);
   const slot = x(1000) - x(0);
@@ -118,7 +118,7 @@ function drawBars(run: Charted, title: string, { values, isBad, marks = [], foot
 }
 
 /** One lane for each fault. Repetitions of a fault share a lane. */
-function faultLanes(run: Charted): DrillPicture {
+function faultLanes(run: Charted): DrillReportSvg {
   const x = scaleOf(run);
   const named = new Set([...new Set(run.faults.map(({ title }) => title))].slice(0, MAX_LANES));
   const lanes = [...Map.groupBy(run.faults, ({ title }) => (named.has(title) ? title : 'other faults'))];

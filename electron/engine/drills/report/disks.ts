@@ -1,9 +1,9 @@
 /** What the disks of hosts that went down still held, as a guarantee and as a table. */
 import { pluralize, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DiskAfterBoot, DrillMetrics, DrillPage } from '../../../contract/drills.ts';
+import type { DiskCheckAfterBoot, DrillMetrics, RenderedDrillReport } from '../../../contract/drills.ts';
 import type { ExpectationRule } from '../file/expectations.ts';
 
-export const disksGuarantee: ExpectationRule = {
+export const diskDurabilityGuarantee: ExpectationRule = {
   name: 'lost on disk',
   wanted: '0',
   isGuarantee: true,
@@ -16,7 +16,7 @@ export const disksGuarantee: ExpectationRule = {
   },
 };
 
-export function disksTable({ disks = [] }: Pick<DrillMetrics, 'disks'>): DrillPage['disks'] {
+export function diskDurabilityTable({ disks = [] }: Pick<DrillMetrics, 'disks'>): RenderedDrillReport['disks'] {
   if (disks.length === 0) return undefined;
   const upTo = (record: number | null) => (record === null ? 'unknown' : `up to record ${record}`);
   return {
@@ -32,7 +32,7 @@ export function disksTable({ disks = [] }: Pick<DrillMetrics, 'disks'>): DrillPa
   };
 }
 
-function noteOf({ node, host, holds, acknowledgedUpTo }: DiskAfterBoot): string[] {
+function noteOf({ node, host, holds, acknowledgedUpTo }: DiskCheckAfterBoot): string[] {
   if (holds) return [];
   if (holds === false)
     return [
@@ -44,7 +44,7 @@ function noteOf({ node, host, holds, acknowledgedUpTo }: DiskAfterBoot): string[
   ];
 }
 
-function lossOf({ acknowledgedUpTo, foundUpTo, damages, holds }: DiskAfterBoot): string {
+function lossOf({ acknowledgedUpTo, foundUpTo, damages, holds }: DiskCheckAfterBoot): string {
   if (holds === null || acknowledgedUpTo === null || foundUpTo === null) return 'unknown';
   const losses = [
     ...(foundUpTo < acknowledgedUpTo ? [`at least ${pluralize(acknowledgedUpTo - foundUpTo, 'record')}`] : []),
@@ -53,7 +53,7 @@ function lossOf({ acknowledgedUpTo, foundUpTo, damages, holds }: DiskAfterBoot):
   return formatList(losses) || 'nothing';
 }
 
-function drivesOf({ drives }: DiskAfterBoot): string {
+function drivesOf({ drives }: DiskCheckAfterBoot): string {
   const named = drives.map(
     ({ device, model, serial }) => `${device} (model ${model ?? 'unknown'}, serial number ${serial ?? 'unknown'})`,
   );

@@ -1,7 +1,7 @@
 /** Markup helpers shared by the report page and its charts. */
-import type { DrillPicture } from '../../../contract/drills.ts';
+import type { DrillReportSvg } from '../../../contract/drills.ts';
 
-export const CHART_WIDTH = 960;
+export const DRILL_CHART_WIDTH = 960;
 
 /** The console's palette (app/ui/theme.css). */
 export const PALETTE_CSS = `:root { color-scheme: light dark; --text: #171e28; --soft: #5f6a79; --line: #dee2e9; --back: #fff; --data: #4051d3; --fault: #a94e05; --bad: #bf2a2a; --good: #0f7450 }
@@ -26,11 +26,11 @@ export function svgElement(name: string, attributes: Record<string, string | num
 
 /** A caption for the range between two x coordinates. It extends towards the side with more room. */
 export function svgCaption(text: string, { left, right, y }: { left: number; right: number; y: number }): string {
-  const place = CHART_WIDTH - left > right ? { x: left } : { x: right, 'text-anchor': 'end' };
+  const place = DRILL_CHART_WIDTH - left > right ? { x: left } : { x: right, 'text-anchor': 'end' };
   return svgElement('text', { ...place, y, class: 'strong' }, text);
 }
 
-export function svgPicture(title: string, height: number, shapes: readonly string[]): DrillPicture {
-  const frame = `xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${CHART_WIDTH} ${height}" role="img" aria-label="${escapeXml(title)}"`;
+export function svgPicture(title: string, height: number, shapes: readonly string[]): DrillReportSvg {
+  const frame = `xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${DRILL_CHART_WIDTH} ${height}" role="img" aria-label="${escapeXml(title)}"`;
   return { title, svg: `<svg ${frame}><style>${PALETTE_CSS}${SHAPES}</style>${shapes.join('')}</svg>` };
 }

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { type DrillReport, drillReportSchema } from '../../../contract/drills.ts';
 import { FleetStore } from '../../state/store/store.ts';
-import { ProbeLog } from '../probe/probe-log.ts';
+import { ProbeCallStats } from '../probe/probe-log.ts';
 import { toJunitXml } from './junit.ts';
-import { reportPage } from './report-page.ts';
-import { getReport, saveReport, listReports } from './reports.ts';
+import { drillReportPage } from './report-page.ts';
+import { getDrillReport, saveDrillReport, listDrillReports } from './reports.ts';
 
 const figures = {
-  ...new ProbeLog(() => 0).figures(),
+  ...new ProbeCallStats(() => 0).figures(),
   leaderChanges: 1,
   writeGapMs: 400,
   counterexample: [{ client: 'writer 1', calledAtMs: 1, returnedAtMs: 2, text: 'get k1 → <script>' }],
@@ -41,7 +41,7 @@ const report: DrillReport = {
 };
 
 it('keeps text as text, and loads nothing', () => {
-  const { html } = reportPage(report);
+  const { html } = drillReportPage(report);
   expect(html).toContain('&#60;script&#62;alert(1)&#60;/script&#62;');
   expect(html).toContain('&#34;because&#34; &#38; so on');
   expect(html).not.toMatch(/<script|# <b>|src=|href=|url\(/);
@@ -49,7 +49,7 @@ it('keeps text as text, and loads nothing', () => {
 });
 
 it('shades the seconds in which a fault was held', () => {
-  const chart = reportPage(report).pictures.find(({ title }) => title.startsWith('Acknowledged'))?.svg ?? '';
+  const chart = drillReportPage(report).pictures.find(({ title }) => title.startsWith('Acknowledged'))?.svg ?? '';
   const [, x, width] = /x="([\d.]+)" y="0" width="([\d.]+)" class="shade"/.exec(chart) ?? [];
   const placeOf = (label: string) => Number(new RegExp(`<text x="([\\d.]+)"[^>]*>${label}<`).exec(chart)?.[1] ?? -1);
   expect([Number(x), Number(x) + Number(width)]).toEqual([placeOf('1 s'), placeOf('3 s')]);
@@ -60,7 +60,7 @@ it('draws a gap that is shorter than a bar at its place and to scale', () => {
     { fromMs: 1000, toMs: 1398 },
     { fromMs: 0, toMs: 110 },
   ];
-  const { pictures } = reportPage({ ...report, figures: { ...figures, writeGaps } });
+  const { pictures } = drillReportPage({ ...report, figures: { ...figures, writeGaps } });
   const chart = pictures.find(({ title }) => title.startsWith('Acknowledged'))?.svg ?? '';
   // A second is 223 wide, and the axis begins at 48.
   expect(chart.match(/<rect [^>]*class="gap"/g)).toEqual(['<rect x="271" width="88.8" class="gap"']);
@@ -70,7 +70,7 @@ it('draws a gap that is shorter than a bar at its place and to scale', () => {
 it('sets the prediction and the last run beside the figures', () => {
   const prediction = { ...report, figures: { ...figures, writeGapMs: 350 }, limits: ['Not simulated: x.'] };
   const previous = { ...report, figures: { ...figures, writeGapMs: 2000 }, isSameFile: false };
-  const { html } = reportPage({ ...report, prediction, previous });
+  const { html } = drillReportPage({ ...report, prediction, previous });
   expect(html).toContain('<td>write downtime<td>400 ms<td>350 ms<td>2 s');
   expect(html).toContain('another version of the file.<br>Not simulated: x.');
 });
@@ -80,7 +80,8 @@ it('tells late writes that were counted from those that are unknown or were not 
   const prediction = { ...report, limits: [] };
   const previous = { ...report, figures: earlier, isSameFile: true };
   const pageOf = (lateWrites: number) =>
-    reportPage(drillReportSchema.parse({ ...report, figures: { ...figures, lateWrites }, prediction, previous })).html;
+    drillReportPage(drillReportSchema.parse({ ...report, figures: { ...figures, lateWrites }, prediction, previous }))
+      .html;
   expect(pageOf(2)).toContain('<td>late writes<td>2<td>unknown<td>not recorded');
   expect(pageOf(2)).toContain('do not affect the verdict');
   expect(pageOf(0)).not.toContain('do not affect the verdict');
@@ -88,10 +89,10 @@ it('tells late writes that were counted from those that are unknown or were not 
 
 it('says which way the clients took, unless the report is of an earlier release', () => {
   const pageOf = (...routes: ('direct' | 'ssh')[]) =>
-    reportPage({ ...report, clientWays: routes.map((way, at) => ({ node: `node-${at + 1}`, way })) }).html;
+    drillReportPage({ ...report, clientWays: routes.map((way, at) => ({ node: `node-${at + 1}`, way })) }).html;
   expect(pageOf('direct', 'direct')).toContain('The clients connected directly');
   expect(pageOf('ssh', 'direct', 'ssh')).toContain('through SSH to node-1 and node-3, and directly to node-2.');
-  expect(reportPage(report).html).not.toMatch(/SSH|directly/);
+  expect(drillReportPage(report).html).not.toMatch(/SSH|directly/);
 });
 
 it.each([
@@ -102,7 +103,7 @@ it.each([
   ['aborted', true, 'tests="2" failures="0" errors="1" skipped="1"'],
   ['notInjected', true, 'tests="2" failures="0" errors="1" skipped="1"'],
 ] as const)('is green in JUnit only if it passed: %s, %s', (verdict, holds, counts) => {
-  const { junit } = reportPage({
+  const { junit } = drillReportPage({
     ...report,
     verdict,
     expectations: [{ name: '"<\u001b\uffff', wanted: '0', seen: '2', holds }],
@@ -123,9 +124,9 @@ it('lists a report from before there were probes, and compares a later run with 
   const outages = [{ state: 'bad' as const, fromMs: 0, toMs: 900, detail: '<script>' }];
   const times = { longestBadMs: 900, longestNotGoodMs: 900, totalBadMs: 900, slowestMs: [] };
   const probes = [{ name: 'db', ...times, attempts: 2, afterHealing: 'good' as const, outages }];
-  saveReport(store, { ...report, operationId: 'o-00000002', figures: { ...figures, probes } });
-  expect(listReports(store, null)).toMatchObject([{ probes: [{ longestBadMs: 900 }] }, { writeGapMs: 400 }]);
-  const { html } = reportPage(getReport(store, 'o-00000002'));
+  saveDrillReport(store, { ...report, operationId: 'o-00000002', figures: { ...figures, probes } });
+  expect(listDrillReports(store, null)).toMatchObject([{ probes: [{ longestBadMs: 900 }] }, { writeGapMs: 400 }]);
+  const { html } = drillReportPage(getDrillReport(store, 'o-00000002'));
   expect(html).toContain('<td>probe db, bad for<td>900 ms<td>unknown');
   expect(html).toContain('<td>bad for 900 ms<td>&#60;script&#62;');
 });

@@ -1,35 +1,35 @@
 /** A drill's report as one HTML page that needs nothing else: no script, no network. */
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
-  type DrillPage,
-  type DrillPicture,
+  type RenderedDrillReport,
+  type DrillReportSvg,
   type DrillReport,
   expectationLabel,
   LATE_WRITES_EXPLANATION,
   type CounterexampleCall,
-  verdictLabels,
+  drillVerdictLabels,
 } from '../../../contract/drills.ts';
 import { longestOutages } from '../application/answer-log.ts';
 import { drillChartsOf, writesChart } from './charts.ts';
-import { disksTable } from './disks.ts';
+import { diskDurabilityTable } from './disks.ts';
 import { toJunitXml } from './junit.ts';
-import { PALETTE_CSS, svgCaption, svgElement, svgPicture, escapeXml, CHART_WIDTH } from './markup.ts';
+import { PALETTE_CSS, svgCaption, svgElement, svgPicture, escapeXml, DRILL_CHART_WIDTH } from './markup.ts';
 
 /** The maximum number of outages that are listed for each probe. */
 const LISTED_OUTAGES = 5;
 
 const STYLE = `${PALETTE_CSS}
-body { font: 15px/1.5 system-ui, sans-serif; color: var(--text); background: var(--back); max-width: ${CHART_WIDTH}px; margin: 2rem auto; padding: 0 1rem; overflow-wrap: break-word }
+body { font: 15px/1.5 system-ui, sans-serif; color: var(--text); background: var(--back); max-width: ${DRILL_CHART_WIDTH}px; margin: 2rem auto; padding: 0 1rem; overflow-wrap: break-word }
 h1 { font-size: 1.5rem; margin: 0 } h2 { font-size: 1.05rem; margin: 2rem 0 .5rem } figure { margin: 1rem 0 } figcaption { margin-bottom: .3rem; font-size: .9rem }
 table { border-collapse: collapse; width: 100% } th, td { text-align: left; padding: .3rem .8rem .3rem 0; border-bottom: 1px solid var(--line); vertical-align: top } th { color: var(--soft); font-weight: 500 } td:first-child { white-space: nowrap }
 pre { border: 1px solid var(--line); padding: .8rem; white-space: pre-wrap } .soft { color: var(--soft); font-size: .9rem } .pass { color: var(--good) } .fail { color: var(--bad) } svg { width: 100%; height: auto }`;
 const LEFT = 140;
-const RIGHT = CHART_WIDTH - 40;
+const RIGHT = DRILL_CHART_WIDTH - 40;
 const ROW_HEIGHT = 44;
 const MAX_LABELS = 10;
 
 const rows: Record<string, (run: Compared) => string> = {
-  verdict: ({ verdict }) => verdictLabels[verdict],
+  verdict: ({ verdict }) => drillVerdictLabels[verdict],
   'write downtime': ({ figures }) => time(figures.writeGapMs),
   'leader changes': ({ figures }) => String(figures.leaderChanges),
   'failed requests': ({ figures }) => `${figures.errors} of ${figures.operations}`,
@@ -40,9 +40,9 @@ const rows: Record<string, (run: Compared) => string> = {
   'p99 latency': ({ figures }) => time(figures.p99Ms),
 };
 
-export function reportPage(report: DrillReport): DrillPage {
+export function drillReportPage(report: DrillReport): RenderedDrillReport {
   const { figures, prediction } = report;
-  const parts = {
+  const deps = {
     pictures: [
       ...(figures.counterexample.length > 0 ? [counterexamplePicture(figures.counterexample)] : []),
       ...drillChartsOf(report),
@@ -52,13 +52,13 @@ export function reportPage(report: DrillReport): DrillPage {
     ],
     comparison: comparisonOf(report),
     outages: outagesOf(report),
-    disks: disksTable(figures),
+    disks: diskDurabilityTable(figures),
     again: `synod drill run ${report.operationId} --cluster ${report.cluster} --seed ${report.seed}`,
   };
-  return { ...parts, html: htmlOf(report, parts), junit: toJunitXml([report]) };
+  return { ...deps, html: htmlOf(report, deps), junit: toJunitXml([report]) };
 }
 
-function outagesOf({ figures: { probes = [] } }: DrillReport): DrillPage['outages'] {
+function outagesOf({ figures: { probes = [] } }: DrillReport): RenderedDrillReport['outages'] {
   const rows = probes.flatMap(({ name, outages }) =>
     longestOutages(outages, LISTED_OUTAGES).map(({ state, fromMs, toMs, detail }) => [
       `${name} at ${(fromMs / 1000).toFixed(1)} s`,
@@ -69,9 +69,12 @@ function outagesOf({ figures: { probes = [] } }: DrillReport): DrillPage['outage
   return rows.length === 0 ? undefined : { head: ['probe', 'longest outages', 'first response'], rows };
 }
 
-function htmlOf(report: DrillReport, { pictures, comparison, outages, disks, again }: Omit<DrillPage, 'html'>): string {
+function htmlOf(
+  report: DrillReport,
+  { pictures, comparison, outages, disks, again }: Omit<RenderedDrillReport, 'html'>,
+): string {
   const title = escapeXml(`${report.drill} on ${report.cluster}`);
-  const verdict = verdictLabels[report.verdict];
+  const verdict = drillVerdictLabels[report.verdict];
   const expectations = report.expectations.map(({ name, wanted, seen, holds }) => [
     name,
     wanted,
@@ -123,7 +126,7 @@ type Compared = Pick<NonNullable<DrillReport['previous']>, 'verdict' | 'figures'
 const time = (ms: number | null) => (ms === null ? 'unknown' : formatDuration(ms));
 
 /** Compares a run's figures with the simulator's prediction and with the last run of the same drill. */
-function comparisonOf(report: DrillReport): DrillPage['comparison'] {
+function comparisonOf(report: DrillReport): RenderedDrillReport['comparison'] {
   const { prediction, previous } = report;
   const columns = new Map<string, Compared>([['this run', report]]);
   if (typeof prediction !== 'string') columns.set('simulated', prediction);
@@ -164,7 +167,7 @@ function formatReportTime(unixMs: number): string {
  * Draws the calls of a violation, each as a bar from its request to its answer. Only their order matters, so the times
  * are evenly spaced: a call of 2 ms stays visible beside one of 10 s.
  */
-function counterexamplePicture(calls: readonly CounterexampleCall[]): DrillPicture {
+function counterexamplePicture(calls: readonly CounterexampleCall[]): DrillReportSvg {
   const times = [...new Set(calls.flatMap((call) => [call.calledAtMs, call.returnedAtMs]))].sort((a, b) => a - b);
   const x = (ms: number) => LEFT + (times.indexOf(ms) / Math.max(1, times.length - 1)) * (RIGHT - LEFT);
   const bottom = calls.length * ROW_HEIGHT + 4;

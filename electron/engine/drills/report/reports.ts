@@ -18,7 +18,7 @@ const headSchema = drillRunSchema.extend({
 });
 
 /** Newest first. */
-export function listReports(store: FleetStore, clusterId: string | null): DrillRun[] {
+export function listDrillReports(store: FleetStore, clusterId: string | null): DrillRun[] {
   const about = { kind: KIND, schema: headSchema, limit: MAX_REPORTS };
   return store
     .findDocuments(about, (run) => clusterId === null || run.clusterId === clusterId)
@@ -26,7 +26,7 @@ export function listReports(store: FleetStore, clusterId: string | null): DrillR
 }
 
 /** Throws FailureError `notFound`. */
-export function getReport(store: FleetStore, operationId: string): DrillReport {
+export function getDrillReport(store: FleetStore, operationId: string): DrillReport {
   const report = store.getDocument(KIND, operationId, drillReportSchema);
   if (report !== null) return report;
   throw new FailureError({
@@ -37,10 +37,10 @@ export function getReport(store: FleetStore, operationId: string): DrillReport {
 }
 
 /** Adds the figures of the last run of the same drill, so that the comparison outlives that run's report. */
-export function saveReport(store: FleetStore, report: Omit<DrillReport, 'previous'>): void {
-  const runs = listReports(store, null);
+export function saveDrillReport(store: FleetStore, report: Omit<DrillReport, 'previous'>): void {
+  const runs = listDrillReports(store, null);
   const last = runs.find(({ drill, clusterId }) => drill === report.drill && clusterId === report.clusterId);
-  const before = last && getReport(store, last.operationId);
+  const before = last && getDrillReport(store, last.operationId);
   const previous = before ? { ...before, isSameFile: before.text === report.text } : null;
   store.putDocument(KIND, report.operationId, drillReportSchema.parse({ ...report, previous }));
   for (const { operationId } of runs.slice(MAX_REPORTS - 1)) store.removeDocument(KIND, operationId);

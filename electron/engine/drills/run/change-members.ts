@@ -2,7 +2,7 @@
  * A step that changes members. The change is an operation of its own, with the usual lock and audit entry. If the drill
  * ends early the change continues, because stopping halfway would leave the cluster a node short.
  */
-import type { MembersChange } from '../../../contract/members.ts';
+import type { MembershipChange } from '../../../contract/members.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { DrillActionOf } from '../file/actions.ts';
@@ -14,7 +14,7 @@ export function membersChangeOf(
   store: FleetStore,
   clusterId: string,
   { leaves, comesOn }: DrillActionOf<'members'>,
-): MembersChange | string {
+): MembershipChange | string {
   if (leaves !== null && comesOn === null) return { kind: 'remove', clusterId, nodeId: leaves.nodeId };
   const host = store.listHosts().find(({ name, hostId }) => name === comesOn || hostId === comesOn);
   if (host === undefined) return `there is no host "${comesOn}"; add it to the fleet first`;
@@ -23,7 +23,7 @@ export function membersChangeOf(
   return { kind: 'replace', ...coming, nodeId: leaves.nodeId, keepsDisk: true };
 }
 
-export async function changeMembers(
+export async function runDrillMembersChange(
   running: RunningDrill,
   move: DrillActionOf<'members'>,
   signal: AbortSignal,

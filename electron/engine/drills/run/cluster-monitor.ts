@@ -1,21 +1,21 @@
 /** What a drill sees of the cluster while it runs: its leaders, its health and its faults. */
 import type { DrillOutcome } from '../../../contract/drills.ts';
 import type { FaultView } from '../../../contract/model.ts';
-import type { ActionPort } from '../../changes/actions/action-kind.ts';
+import type { ActionDeps } from '../../changes/actions/action-kind.ts';
 import { hasCaughtUp, catchUpTargetSlot } from '../../changes/runner/follow.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { possiblyActiveFaults } from '../../monitoring/status/observed-cluster.ts';
 
-export class ClusterMonitor {
+export class DrillClusterMonitor {
   readonly startedAtUnixMs: number;
   /** Nodes that did not run before the drill. Healing does not wait for them. */
   readonly downBefore: readonly MemberStatus[];
-  readonly #port: ActionPort;
+  readonly #port: ActionDeps;
   readonly #clusterId: string;
   #ballotBefore = 0;
 
-  constructor(port: ActionPort, clusterId: string) {
+  constructor(port: ActionDeps, clusterId: string) {
     this.#port = port;
     this.#clusterId = clusterId;
     this.startedAtUnixMs = port.faults.clock();

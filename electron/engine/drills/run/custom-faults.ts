@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { sh } from '../../hosts/ssh/basics/shell-command.ts';
 import type { CommandFaults, TrackedCommandFault } from '../../monitoring/faults/command-faults.ts';
-import { describeCommandExit } from '../../monitoring/faults/command-holder.ts';
+import { describeFaultCommandExit } from '../../monitoring/faults/command-holder.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { newId } from '../../state/store/ids.ts';
@@ -24,22 +24,22 @@ interface Begun {
   isReleased: boolean;
 }
 
-interface OwnFaultParts {
+interface OwnFaultDeps {
   readonly commands: Pick<CommandFaults, 'inject' | 'poll'>;
   readonly store: Pick<FleetStore, 'getHost'>;
 }
 
 export class CustomFaults {
-  readonly #parts: OwnFaultParts;
+  readonly #deps: OwnFaultDeps;
   readonly #begun: Begun[] = [];
 
-  constructor(parts: OwnFaultParts) {
-    this.#parts = parts;
+  constructor(deps: OwnFaultDeps) {
+    this.#deps = deps;
   }
 
   /** Returns the step's outcome, which has both commands for the audit. Throws Ended or FailureError. */
   async begin(move: DrillActionOf<'command'>, before: ClusterStatus, signal: AbortSignal): Promise<string> {
-    const { commands, store } = this.#parts;
+    const { commands, store } = this.#deps;
     const { clusterId, hostId, ttlMs } = move;
     const hostOf = (one: { hostId: string }) => store.getHost(one.hostId)?.name ?? one.hostId;
     const hosts = move.stops.map(hostOf).join(' ');
@@ -79,7 +79,7 @@ export class CustomFaults {
       if (followed.held === null) continue;
       const { run, failedUndo, undoneMsAgo, hasExpired } = followed.held;
       if (typeof run === 'object' && run.code !== 0)
-        return new Ended('notInjected', `${title} failed with ${describeCommandExit(run)}`);
+        return new Ended('notInjected', `${title} failed with ${describeFaultCommandExit(run)}`);
       if (failedUndo) return new Ended('aborted', `the undo of ${title} failed`);
       if (undoneMsAgo !== null && !hasExpired && !isReleased)
         return new Ended(

@@ -1,25 +1,25 @@
 /** Monitors each running node's durability from a drill's first command on, as any command may cut a host's power. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DiskAfterBoot } from '../../../contract/drills.ts';
+import type { DiskCheckAfterBoot } from '../../../contract/drills.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import { Ended } from '../file/verdict.ts';
-import { DurabilityWitness, type WitnessParts } from './disk-witness.ts';
+import { DurabilityWitness, type DurabilityWitnessDeps } from './disk-witness.ts';
 
 /** The monitor misses the loss of writes from the last interval, plus a round trip, before a power cut. */
 const POLL_INTERVAL_MS = 50;
 
-export class DiskMonitor {
-  readonly #parts: WitnessParts;
+export class DurabilityMonitor {
+  readonly #deps: DurabilityWitnessDeps;
   readonly #status: () => ClusterStatus;
   readonly #witnesses = new Map<string, DurabilityWitness>();
   #isClosed = false;
 
-  constructor(parts: WitnessParts, status: () => ClusterStatus) {
-    this.#parts = parts;
+  constructor(deps: DurabilityWitnessDeps, status: () => ClusterStatus) {
+    this.#deps = deps;
     this.#status = status;
   }
 
-  get found(): DiskAfterBoot[] {
+  get found(): DiskCheckAfterBoot[] {
     return [...this.#witnesses.values()].flatMap(({ found }) => found);
   }
 
@@ -36,7 +36,7 @@ export class DiskMonitor {
         const known = this.#witnesses.get(node.nodeId);
         if (node.sample === null || known?.knows(node.sample)) return;
         if (known) return known.poll(false);
-        const witness = new DurabilityWitness(node, hosts.get(node.hostId)?.name ?? node.hostId, this.#parts);
+        const witness = new DurabilityWitness(node, hosts.get(node.hostId)?.name ?? node.hostId, this.#deps);
         this.#witnesses.set(node.nodeId, witness);
         await witness.prepare();
         // `#follow` rejects if the cluster is destroyed.

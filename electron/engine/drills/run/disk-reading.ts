@@ -1,7 +1,7 @@
 /** Asks a node's host for its boot, for the drives under the node's data, and for the log of a node that cannot start. */
 import * as z from 'zod';
-import { dataDirOn, hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { DiskAfterBoot } from '../../../contract/drills.ts';
+import { dataDirUnder, hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { DiskCheckAfterBoot } from '../../../contract/drills.ts';
 import type { HostRegistry } from '../../hosts/registry/hosts.ts';
 import type { HostPrivileges } from '../../hosts/registry/privileges.ts';
 import { type ShellCommand, ShellFragment, sh } from '../../hosts/ssh/basics/shell-command.ts';
@@ -17,19 +17,19 @@ export interface LogAfterStop {
 }
 
 /** Nothing rejects: what cannot be read is null, or empty. */
-export interface DiskReader {
+export interface NodeDiskReader {
   bootId(node: DesiredMember): Promise<string | null>;
-  drives(node: DesiredMember): Promise<DiskAfterBoot['drives']>;
+  drives(node: DesiredMember): Promise<DiskCheckAfterBoot['drives']>;
   log(node: DesiredMember): Promise<LogAfterStop | null>;
 }
 
-export function diskReader(
+export function nodeDiskReader(
   { hosts, privileges }: { hosts: HostRegistry; privileges: HostPrivileges },
   cluster: StoredCluster,
-): DiskReader {
+): NodeDiskReader {
   const place = hostPaths(cluster.place, '.');
   const dataOf = ({ dataFolder, nodeId }: DesiredMember) =>
-    dataFolder ? dataDirOn(dataFolder, nodeId) : place.node(nodeId).dataDir;
+    dataFolder ? dataDirUnder(dataFolder, nodeId) : place.node(nodeId).dataDir;
   const ask = async ({ hostId }: DesiredMember, command: ShellCommand) => {
     const signal = AbortSignal.timeout(ANSWER_WITHIN_MS);
     const host = await (place.name === 'system' ? privileges.root(hostId, signal) : hosts.connection(hostId, signal));
@@ -51,7 +51,7 @@ export function diskReader(
         .catch(() => []),
     log: (node) =>
       ask(node, sh`${program} ${['inspect', '--json', '--data', dataOf(node)]}`)
-        .then(parseLog)
+        .then(parseLogAfterStop)
         .catch(() => null),
   };
 }
@@ -70,7 +70,7 @@ const deviceSchema = z.object({
  * Finds the physical drives under a file system, through partitions, RAID and LVM. Also matches by device name, because
  * btrfs has its own device number.
  */
-export function parseDrives(stdout: string): DiskAfterBoot['drives'] {
+export function parseDrives(stdout: string): DiskCheckAfterBoot['drives'] {
   const [mount = '', ...json] = stdout.split('\n');
   const [number, source] = mount.trim().split(/\s+/);
   const carries = (device: z.infer<typeof deviceSchema>): boolean =>
@@ -88,7 +88,7 @@ const inspectedSchema = z.object({
 });
 
 /** null: the folder holds no node's data. The disk may just not have been mounted at boot, which is not a loss. */
-export function parseLog(stdout: string): LogAfterStop | null {
+export function parseLogAfterStop(stdout: string): LogAfterStop | null {
   const { superblock, segments, damages } = inspectedSchema.parse(JSON.parse(stdout));
   if (superblock.contents === null) return null;
   return {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { disksTable } from '../report/disks.ts';
-import { type LogAfterStop, parseDrives, parseLog } from './disk-reading.ts';
+import { diskDurabilityTable } from '../report/disks.ts';
+import { type LogAfterStop, parseDrives, parseLogAfterStop } from './disk-reading.ts';
 import { DurabilityWitness, type NodeLogProgress } from './disk-witness.ts';
 
 const first = (syncedUpTo: number) => ({ startedAtUnixMs: 1, log: { syncedUpTo, foundUpTo: 0, damages: 1 } });
@@ -30,7 +30,7 @@ it.each<[string, NodeLogProgress | null, string | null, LogAfterStop | null, str
   await witness.prepare();
   for (const isFinal of [false, false, true, true]) await witness.poll(isFinal);
   const drive = '/dev/sda (model Fast, serial number unknown)';
-  expect(disksTable({ disks: witness.found })?.rows.map((row) => row.toSpliced(2, 1))).toEqual(
+  expect(diskDurabilityTable({ disks: witness.found })?.rows.map((row) => row.toSpliced(2, 1))).toEqual(
     lost && [['node-1 on db1', 'up to record 100', lost, drive]],
   );
   expect(witness.found.some(({ holds }) => holds)).toBe(lost === 'nothing');
@@ -57,6 +57,9 @@ it('finds the drives under an array, and under btrfs', () => {
 
 it('blames no drive for a torn tail or an empty mount point', () => {
   const log = { segments: [{ lastRecord: 7 }, { lastRecord: null }], damages: [{ kind: 'tornTail' }] };
-  expect(parseLog(JSON.stringify({ ...log, superblock: { contents: {} } }))).toEqual({ foundUpTo: 7, damages: 0 });
-  expect(parseLog(JSON.stringify({ ...log, superblock: { contents: null } }))).toBeNull();
+  expect(parseLogAfterStop(JSON.stringify({ ...log, superblock: { contents: {} } }))).toEqual({
+    foundUpTo: 7,
+    damages: 0,
+  });
+  expect(parseLogAfterStop(JSON.stringify({ ...log, superblock: { contents: null } }))).toBeNull();
 });

@@ -4,37 +4,37 @@
  * highest such number away from that disk. The next process says where the log ended before it wrote or fetched anything.
  */
 import type { BriefNodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import type { DiskAfterBoot } from '../../../contract/drills.ts';
+import type { DiskCheckAfterBoot } from '../../../contract/drills.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import type { DiskReader, LogAfterStop } from './disk-reading.ts';
+import type { NodeDiskReader, LogAfterStop } from './disk-reading.ts';
 
 export type NodeLogProgress = Pick<BriefNodeSample, 'startedAtUnixMs' | 'log'>;
 
-export interface WitnessParts extends DiskReader {
+export interface DurabilityWitnessDeps extends NodeDiskReader {
   glance(node: MemberStatus): Promise<NodeLogProgress>;
 }
 
 /** Watches one node. Its methods never reject. */
 export class DurabilityWitness {
-  readonly found: DiskAfterBoot[] = [];
+  readonly found: DiskCheckAfterBoot[] = [];
   readonly node: MemberStatus;
   readonly #host: string;
-  readonly #parts: WitnessParts;
+  readonly #deps: DurabilityWitnessDeps;
   #last: NodeLogProgress | null;
   #queue = Promise.resolve();
   #bootId: string | null = null;
-  #drives: DiskAfterBoot['drives'] = [];
+  #drives: DiskCheckAfterBoot['drives'] = [];
 
-  constructor(node: MemberStatus, host: string, parts: WitnessParts) {
+  constructor(node: MemberStatus, host: string, deps: DurabilityWitnessDeps) {
     this.node = node;
     this.#host = host;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#last = node.sample;
   }
 
   /** Call before the fault, because the drive may not come back after it. */
   async prepare(): Promise<void> {
-    [this.#bootId, this.#drives] = await Promise.all([this.#parts.bootId(this.node), this.#parts.drives(this.node)]);
+    [this.#bootId, this.#drives] = await Promise.all([this.#deps.bootId(this.node), this.#deps.drives(this.node)]);
   }
 
   /** `isFinal`: if the node does not answer now, no answer is to be expected, so its files are read instead. */
@@ -49,19 +49,19 @@ export class DurabilityWitness {
 
   async #poll(isFinal: boolean): Promise<void> {
     const last = this.#last;
-    const now = await this.#parts.glance(this.node).catch(() => null);
+    const now = await this.#deps.glance(this.node).catch(() => null);
     if (now === null && !isFinal) return;
     if (last !== null && last.startedAtUnixMs !== now?.startedAtUnixMs) await this.#judge(last, now);
     this.#last = now;
   }
 
   async #judge(last: NodeLogProgress, now: NodeLogProgress | null): Promise<void> {
-    const bootId = await this.#parts.bootId(this.node);
+    const bootId = await this.#deps.bootId(this.node);
     // Without a reboot, the page cache hides what is really on the disk.
     if (bootId !== null && bootId === this.#bootId) return;
     const hasBooted = bootId !== null && this.#bootId !== null;
     this.#bootId = bootId;
-    const after = now === null && bootId !== null ? await this.#parts.log(this.node) : now?.log;
+    const after = now === null && bootId !== null ? await this.#deps.log(this.node) : now?.log;
     const figures = compared(last.log, after ?? null);
     const holds = hasBooted || figures.holds === false ? figures.holds : null;
     this.found.push({ node: this.node.name, host: this.#host, drives: this.#drives, ...figures, holds });

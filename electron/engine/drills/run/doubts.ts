@@ -1,7 +1,7 @@
 /** Follows the faults that had no effect yet when they were injected. A disk fault, for example, waits for a write. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FaultView } from '../../../contract/model.ts';
-import type { FaultPort } from '../../changes/actions/fault-port.ts';
+import type { FaultAccess } from '../../changes/actions/fault-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 
@@ -16,10 +16,10 @@ interface Doubt {
 }
 
 export class DrillCaveats {
-  readonly #port: FaultPort;
+  readonly #port: FaultAccess;
   readonly #open = new Set<Doubt>();
 
-  constructor(port: FaultPort) {
+  constructor(port: FaultAccess) {
     this.#port = port;
   }
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FaultView } from '../../../contract/model.ts';
-import type { FaultPort } from '../../changes/actions/fault-port.ts';
+import type { FaultAccess } from '../../changes/actions/fault-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { ExternalHealDetector } from './foreign-heals.ts';
 
@@ -27,7 +27,7 @@ it.each([
   const fault = { faultId: 'f', title: 'the cut', injectedAtUnixMs: 0, disables, nodes } as FaultView;
   const before = { members: [{ nodeId: 'a', sample: { pid: 7 } }] } as unknown as ClusterStatus;
   const port = { clock: () => nowMs, ledger: { get: () => fault }, agents: { call: async () => answer } };
-  const heals = new ExternalHealDetector(port as unknown as FaultPort, () => before);
+  const heals = new ExternalHealDetector(port as unknown as FaultAccess, () => before);
   heals.follow(fault, { before, ttlMs: 60_000 });
   const checking = heals.poll();
   heals.release([released]);

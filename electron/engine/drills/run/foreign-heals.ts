@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FaultView } from '../../../contract/model.ts';
-import type { FaultPort } from '../../changes/actions/fault-port.ts';
+import type { FaultAccess } from '../../changes/actions/fault-port.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 
@@ -24,11 +24,11 @@ interface Hold {
 export class ExternalHealDetector {
   /** The title of a fault that somebody else has healed. */
   found: string | null = null;
-  readonly #port: FaultPort;
+  readonly #port: FaultAccess;
   readonly #status: () => ClusterStatus;
   readonly #holds = new Set<Hold>();
 
-  constructor(port: FaultPort, status: () => ClusterStatus) {
+  constructor(port: FaultAccess, status: () => ClusterStatus) {
     this.#port = port;
     this.#status = status;
   }

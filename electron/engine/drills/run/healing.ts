@@ -3,7 +3,7 @@
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DrillReport } from '../../../contract/drills.ts';
 import type { FaultView } from '../../../contract/model.ts';
-import { healEverything } from '../../changes/actions/healing.ts';
+import { healAllFaults } from '../../changes/actions/healing.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { nestedOperationRun, type RunningDrill, waitUntil } from './running.ts';
 
@@ -17,19 +17,19 @@ export function recoveryCheck(holds: boolean, yes: string, no: string): Proof {
 }
 
 /** The result's `holds` is true if every node has confirmed that it has no fault. */
-export async function endFaults(running: RunningDrill, signal: AbortSignal): Promise<Proof> {
+export async function healDrillFaults(running: RunningDrill, signal: AbortSignal): Promise<Proof> {
   running.probe.lock.wake();
   running.foreignHeals.release();
   running.ownFaults.release();
   await running.doubts.seekProofs();
-  const outcome = await healEverything(running.port.faults, nestedOperationRun(running, signal), running.order);
+  const outcome = await healAllFaults(running.port.faults, nestedOperationRun(running, signal), running.order);
   return typeof outcome === 'string' ? { holds: true, text: outcome } : { holds: false, text: outcome.outcome };
 }
 
 /** Waits for the recovery until `signal` aborts, and returns what was seen. */
-export async function healAndCheck(running: RunningDrill, signal: AbortSignal): Promise<Proof[]> {
+export async function healAndCheckRecovery(running: RunningDrill, signal: AbortSignal): Promise<Proof[]> {
   const { port, order, probe, watch } = running;
-  const asked = await endFaults(running, signal).catch((error: unknown) => ({
+  const asked = await healDrillFaults(running, signal).catch((error: unknown) => ({
     holds: false,
     text: failureOf(error).message,
   }));
@@ -95,7 +95,7 @@ function notUndone({ title, command }: FaultView): Proof[] {
 }
 
 /** Waits until the application's probes are good, or `limit` aborts. A drill that was `stopped` waits only briefly. */
-export async function checkApplication(
+export async function checkApplicationRecovery(
   { application, probe: { log } }: RunningDrill,
   { limit, stopped }: { limit: AbortSignal; stopped: AbortSignal },
 ): Promise<Proof[]> {

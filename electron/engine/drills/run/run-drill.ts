@@ -7,12 +7,12 @@ import type { DrillOutcome, DrillReport } from '../../../contract/drills.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { clusterStepName } from '../../changes/actions/node-service.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import type { OperationRun, StepReport, StepResult } from '../../state/operations/operations.ts';
-import { DrillActionGenerator, RECOVERY_TIMEOUT_MS } from '../file/actions.ts';
+import type { OperationRun, StepProgressReporter, OperationStepResult } from '../../state/operations/operations.ts';
+import { DrillActionGenerator, DRILL_RECOVERY_TIMEOUT_MS } from '../file/actions.ts';
 import { Ended, drillVerdictOf } from '../file/verdict.ts';
-import { disksGuarantee } from '../report/disks.ts';
-import { checkApplication, healAndCheck, recoveryCheck } from './healing.ts';
-import { runStep } from './run-step.ts';
+import { diskDurabilityGuarantee } from '../report/disks.ts';
+import { checkApplicationRecovery, healAndCheckRecovery, recoveryCheck } from './healing.ts';
+import { runDrillStep } from './run-step.ts';
 import { type RunningDrill, waitUntil } from './running.ts';
 
 const GUARD_INTERVAL_MS = 250;
@@ -38,7 +38,11 @@ export async function runDrill(
   run.announce(
     [BEGIN, ...drill.steps.map(({ name }) => name), HEAL, ...(hasProbes ? [RECHECK] : []), JUDGE].map(clusterStepName),
   );
-  const always = <R extends StepResult>(name: string, limitMs: number, work: (signal: AbortSignal) => Promise<R>) => {
+  const always = <R extends OperationStepResult>(
+    name: string,
+    limitMs: number,
+    work: (signal: AbortSignal) => Promise<R>,
+  ) => {
     const limit = new AbortController();
     // If the clients never reached the cluster, no step was done and waiting would not help.
     const timer = setTimeout(() => limit.abort(), probe.log.hasWrittenSince(0) ? limitMs : 0);
@@ -46,9 +50,12 @@ export async function runDrill(
     return run.step({ ...clusterStepName(name), runsAfterStop: true }, limited);
   };
   const { steps, ended } = await runSteps(running, run);
-  const { proofs } = await always(HEAL, RECOVERY_TIMEOUT_MS, (signal) => healAndCheck(running, signal).then(resultOf));
+  const { proofs } = await always(HEAL, DRILL_RECOVERY_TIMEOUT_MS, (signal) =>
+    healAndCheckRecovery(running, signal).then(resultOf),
+  );
   if (hasProbes) {
-    const recheck = (limit: AbortSignal) => checkApplication(running, { limit, stopped: run.signal }).then(resultOf);
+    const recheck = (limit: AbortSignal) =>
+      checkApplicationRecovery(running, { limit, stopped: run.signal }).then(resultOf);
     proofs.push(...(await always(RECHECK, application.patienceMs, recheck)).proofs);
   }
   // A host that is still off must not hold up the report of a drill that was stopped.
@@ -79,7 +86,7 @@ export async function runDrill(
   const inVain = unproven.filter(({ isWhole }) => isWhole).map(({ title }) => title);
   const idle = inVain.length === 0 ? null : new Ended('notInjected', `no effect was seen from ${formatList(inVain)}`);
   const unhealed = healing.filter(({ holds }) => !holds).map(({ text }) => text);
-  const verdict = drillVerdictOf([...drill.expect, ...(hasDisks ? [disksGuarantee] : [])], {
+  const verdict = drillVerdictOf([...drill.expect, ...(hasDisks ? [diskDurabilityGuarantee] : [])], {
     figures,
     ended:
       ended ??
@@ -138,7 +145,7 @@ async function runSteps(running: RunningDrill, run: OperationRun) {
     for (const step of drill.steps) {
       guard.check();
       signal.throwIfAborted();
-      await record(step.name, () => runStep(running, { step, moves }, signal), step.verb);
+      await record(step.name, () => runDrillStep(running, { step, moves }, signal), step.verb);
       // Check for another console's heal, which may be what ended a step such as "until: healthy".
       await foreignHeals.poll();
       if (foreignHeals.found !== null) throw healedElsewhere(foreignHeals.found);
@@ -171,7 +178,7 @@ function rootOf(error: unknown): unknown {
   return error instanceof FailureError && error.cause !== undefined ? rootOf(error.cause) : error;
 }
 
-function tell({ drill, probe: { log } }: RunningDrill, report: StepReport, doneSteps: number): void {
+function tell({ drill, probe: { log } }: RunningDrill, report: StepProgressReporter, doneSteps: number): void {
   report.progress(
     doneSteps / (drill.steps.length + 1),
     `last write ${formatDuration(log.gapMs)} ago, longest downtime ${formatDuration(log.longestGapMs)}`,

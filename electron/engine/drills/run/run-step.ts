@@ -1,14 +1,14 @@
 /** Carries out one step on a real cluster, with the refusals that an operator would get. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { endsProcess } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { faultEndsProcess } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Action } from '../../../contract/actions.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import { type Remedy } from '../../../contract/remedies.ts';
-import { noOpMessage, consequenceOf } from '../../changes/actions/consequence.ts';
+import { noOpMessage, actionConsequenceOf } from '../../changes/actions/consequence.ts';
 import { runFailover } from '../../changes/actions/hand-over.ts';
-import { VERIFY_STEP } from '../../changes/actions/verify-partition.ts';
-import { runInDrill } from '../../changes/actions/steps.ts';
+import { VERIFY_FAULT_STEP } from '../../changes/actions/verify-partition.ts';
+import { runActionInDrill } from '../../changes/actions/steps.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import {
   type DrillEvent,
@@ -16,14 +16,14 @@ import {
   type DrillAction,
   type DrillActionOf,
   type DrillActionGenerator,
-  NO_WRITES_MS,
-  STEP_RETRY_MS,
+  NO_WRITES_THRESHOLD_MS,
+  DRILL_STEP_RETRY_TIMEOUT_MS,
 } from '../file/actions.ts';
 import { equivalentFaultFor } from '../file/custom-fault.ts';
 import { Ended } from '../file/verdict.ts';
 import { LOCK_LEASE_SECONDS } from '../probe/lock-clients.ts';
-import { changeMembers } from './change-members.ts';
-import { endFaults } from './healing.ts';
+import { runDrillMembersChange } from './change-members.ts';
+import { healDrillFaults } from './healing.ts';
 import { drilledClusterOf, nestedOperationRun, type RunningDrill, waitUntil } from './running.ts';
 
 const RETRY_MS = 250;
@@ -38,7 +38,7 @@ const events: Record<DrillEvent, (running: RunningDrill) => () => boolean> = {
     const sinceMs = log.elapsedMs;
     return () => log.hasWrittenSince(sinceMs);
   },
-  'no writes': (running) => () => running.probe.log.gapMs >= NO_WRITES_MS,
+  'no writes': (running) => () => running.probe.log.gapMs >= NO_WRITES_THRESHOLD_MS,
   'new leader': (running) => () => running.watch.hasNewLeader,
   healthy: ({ watch }) => {
     const unrecovered = watch.followRecovery();
@@ -48,12 +48,12 @@ const events: Record<DrillEvent, (running: RunningDrill) => () => boolean> = {
 };
 
 /** Returns the step's outcome. Throws Ended or FailureError. */
-export async function runStep(
+export async function runDrillStep(
   running: RunningDrill,
   { step, moves }: { step: DrillStep; moves: DrillActionGenerator },
   signal: AbortSignal,
 ): Promise<string> {
-  const giveUpAtMs = performance.now() + STEP_RETRY_MS;
+  const giveUpAtMs = performance.now() + DRILL_STEP_RETRY_TIMEOUT_MS;
   for (;;)
     try {
       const move = moves.of(step, drilledClusterOf(running.watch.status));
@@ -82,12 +82,12 @@ async function make(running: RunningDrill, move: DrillAction, signal: AbortSigna
     case 'command':
       return runCommand(running, move, signal);
     case 'heal':
-      return (await endFaults(running, signal)).text;
+      return (await healDrillFaults(running, signal)).text;
     case 'pauseClient':
       await waitUntil(lock.pauseHolder(move), signal);
       return `The lock holder is paused for ${formatDuration(move.ms)}. Its lease lasts ${LOCK_LEASE_SECONDS} s.`;
     case 'members':
-      return changeMembers(running, move, signal);
+      return runDrillMembersChange(running, move, signal);
   }
 }
 
@@ -97,23 +97,23 @@ async function act(running: RunningDrill, action: Action, signal: AbortSignal): 
   await doubts.seekProofs();
   signal.throwIfAborted();
   const { status } = watch;
-  const { refusals, remedies, after, consent } = consequenceOf(status, action);
+  const { refusals, remedies, after, consent } = actionConsequenceOf(status, action);
   if (refusals.length > 0) throw refused(refusals.join(' '), remedies);
   if (!order.mayStopWrites && after.writable !== true) throw refused(NO_QUORUM);
   const already = noOpMessage(status, action);
   if (already !== null) return already;
   watch.noteLeader();
   if (action.kind === 'nodeRestart') foreignHeals.release([action.nodeId]);
-  if ('ttlMs' in action && endsProcess(action.kind))
+  if ('ttlMs' in action && faultEndsProcess(action.kind))
     foreignHeals.release('nodeIds' in action ? action.nodeIds : undefined);
   const beganAtUnixMs = port.faults.clock();
   const inner = nestedOperationRun(running, signal);
   // A drill's failover does not pin the leader permanently.
   const outcome = await (action.kind === 'failover'
     ? runFailover(port.nodes, inner, action)
-    : runInDrill(port, inner, { action, consent: { ...consent, serving: [], outage: order.mayStopWrites } }));
+    : runActionInDrill(port, inner, { action, consent: { ...consent, serving: [], outage: order.mayStopWrites } }));
   if (typeof outcome !== 'string') throw new Ended('unknown', outcome.outcome);
-  if (inner.unknown.includes(VERIFY_STEP)) doubts.addLastFault(status);
+  if (inner.unknown.includes(VERIFY_FAULT_STEP)) doubts.addLastFault(status);
   const injected = port.faults.ledger
     .list(order.clusterId)
     .findLast(({ kind, injectedAtUnixMs }) => kind === action.kind && injectedAtUnixMs >= beganAtUnixMs);
@@ -127,7 +127,7 @@ async function runCommand(running: RunningDrill, move: DrillActionOf<'command'>,
   if (disks.ended !== null) throw disks.ended;
   const { status } = watch;
   const standIn = equivalentFaultFor(move);
-  if (standIn && !order.mayStopWrites && consequenceOf(status, standIn).after.writable !== true)
+  if (standIn && !order.mayStopWrites && actionConsequenceOf(status, standIn).after.writable !== true)
     throw refused(NO_QUORUM);
   // Keep the locks until the stops are undone: a host that is still shutting down looks alive to its other clusters.
   if (ownFaults.areStopsUndone) await sharedHosts.release(signal);

@@ -1,45 +1,45 @@
 /** What the parts of a running drill share. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DrillRequest } from '../../../contract/drills.ts';
-import type { ActionPort } from '../../changes/actions/action-kind.ts';
-import type { MembersRequest } from '../../changes/members/members.ts';
+import type { ActionDeps } from '../../changes/actions/action-kind.ts';
+import type { MembershipChangeRequest } from '../../changes/members/members.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
-import type { OperationRun, OperationManager, StepName } from '../../state/operations/operations.ts';
+import type { OperationRun, OperationManager, OperationStepName } from '../../state/operations/operations.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ApplicationProber } from '../application/application.ts';
 import type { Drill } from '../file/drill-file.ts';
 import type { DrilledCluster } from '../file/actions.ts';
 import type { DrillProbe, ProbedNode } from '../probe/probe.ts';
-import type { ClusterMonitor } from './cluster-monitor.ts';
-import type { DiskMonitor } from './disk-monitor.ts';
+import type { DrillClusterMonitor } from './cluster-monitor.ts';
+import type { DurabilityMonitor } from './disk-monitor.ts';
 import type { DrillCaveats } from './doubts.ts';
 import type { ExternalHealDetector } from './foreign-heals.ts';
 import type { CustomFaults } from './custom-faults.ts';
-import type { SharedHosts } from './shared-hosts.ts';
+import type { SharedHostLocks } from './shared-hosts.ts';
 
 const POLL_INTERVAL_MS = 100;
 
-export interface DrillPort extends ActionPort {
+export interface DrillDeps extends ActionDeps {
   readonly store: FleetStore;
   readonly operations: OperationManager;
-  readonly changeMembers: (request: MembersRequest) => Promise<{ readonly operationId: string }>;
+  readonly changeMembers: (request: MembershipChangeRequest) => Promise<{ readonly operationId: string }>;
   readonly probedNodes: (clusterId: string) => Promise<ProbedNode[]>;
 }
 
 export interface RunningDrill {
-  readonly port: DrillPort;
+  readonly port: DrillDeps;
   readonly operationId: string;
   readonly order: DrillRequest;
   readonly drill: Drill;
   readonly probe: DrillProbe;
   readonly application: ApplicationProber;
-  readonly watch: ClusterMonitor;
+  readonly watch: DrillClusterMonitor;
   readonly doubts: DrillCaveats;
   readonly foreignHeals: ExternalHealDetector;
   readonly ownFaults: CustomFaults;
-  readonly sharedHosts: SharedHosts;
-  readonly disks: DiskMonitor;
+  readonly sharedHosts: SharedHostLocks;
+  readonly disks: DurabilityMonitor;
 }
 
 export function drilledClusterOf({ members, leader, cluster, hosts }: ClusterStatus): DrilledCluster {
@@ -59,8 +59,8 @@ export async function waitUntil(holds: () => boolean, signal: AbortSignal): Prom
 export function nestedOperationRun(
   { operationId }: RunningDrill,
   signal: AbortSignal,
-): OperationRun & { unknown: StepName[] } {
-  const unknown: StepName[] = [];
+): OperationRun & { unknown: OperationStepName[] } {
+  const unknown: OperationStepName[] = [];
   return {
     operationId,
     signal,

@@ -3,34 +3,38 @@
  * consent does not cover those clusters.
  */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { maintenanceBounds } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
+import { maintenanceTtlBounds } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import {
   type HostNodes,
-  type HostNodesParts,
+  type HostNodesDeps,
   hiddenNodesError,
   nodesOnHost,
   describeHostNodes,
 } from '../../changes/maintenance/host-nodes.ts';
-import { type LockParts, MaintenanceLocks, type LockWaitOptions } from '../../changes/maintenance/maintenance-locks.ts';
+import {
+  type MaintenanceLockDeps,
+  MaintenanceLocks,
+  type MaintenanceLockWaitOptions,
+} from '../../changes/maintenance/maintenance-locks.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { type DrillActionOf, RECOVERY_TIMEOUT_MS } from '../file/actions.ts';
+import { type DrillActionOf, DRILL_RECOVERY_TIMEOUT_MS } from '../file/actions.ts';
 
 /** Do not wait for a lock, because the step is retried automatically. */
-const atOnce = (signal: AbortSignal): LockWaitOptions => ({ waitMs: 0, signal, report: { progress() {} } });
+const atOnce = (signal: AbortSignal): MaintenanceLockWaitOptions => ({ waitMs: 0, signal, report: { progress() {} } });
 
-export class SharedHosts {
-  readonly #parts: HostNodesParts & LockParts;
+export class SharedHostLocks {
+  readonly #deps: HostNodesDeps & MaintenanceLockDeps;
   readonly #clusterId: string;
   readonly #taken: MaintenanceLocks[] = [];
 
-  constructor(parts: HostNodesParts & LockParts, clusterId: string) {
-    this.#parts = parts;
+  constructor(deps: HostNodesDeps & MaintenanceLockDeps, clusterId: string) {
+    this.#deps = deps;
     this.#clusterId = clusterId;
   }
 
   /** For the preview of a drill whose commands may stop nodes on these hosts. */
   async warnings(hostIds: readonly string[]): Promise<string[]> {
-    const { store } = this.#parts;
+    const { store } = this.#deps;
     return (await this.#othersOn(hostIds)).flatMap((found) => {
       const others = [
         ...found.members.map(({ name, clusterId }) => `${name} of ${store.cluster(clusterId).name}`),
@@ -46,12 +50,15 @@ export class SharedHosts {
     { stops, ttlMs }: Pick<DrillActionOf<'command'>, 'stops' | 'ttlMs'>,
     signal: AbortSignal,
   ): Promise<void> {
-    const request = { forMs: Math.min(ttlMs + RECOVERY_TIMEOUT_MS, maintenanceBounds.max), allowsDegraded: true };
+    const request = {
+      forMs: Math.min(ttlMs + DRILL_RECOVERY_TIMEOUT_MS, maintenanceTtlBounds.max),
+      allowsDegraded: true,
+    };
     const hostIds = stops.map(({ hostId }) => hostId);
     for (const found of await this.#othersOn(hostIds, signal)) {
       const hidden = hiddenNodesError(found);
       if (hidden) throw hidden;
-      const locks = new MaintenanceLocks(this.#parts, found);
+      const locks = new MaintenanceLocks(this.#deps, found);
       const isNew = await locks.take(request, atOnce(signal)).catch((error: unknown) => {
         signal.throwIfAborted();
         const failure = failureOf(error);
@@ -69,7 +76,7 @@ export class SharedHosts {
 
   #othersOn(hostIds: readonly string[], signal?: AbortSignal): Promise<HostNodes[]> {
     const othersOn = async (hostId: string) => {
-      const found = await nodesOnHost(this.#parts, hostId, signal);
+      const found = await nodesOnHost(this.#deps, hostId, signal);
       return {
         ...found,
         members: found.members.filter(({ clusterId, isLeaving }) => clusterId !== this.#clusterId && !isLeaving),

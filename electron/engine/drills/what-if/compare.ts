@@ -1,17 +1,17 @@
 /** Simulates one drill on a cluster and on variants of it, each with the same seeds. */
-import { timeoutBounds } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
+import { paxosTimingBounds } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { MAX_SIMULATED_NODES, type DrillPrediction, seedOfRepetition } from '../../../contract/drills.ts';
 import {
-  type VariantResult,
+  type WhatIfVariantResult,
   type WhatIfVariant,
   variantTitle,
   type WhatIfResult,
   type WhatIfRequest,
 } from '../../../contract/what-if.ts';
 import { type Drill, parseDrill } from '../file/drill-file.ts';
-import { type DrillStep, NO_WRITES_MS } from '../file/actions.ts';
-import { meanThinkMs } from '../file/pace.ts';
+import { type DrillStep, NO_WRITES_THRESHOLD_MS } from '../file/actions.ts';
+import { meanThinkTimeMs } from '../file/pace.ts';
 import type { ClusterModel, SimulatorRequest } from '../library/simulator.ts';
 
 /** Elections are random, so a single run could make a variant look better by luck. */
@@ -21,14 +21,14 @@ const STOP_PAUSES = 4;
 const MIN_HEARTBEATS = 3;
 
 /** Throws FailureError `drillInvalid`, and what `predict` throws. */
-export async function compareVariants(
+export async function compareWhatIfVariants(
   { text, source, seed, speed, variants }: Omit<WhatIfRequest, 'clusterId'>,
   real: ClusterModel,
   predict: (requests: SimulatorRequest[]) => Promise<DrillPrediction[]>,
 ): Promise<WhatIfResult> {
   const drill = parseDrill(text, source);
   // The clients of a long drill call less often, and their pauses must not count as stopped writes.
-  const stopMs = Math.max(NO_WRITES_MS, STOP_PAUSES * meanThinkMs(drill.budgetMs));
+  const stopMs = Math.max(NO_WRITES_THRESHOLD_MS, STOP_PAUSES * meanThinkTimeMs(drill.budgetMs));
   const seeds = Array.from({ length: RUNS }, (_, at) => seedOfRepetition(seed, at));
   const asked = new Map([{}, ...(variants ?? defaultVariants(real, drill))].map((one) => [variantTitle(one), one]));
   const rows = [...asked].map(([title, variant]) => ({
@@ -40,7 +40,7 @@ export async function compareVariants(
     typeof model === 'string' ? [] : seeds.map((one) => ({ text, seed: one, model })),
   );
   const runs = await predict(requests);
-  const answers = rows.map(({ model, ...row }): VariantResult => {
+  const answers = rows.map(({ model, ...row }): WhatIfVariantResult => {
     const own = runs.filter((_, at) => requests[at]?.model === model);
     return Object.assign(row, typeof model === 'string' ? { figures: null, problem: model } : summed(own, stopMs));
   });
@@ -55,7 +55,7 @@ export async function compareVariants(
   };
 }
 
-function summed(runs: readonly DrillPrediction[], stopMs: number): Pick<VariantResult, 'figures' | 'problem'> {
+function summed(runs: readonly DrillPrediction[], stopMs: number): Pick<WhatIfVariantResult, 'figures' | 'problem'> {
   const problem = runs.find(({ isWhole }) => !isWhole)?.summary ?? null;
   const middle = runs.toSorted((a, b) => a.figures.writeGapMs - b.figures.writeGapMs)[runs.length >> 1];
   if (middle === undefined || runs.some(({ verdict }) => verdict === 'notInjected')) return { figures: null, problem };
@@ -88,7 +88,7 @@ function openingLeader([first]: readonly DrillStep[], voters: Voters): Voters[nu
  */
 function defaultVariants({ voters, electionTimeoutMs, heartbeatMs }: ClusterModel, { steps }: Drill): WhatIfVariant[] {
   const nodes = voters.length + 1 + (voters.length % 2);
-  const { min, max } = timeoutBounds.electionTimeoutMs;
+  const { min, max } = paxosTimingBounds.electionTimeoutMs;
   const shorterMs = Math.max(min, MIN_HEARTBEATS * heartbeatMs, Math.round(electionTimeoutMs / 2));
   const leader = openingLeader(steps, voters) ?? voters.find(({ leads }) => leads);
   const others = voters.filter((voter) => voter !== leader);

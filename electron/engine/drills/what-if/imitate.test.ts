@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
 import { probePathStates } from '../../../../cluster-node/shared/contract/clients/probes.ts';
-import { caveatsOf } from '../../../contract/what-if.ts';
+import { incidentDrillCaveats } from '../../../contract/what-if.ts';
 import { at, calmDown, end, facts, hear, node, nothing, suffer } from '../../incidents/causes/records-under-test.ts';
 import { parseDrill } from '../file/drill-file.ts';
 import { drillFromIncident } from './imitate.ts';
@@ -12,7 +12,7 @@ const written = (place: 'home' | 'system' = 'home') =>
 const steps = (place?: 'system') =>
   parseDrill(written(place).text ?? '', 'it').steps.map(({ name }) => name.replace(/^\d+\. /, ''));
 const faults = (place?: 'system') => steps(place).filter((step) => step.includes(' for '));
-const caveats = () => caveatsOf(written()).join('\n');
+const caveats = () => incidentDrillCaveats(written()).join('\n');
 const pause = (slot: number, endSecond: number, longestPauseMs: number) =>
   Object.assign(node(slot).samples[endSecond]!, { longestPauseMs });
 

@@ -1,19 +1,19 @@
 /** Writes a drill that imitates an incident from its detected causes, and says where the drill differs from the incident. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { faultTtlSetting } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { IncidentFacts } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
-import { type IncidentDrill, speedSchema } from '../../../contract/what-if.ts';
+import { type IncidentDrill, simulatedLatenciesSchema } from '../../../contract/what-if.ts';
 import { periodMs, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
 import { median, lowerQuartile } from '../../../shared/statistics.ts';
 import { type NamedCause, effectWeights } from '../../incidents/causes/cause.ts';
 import { clientEffectsOf } from '../../incidents/causes/effect.ts';
 import { explainIncident, findAllCauses, withSymptomsFolded } from '../../incidents/causes/explain.ts';
-import { type IndexedFacts, indexFacts } from '../../incidents/causes/facts.ts';
+import { type IndexedIncidentFacts, indexIncidentFacts } from '../../incidents/causes/facts.ts';
 import { causeClauseOf, SAMPLE_SKEW_MS } from '../../incidents/causes/sentence.ts';
-import { missingRecords } from '../../incidents/causes/unknowns.ts';
-import { MAX_PERIOD_MS, type FaultSchedule, faultScheduleOf } from './schedule.ts';
+import { describeMissingFlightRecords } from '../../incidents/causes/unknowns.ts';
+import { MAX_UNCHANGED_PERIOD_MS, type FaultSchedule, faultScheduleOf } from './schedule.ts';
 import { type StandInFault, standInFaultsFor } from './stand-ins.ts';
 
 /** These causes need no step if a concurrent cause has a step. An injected fault is imitated from its effects. */
@@ -35,7 +35,7 @@ interface ImitationOptions {
 }
 
 export function drillFromIncident(given: IncidentFacts, { name, place, timeZone }: ImitationOptions): IncidentDrill {
-  const facts = indexFacts(given, timeZone);
+  const facts = indexIncidentFacts(given, timeZone);
   const reported = (found: NamedCause) => ({ cause: found.name, text: causeClauseOf(facts, { ...found, repeats: 0 }) });
   const matter = facts.asked;
   const causes = withSymptomsFolded(findAllCauses(facts).map(keepingLongPauses))
@@ -61,7 +61,7 @@ export function drillFromIncident(given: IncidentFacts, { name, place, timeZone 
       Object.assign(reported(found), { step: verb, differences: [...differences] }),
     ),
     notImitated: withoutRepeats([...lacking, ...schedule.leftOut], facts),
-    notes: [...missingRecords(facts), ...(faults.length > 0 ? notesOn(schedule, facts, leader) : [])],
+    notes: [...describeMissingFlightRecords(facts), ...(faults.length > 0 ? notesOn(schedule, facts, leader) : [])],
   };
   const text =
     faults.length === 0
@@ -75,7 +75,7 @@ export function drillFromIncident(given: IncidentFacts, { name, place, timeZone 
  * never stops a node for that long.
  */
 function keepingLongPauses(found: NamedCause): NamedCause {
-  return found.name === 'paused' && periodMs(found) >= faultTtl.min ? { ...found, symptomOf: [] } : found;
+  return found.name === 'paused' && periodMs(found) >= faultTtlSetting.min ? { ...found, symptomOf: [] } : found;
 }
 
 /** Leaves out the time long before and after the incident. */
@@ -90,13 +90,16 @@ function within(matter: Period, one: StandInFault): StandInFault[] {
  * Estimates the cluster's normal latencies. The current latencies may still reflect the incident, and the drill would
  * add its faults on top of them.
  */
-function usualSpeed({ nodes }: IndexedFacts): IncidentDrill['speed'] {
+function usualSpeed({ nodes }: IndexedIncidentFacts): IncidentDrill['speed'] {
   const syncMs = median(nodes, ({ samples }) => lowerQuartile(samples, ({ fsyncP50Ms }) => fsyncP50Ms));
   const roundTripMs = median(nodes, ({ reports }) => lowerQuartile(reports, (report) => report.roundTripMs));
-  return { ...speedSchema.safeParse({ syncMs }).data, ...speedSchema.safeParse({ roundTripMs }).data };
+  return {
+    ...simulatedLatenciesSchema.safeParse({ syncMs }).data,
+    ...simulatedLatenciesSchema.safeParse({ roundTripMs }).data,
+  };
 }
 
-function withoutRepeats(leftOut: FaultSchedule['leftOut'], facts: IndexedFacts): IncidentDrill['notImitated'] {
+function withoutRepeats(leftOut: FaultSchedule['leftOut'], facts: IndexedIncidentFacts): IncidentDrill['notImitated'] {
   const groups = Map.groupBy(leftOut, ({ found, why }) =>
     [found.name, why, ...found.nodes.map(({ name }) => name)].join(),
   );
@@ -112,16 +115,20 @@ function withoutRepeats(leftOut: FaultSchedule['leftOut'], facts: IndexedFacts):
 }
 
 /** The leader with the highest ballot recorded up to that time. null: unknown. */
-function leaderAt({ nodes }: IndexedFacts, atUnixMs: number): string | null {
+function leaderAt({ nodes }: IndexedIncidentFacts, atUnixMs: number): string | null {
   const [latest] = nodes
     .flatMap(({ samples }) => samples.findLast((one) => one.atUnixMs <= atUnixMs && one.believedLeader) ?? [])
     .sort((a, b) => (b.leaderBallot ?? 0) - (a.leaderBallot ?? 0));
   return nodes.find(({ memberSlot }) => memberSlot === latest?.believedLeader)?.name ?? null;
 }
 
-function notesOn({ faults, savedMs }: FaultSchedule, { nowUnixMs }: IndexedFacts, leader: string | null): string[] {
+function notesOn(
+  { faults, savedMs }: FaultSchedule,
+  { nowUnixMs }: IndexedIncidentFacts,
+  leader: string | null,
+): string[] {
   const isOngoing = faults.some(({ found }) => found.toUnixMs >= nowUnixMs - SAMPLE_SKEW_MS);
-  const shorter = `The drill is ${formatDuration(savedMs)} shorter than the incident, so its write downtime may be shorter too: each period without a change is limited to ${formatDuration(MAX_PERIOD_MS)}.`;
+  const shorter = `The drill is ${formatDuration(savedMs)} shorter than the incident, so its write downtime may be shorter too: each period without a change is limited to ${formatDuration(MAX_UNCHANGED_PERIOD_MS)}.`;
   return [
     ...(leader === null ? ['The leader at the start of the incident is unknown or is no longer a member.'] : []),
     ...(isOngoing ? ['A cause may still be active. Its fault lasts as long as the cause has lasted so far.'] : []),

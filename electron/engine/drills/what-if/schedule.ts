@@ -1,13 +1,13 @@
 /** Puts the faults that stand in for causes into an order that a cluster accepts, and that ends in reasonable time. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { faultTtlSetting } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { Period } from '../../../contract/period.ts';
 import { episodesOf, periodMs, toPeriod } from '../../../shared/periods.ts';
 import type { StandInFault } from './stand-ins.ts';
 
 /** With these two limits, no fault lasts longer than its lease may. */
 const MAX_FAULTS = 25;
-export const MAX_PERIOD_MS = 60_000;
+export const MAX_UNCHANGED_PERIOD_MS = 60_000;
 /** A node takes no new fault until it has reported that it is back. */
 const BACK_MS = 1000;
 const ENDS_PROCESS = new Set(['kill', 'stop', 'failing disk']);
@@ -26,13 +26,15 @@ export interface FaultSchedule {
 export function faultScheduleOf(standIns: readonly StandInFault[]): FaultSchedule {
   const all = joined(standIns.map(longEnough)).sort(inOrder);
   const moved = all.map((one, at) => afterReturn(one, all.slice(0, at)));
-  const possible = moved.filter((one) => periodMs(one) >= faultTtl.min).sort((a, b) => periodMs(b) - periodMs(a));
+  const possible = moved
+    .filter((one) => periodMs(one) >= faultTtlSetting.min)
+    .sort((a, b) => periodMs(b) - periodMs(a));
   const kept = possible.slice(0, MAX_FAULTS).sort(inOrder);
   const edges = kept.flatMap(({ fromUnixMs, toUnixMs }) => [fromUnixMs, toUnixMs]).sort((a, b) => a - b);
   const timeOf = (unixMs: number) =>
     edges
       .filter((edge) => edge <= unixMs)
-      .reduce((sum, edge, at) => sum + Math.min(MAX_PERIOD_MS, edge - (edges[at - 1] ?? edge)), 0);
+      .reduce((sum, edge, at) => sum + Math.min(MAX_UNCHANGED_PERIOD_MS, edge - (edges[at - 1] ?? edge)), 0);
   const [first = 0, last = 0] = [edges[0], edges.at(-1)];
   const whyNot = (one: StandInFault) =>
     possible.includes(one)
@@ -51,9 +53,9 @@ export function faultScheduleOf(standIns: readonly StandInFault[]): FaultSchedul
 const inOrder = (a: Period, b: Period) => a.fromUnixMs - b.fromUnixMs;
 
 function longEnough(one: StandInFault): StandInFault {
-  if (periodMs(one) >= faultTtl.min) return one;
-  const reported = one.verb === 'failover' ? [] : [`A fault lasts at least ${formatDuration(faultTtl.min)}.`];
-  return { ...one, toUnixMs: one.fromUnixMs + faultTtl.min, differences: [...one.differences, ...reported] };
+  if (periodMs(one) >= faultTtlSetting.min) return one;
+  const reported = one.verb === 'failover' ? [] : [`A fault lasts at least ${formatDuration(faultTtlSetting.min)}.`];
+  return { ...one, toUnixMs: one.fromUnixMs + faultTtlSetting.min, differences: [...one.differences, ...reported] };
 }
 
 /** Merges a node's exits that follow each other closely into one fault, with the kind of the longest exit. */

@@ -1,19 +1,19 @@
 /** Which fault stands in for which cause. */
 import { formatDuration, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type Link, MAX_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { type Link, MAX_NODE_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import {
   faultSettings,
-  faultTtl,
+  faultTtlSetting,
   type FaultSettingName,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { Period } from '../../../contract/period.ts';
-import { linksBetween, namedPartition } from '../../../shared/partitions.ts';
+import { linksBetweenGroups, namedPartition } from '../../../shared/partitions.ts';
 import { periodEndingAt, periodMs, toPeriod, overlapMs } from '../../../shared/periods.ts';
 import type { DetectedCause, NamedCause, LinkSilence } from '../../incidents/causes/cause.ts';
 import { leadersIn } from '../../incidents/causes/effect.ts';
-import type { IndexedFacts } from '../../incidents/causes/facts.ts';
+import type { IndexedIncidentFacts } from '../../incidents/causes/facts.ts';
 
 /** The links of one cut fall silent within one sample of each other, but TCP restores them at different times. */
 const BEGIN_APART_MS = 1500;
@@ -30,7 +30,7 @@ export interface StandInFault extends Period {
 }
 
 interface Setting {
-  readonly facts: IndexedFacts;
+  readonly facts: IndexedIncidentFacts;
   readonly place: InstallMode;
 }
 
@@ -77,7 +77,7 @@ const whileDown: Readonly<Partial<Record<CauseName, Rule>>> = {
   // Peers notice a killed process at once, by its closed connections. A dead host costs them the election timeout.
   hostRestarted: (found) => [
     step(found, 'isolate', { differences: ['The host stays up: its node stops responding and is killed at the end.'] }),
-    step(found, 'kill', periodEndingAt(found.toUnixMs, faultTtl.min)),
+    step(found, 'kill', periodEndingAt(found.toUnixMs, faultTtlSetting.min)),
   ],
 };
 const otherExit = by('kill', 'The node is down for the same length of time, but for a different reason.');
@@ -85,7 +85,7 @@ const otherExit = by('kill', 'The node is down for the same length of time, but 
 /** A cause that is missing here has no fault with the same effect. */
 const whileUp: Readonly<Partial<Record<CauseName, Rule>>> = {
   paused: (found, { place }) => {
-    const longestPauseMs = MAX_PAUSE_MS[place];
+    const longestPauseMs = MAX_NODE_PAUSE_MS[place];
     if (periodMs(found) <= longestPauseMs) return [step(found, 'pause')];
     const limit = `A pause can last at most ${formatDuration(longestPauseMs)} on this cluster`;
     return periodMs(found) <= 1.5 * longestPauseMs
@@ -96,7 +96,8 @@ const whileUp: Readonly<Partial<Record<CauseName, Rule>>> = {
   slowDisk: (found) => {
     const { delayMs, stalledMs = periodMs(found) } = found.strength ?? {};
     if (delayMs !== undefined) return [step(found, 'slow disk', strength('delay', delayMs))];
-    const differences = periodMs(found) > 2 * (stalledMs + faultTtl.min) ? ['Only the longest stall is imitated.'] : [];
+    const differences =
+      periodMs(found) > 2 * (stalledMs + faultTtlSetting.min) ? ['Only the longest stall is imitated.'] : [];
     return [step(found, 'stalled disk', { ...lasting(found, stalledMs), differences })];
   },
   cpuStarved: (found, { facts }) => {
@@ -165,7 +166,7 @@ export function standInFaultsFor(found: NamedCause, setting: Setting): StandInFa
     : steps;
 }
 
-type Nodes = Pick<IndexedFacts, 'nodes'>;
+type Nodes = Pick<IndexedIncidentFacts, 'nodes'>;
 type Cut = { readonly verb: string; readonly target: string };
 
 const nameOf = (slot: number, { nodes }: Nodes) => nodes.find(({ memberSlot }) => memberSlot === slot)?.name;
@@ -176,7 +177,7 @@ const written = (links: readonly Link[], facts: Nodes) =>
 function linksAround({ nodes }: DetectedCause, facts: Nodes): string {
   if (nodes.length === 1) return nodes[0]?.name ?? '';
   if (nodes.length === facts.nodes.length) return 'all';
-  return written(linksBetween(nodes.map(({ memberSlot }) => [memberSlot])), facts);
+  return written(linksBetweenGroups(nodes.map(({ memberSlot }) => [memberSlot])), facts);
 }
 
 /**

@@ -37,7 +37,7 @@ export type AgentHello = Extract<AgentMessage, { kind: 'hello' }>;
 export type SamplePush = Extract<AgentMessage, { kind: 'sample' }>;
 export type NodeEventsPush = Extract<AgentMessage, { kind: 'nodeEvents' }>;
 
-export interface LinkOptions {
+export interface AgentLinkOptions {
   readonly channel: AgentChannel;
   /** Name of the host, for errors. */
   readonly host: string;
@@ -58,7 +58,7 @@ const MAX_UNSENT_BYTES = 1 << 20;
 const MAX_STDERR_BYTES = 4096;
 
 /** Calls that change something. If the answer is lost, their effect is unknown. */
-export const mutatingCalls: ReadonlySet<AgentCall> = new Set<AgentCall>([
+export const mutatingAgentCalls: ReadonlySet<AgentCall> = new Set<AgentCall>([
   'start',
   'stop',
   'restart',
@@ -92,7 +92,7 @@ export class AgentLink {
   readonly hello: Promise<AgentHello>;
   /** Resolves with the reason when the connection has ended. */
   readonly ended: Promise<AgentError>;
-  readonly #options: LinkOptions;
+  readonly #options: AgentLinkOptions;
   readonly #reader = new LineReader(MAX_AGENT_LINE_BYTES);
   readonly #pending = new Map<number, Pending>();
   readonly #greeting = Promise.withResolvers<AgentHello>();
@@ -106,7 +106,7 @@ export class AgentLink {
   #stderr = '';
   #watchdog: ProgressTimeout;
 
-  constructor(options: LinkOptions) {
+  constructor(options: AgentLinkOptions) {
     this.#options = options;
     this.hello = this.#greeting.promise;
     this.hello.catch(() => undefined);
@@ -246,7 +246,7 @@ export class AgentLink {
       message: `${this.#options.host}: ${about.message}`,
       ...asNextStep(about.nextStep ?? nextStepFor(about.kind)),
       exitReason: about.exitReason,
-      outcomeUnknown: lost && mutatingCalls.has(about.name),
+      outcomeUnknown: lost && mutatingAgentCalls.has(about.name),
     });
   }
 

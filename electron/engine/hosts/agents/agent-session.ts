@@ -57,7 +57,7 @@ export type AgentState =
   | { readonly kind: 'ready'; readonly hello: AgentHello }
   | { readonly kind: 'lost'; readonly reason: unknown };
 
-export interface SessionOptions {
+export interface AgentSessionOptions {
   readonly target: AgentTarget;
   readonly open: OpenAgentChannel;
   readonly listener: AgentListener;
@@ -81,7 +81,7 @@ const CLOCK_TIMEOUT_MS = 5000;
 export class AgentSession {
   readonly target: AgentTarget;
   readonly offset = new ClockOffset();
-  readonly #options: SessionOptions;
+  readonly #options: AgentSessionOptions;
   readonly #closing = new AbortController();
   readonly #done: Promise<void>;
   #retry = new AbortController();
@@ -90,7 +90,7 @@ export class AgentSession {
   #undated: NodeEventsPush[] = [];
   #state: AgentState = { kind: 'connecting' };
 
-  constructor(options: SessionOptions) {
+  constructor(options: AgentSessionOptions) {
     this.target = options.target;
     this.#options = options;
     this.#done = this.#keepOpen();
@@ -220,7 +220,8 @@ export class AgentSession {
   /** Throws AgentError. See its `outcomeUnknown`. */
   async call<C extends AgentCall>(name: C, params: AgentParams<C>): Promise<AgentResult<C>> {
     const link = this.#link;
-    if (link === null || this.#state.kind !== 'ready') throw notConnectedError(this.target.host, name, this.#state);
+    if (link === null || this.#state.kind !== 'ready')
+      throw agentNotConnectedError(this.target.host, name, this.#state);
     return link.call(name, params, timeoutOf(name, params));
   }
 
@@ -232,7 +233,7 @@ export class AgentSession {
   }
 }
 
-export function notConnectedError(host: string, call: AgentCall, state: AgentState | null): AgentError {
+export function agentNotConnectedError(host: string, call: AgentCall, state: AgentState | null): AgentError {
   const why = state?.kind === 'lost' && state.reason instanceof Error ? ` (${failureOf(state.reason).message})` : '';
   return new AgentError(
     {

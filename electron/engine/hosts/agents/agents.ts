@@ -11,8 +11,8 @@ import {
   AgentSession,
   type AgentState,
   type AgentTarget,
-  notConnectedError,
-  type SessionOptions,
+  agentNotConnectedError,
+  type AgentSessionOptions,
 } from './agent-session.ts';
 
 /** Versions of the programs that start the agent, and the nodes' installation mode. */
@@ -43,7 +43,7 @@ function systemCommand({ runtimeVersion, releaseVersion }: AgentVersions): Shell
   return sh`cd / && exec ${place.runtime(runtimeVersion)} ${place.release(releaseVersion)} agent --place system`;
 }
 
-export interface AgentPoolOptions extends Omit<SessionOptions, 'target' | 'listener'> {
+export interface AgentPoolOptions extends Omit<AgentSessionOptions, 'target' | 'listener'> {
   /** Returns the host that a known node belongs to. Reports about the node from a clone of that host are dropped. */
   readonly hostOf?: (nodeId: string) => string | undefined;
 }
@@ -122,7 +122,7 @@ export class AgentPool {
   /** Throws AgentError. See its `outcomeUnknown`. */
   async call<C extends AgentCall>(hostId: string, name: C, params: AgentParams<C>): Promise<AgentResult<C>> {
     const session = this.#sessions.get(hostId);
-    if (!session) throw notConnectedError(hostId, name, null);
+    if (!session) throw agentNotConnectedError(hostId, name, null);
     return session.call(name, params);
   }
 

@@ -34,7 +34,7 @@ export class EtcdCallError extends Error {
 }
 
 /** The next step if every node was silent. */
-export const NO_RESPONSE_ADVICE =
+export const NO_NODE_RESPONSE_ADVICE =
   'The network or the hosts may be overloaded, or the nodes may be stalled. Check the cluster status to find out which.';
 
 /** The node runs a release that does not have the method. */
@@ -64,7 +64,7 @@ const refusals = new Map<string, Refusal>([
   ['etcdserver: requested lease not found', 'leaseNotFound'],
 ]);
 
-export function errorOfStatus(trailers: IncomingHttpHeaders, endpoint: string): EtcdCallError {
+export function errorOfGrpcStatus(trailers: IncomingHttpHeaders, endpoint: string): EtcdCallError {
   const code = Number(trailers['grpc-status']);
   const text = decodeMessage(String(trailers['grpc-message'] ?? ''));
   const kind = certainlyNotNow.has(text) ? 'unavailable' : openCodes.has(code) ? 'timeout' : 'refused';

@@ -5,7 +5,7 @@ import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.t
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   operatorLeafRequest,
 } from '../../state/certificates/certificates.ts';
@@ -86,11 +86,11 @@ test('a refused connection is notSent, and the next call connects again', async 
 });
 
 test('a client without a certificate of the cluster is notSent; one with it comes in', async () => {
-  const authority = await createAuthority('c-aaaaaaaa', Date.now());
+  const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
   const leaf = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), Date.now());
   const operator = await issueCertificate(authority, operatorLeafRequest(), Date.now());
   const stranger = await issueCertificate(
-    await createAuthority('c-bbbbbbbb', Date.now()),
+    await createCertificateAuthority('c-bbbbbbbb', Date.now()),
     operatorLeafRequest(),
     Date.now(),
   );

@@ -6,25 +6,25 @@ import type { KeyValue } from '../../../../cluster-node/shared/contract/etcd/kv.
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
   type RevokedLeases,
-  type RevokeClientLeases,
+  type RevokeClientLeasesRequest,
   revokeClientLeasesCall,
-  type RevokeIfUnchanged,
+  type RevokeIfUnchangedRequest,
   revokeIfUnchangedCall,
   writeIfUnchangedCall,
-  type WrittenKeys,
+  type WriteIfUnchangedResult,
 } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
 import {
-  type InspectionName,
+  type InspectionCallName,
   type InspectionAnswer,
   type InspectionRequest,
-  inspectionPath,
+  inspectionMethodPath,
   inspectionCalls,
 } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { LOCAL_SNAPSHOT_METHOD } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
 import { type EtcdTimeouts, GrpcChannel } from './grpc-channel.ts';
 import type { EtcdEndpoint } from './open-session.ts';
 
-export const DEFAULT_TIMEOUTS: EtcdTimeouts = { callMs: 5000, connectMs: 2000, isPatient: true };
+export const DEFAULT_ETCD_TIMEOUTS: EtcdTimeouts = { callMs: 5000, connectMs: 2000, isPatient: true };
 
 interface Codec<T> {
   encode(message: T): { finish(): Uint8Array };
@@ -80,7 +80,7 @@ export class EtcdClient {
 
   readonly #channel: EtcdChannel;
 
-  constructor(endpoint: EtcdEndpoint | EtcdChannel, timeouts: EtcdTimeouts = DEFAULT_TIMEOUTS) {
+  constructor(endpoint: EtcdEndpoint | EtcdChannel, timeouts: EtcdTimeouts = DEFAULT_ETCD_TIMEOUTS) {
     this.#channel = 'unary' in endpoint ? endpoint : EtcdClient.openChannel(endpoint, timeouts);
   }
 
@@ -126,7 +126,7 @@ export class EtcdClient {
   }
 
   /** Writes those keys that have not changed since the revision. Refused with `notLeader`, `compacted` or `unknownMethod`. */
-  async writeUnchanged(since: number, writes: pb.RequestOp[]): Promise<WrittenKeys> {
+  async writeUnchanged(since: number, writes: pb.RequestOp[]): Promise<WriteIfUnchangedResult> {
     const { path, revisionBytes, answer } = writeIfUnchangedCall;
     const encoded = pb.TxnRequest.encode({ compare: [], success: writes, failure: [] }).finish();
     const request = Buffer.concat([Buffer.alloc(revisionBytes), encoded]);
@@ -134,13 +134,13 @@ export class EtcdClient {
     return answer.parse(jsonIn(await this.#channel.unary(path, request)));
   }
 
-  async revokeGranted(request: RevokeClientLeases): Promise<RevokedLeases> {
+  async revokeGranted(request: RevokeClientLeasesRequest): Promise<RevokedLeases> {
     const { path, answer } = revokeClientLeasesCall;
     return answer.parse(jsonIn(await this.#channel.unary(path, Buffer.from(JSON.stringify(request)))));
   }
 
   /** Returns the revision after deletion. null: the lease was kept. Refused with `notLeader` or `unknownMethod`. */
-  async revokeUnchanged(request: RevokeIfUnchanged): Promise<number | null> {
+  async revokeUnchanged(request: RevokeIfUnchangedRequest): Promise<number | null> {
     const { path, answer } = revokeIfUnchangedCall;
     return answer.parse(jsonIn(await this.#channel.unary(path, Buffer.from(JSON.stringify(request))))).revision;
   }
@@ -180,11 +180,11 @@ export class EtcdClient {
   }
 
   /** Nodes of earlier releases refuse it with `unknownMethod`. */
-  async inspect<Name extends InspectionName>(
+  async inspect<Name extends InspectionCallName>(
     name: Name,
     request: InspectionRequest<Name>,
   ): Promise<InspectionAnswer<Name>> {
-    const answer = await this.#channel.unary(inspectionPath(name), Buffer.from(JSON.stringify(request)));
+    const answer = await this.#channel.unary(inspectionMethodPath(name), Buffer.from(JSON.stringify(request)));
     return inspectionCalls[name].answer.parse(jsonIn(answer)) as InspectionAnswer<Name>;
   }
 

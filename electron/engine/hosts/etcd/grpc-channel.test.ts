@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { Worker } from 'node:worker_threads';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { GrpcChannel, splitGrpcMessages } from './grpc-channel.ts';
-import { openSession, type ConnectionRoute } from './open-session.ts';
+import { openEtcdSession, type ConnectionRoute } from './open-session.ts';
 
 const NEVER_ACCEPTS = `
   const server = require('node:net').createServer().listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => {
@@ -70,7 +70,7 @@ describe.skipIf(process.platform !== 'linux')('an endpoint with a tunnel', () =>
       onRoute: (route: ConnectionRoute) => void seen.push(route),
     };
     const limits = { connectMs: NEVER_MS, signal: new AbortController().signal };
-    const { session } = await openSession({ endpoint: `http://127.0.0.1:${to.port}`, tls: null, tunnel }, limits);
+    const { session } = await openEtcdSession({ endpoint: `http://127.0.0.1:${to.port}`, tls: null, tunnel }, limits);
     session.destroy();
     return seen;
   }

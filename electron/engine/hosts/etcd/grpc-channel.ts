@@ -6,19 +6,19 @@
 import http2 from 'node:http2';
 import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { FAIL_FAST_HEADER } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { OPERATOR_HEADER, REASON_HEADER } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
+import { OPERATOR_HEADER, CHANGE_REASON_HEADER } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { reduceFullGcs } from '../../state/computer/garbage.ts';
-import { FIRST_WINDOW_BYTES, sendPaced } from '../ssh/basics/paced-send.ts';
-import { type EtcdCallError, errorOfStatus } from './call-error.ts';
+import { INITIAL_SEND_WINDOW_BYTES, sendPaced } from '../ssh/basics/paced-send.ts';
+import { type EtcdCallError, errorOfGrpcStatus } from './call-error.ts';
 import {
   type EtcdEndpoint,
   endpointError,
-  type OpenedSession,
-  openSession,
+  type OpenedEtcdSession,
+  openEtcdSession,
   type ConnectionRoute,
 } from './open-session.ts';
-import { growingWindow } from './receive-window.ts';
+import { createReceiveWindowTuner } from './receive-window.ts';
 
 /** Maximum size of a message. */
 const MAX_MESSAGE_BYTES = 4 << 20;
@@ -39,7 +39,7 @@ const STREAM_SILENCE_MS = 20_000;
 const MAX_CONNECT_FACTOR = 8;
 
 /** A session, and when the server last answered. That distinguishes a slow server from a lost one. */
-interface Connection extends OpenedSession {
+interface Connection extends OpenedEtcdSession {
   /** `performance.now()` of the last answer. */
   answeredAtMs: number;
   readonly onData: (chunk: Uint8Array) => void;
@@ -110,7 +110,7 @@ export class GrpcChannel {
       stream.close(http2.constants.NGHTTP2_CANCEL);
     }
     if (status === undefined) throw silence ?? this.#error('timeout', 'the response was cut off');
-    if (status['grpc-status'] !== '0') throw errorOfStatus(status, this.#endpoint.endpoint);
+    if (status['grpc-status'] !== '0') throw errorOfGrpcStatus(status, this.#endpoint.endpoint);
   }
 
   async #usable(): Promise<Connection> {
@@ -134,7 +134,7 @@ export class GrpcChannel {
       te: 'trailers',
       [FAIL_FAST_HEADER]: '1',
       ...(operator && { [OPERATOR_HEADER]: encodeURIComponent(operator.toWellFormed()) }),
-      ...(why && { [REASON_HEADER]: encodeURIComponent(why.toWellFormed()) }),
+      ...(why && { [CHANGE_REASON_HEADER]: encodeURIComponent(why.toWellFormed()) }),
       ...headers,
     });
   }
@@ -185,12 +185,12 @@ export class GrpcChannel {
       stream.on('close', () => {
         patience.stop();
         if (status?.['grpc-status'] === '0') resolve(unframed(chunks));
-        else if (status) reject(errorOfStatus(status, this.#endpoint.endpoint));
+        else if (status) reject(errorOfGrpcStatus(status, this.#endpoint.endpoint));
         else if (stream.rstCode === http2.constants.NGHTTP2_REFUSED_STREAM)
           reject(this.#error('unavailable', 'the node accepts no more requests on this connection'));
         else reject(this.#error('timeout', 'the connection was lost before the response', failure));
       });
-      if (!this.#timeouts.isPatient || request.length <= FIRST_WINDOW_BYTES) return void stream.end(request);
+      if (!this.#timeouts.isPatient || request.length <= INITIAL_SEND_WINDOW_BYTES) return void stream.end(request);
       const line = { to: stream, confirm: () => ping(connection.session), onArrived: patience.progress };
       sendPaced([request], line).then(() => stream.end(), reject);
     });
@@ -200,7 +200,7 @@ export class GrpcChannel {
     const { signal } = this.#closed;
     const beganAtMs = performance.now();
     const connectMs = this.#timeouts.connectMs * this.#connectFactor;
-    const opened = await openSession(this.#endpoint, { connectMs, signal }).catch((error: EtcdCallError) => {
+    const opened = await openEtcdSession(this.#endpoint, { connectMs, signal }).catch((error: EtcdCallError) => {
       if (error.isSilence && !this.#hasOpened)
         this.#connectFactor = Math.min(MAX_CONNECT_FACTOR, 2 * this.#connectFactor);
       throw error;
@@ -208,7 +208,7 @@ export class GrpcChannel {
     this.#hasOpened = true;
     const neededFactor = Math.ceil((2 * (performance.now() - beganAtMs)) / this.#timeouts.connectMs);
     this.#connectFactor = Math.max(1, Math.min(this.#connectFactor, neededFactor));
-    const connection = { ...opened, answeredAtMs: 0, onData: growingWindow(opened.session) };
+    const connection = { ...opened, answeredAtMs: 0, onData: createReceiveWindowTuner(opened.session) };
     if (signal.aborted) opened.session.destroy();
     opened.session.on('goaway', () => this.#forget(connection));
     this.#route = opened.route;

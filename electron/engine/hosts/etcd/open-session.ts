@@ -11,7 +11,7 @@ import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { EtcdCallError } from './call-error.ts';
-import { MAX_WINDOW_BYTES } from './receive-window.ts';
+import { MAX_RECEIVE_WINDOW_BYTES } from './receive-window.ts';
 
 export type ConnectionRoute = 'direct' | 'tunnel';
 
@@ -45,7 +45,7 @@ export interface TransportStream {
   readonly needsTls: boolean;
 }
 
-export interface OpenedSession {
+export interface OpenedEtcdSession {
   readonly session: http2.ClientHttp2Session;
   readonly route: ConnectionRoute;
 }
@@ -66,7 +66,7 @@ const MAX_SESSION_MEMORY_MB = 256;
 const MAX_PINGS = 1000;
 
 /** Rejects with EtcdCallError `notSent`. */
-export async function openSession(to: EtcdEndpoint, limits: Limits): Promise<OpenedSession> {
+export async function openEtcdSession(to: EtcdEndpoint, limits: Limits): Promise<OpenedEtcdSession> {
   const { tunnel } = to;
   if (tunnel === undefined) return direct(to, limits, () => undefined);
   const only = tunnel.onlyRoute();
@@ -79,7 +79,7 @@ export async function openSession(to: EtcdEndpoint, limits: Limits): Promise<Ope
   return opened;
 }
 
-async function firstOfBoth(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Promise<OpenedSession> {
+async function firstOfBoth(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Promise<OpenedEtcdSession> {
   const decided = new AbortController();
   const each = { ...limits, signal: AbortSignal.any([limits.signal, decided.signal]) };
   const tunnelStart = Promise.withResolvers<void>();
@@ -104,13 +104,13 @@ async function firstOfBoth(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Pr
   }
 }
 
-async function direct(to: EtcdEndpoint, limits: Limits, onReply: () => void): Promise<OpenedSession> {
+async function direct(to: EtcdEndpoint, limits: Limits, onReply: () => void): Promise<OpenedEtcdSession> {
   const { isSecure, ...place } = placeOf(to);
   const socket = isSecure ? connectTls({ ...tlsOf(to), ...place }) : connect(place);
   return handshake(socket.once('connect', onReply), { to, route: 'direct' }, limits);
 }
 
-async function throughTunnel(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Promise<OpenedSession> {
+async function throughTunnel(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Promise<OpenedEtcdSession> {
   const route = { to, route: 'tunnel' } as const;
   const { stream, needsTls } = await tunnel.open(limits.signal).catch((cause: Error) => {
     throw notConnected(route, cause);
@@ -130,12 +130,12 @@ function tlsOf(to: EtcdEndpoint): ConnectionOptions {
   return { ...to.tls, host, ...(isIP(host) === 0 && { servername: host }), ALPNProtocols: ['h2'] };
 }
 
-function handshake(socket: Duplex, route: Route, { connectMs, signal }: Limits): Promise<OpenedSession> {
+function handshake(socket: Duplex, route: Route, { connectMs, signal }: Limits): Promise<OpenedEtcdSession> {
   const session = http2.connect(route.to.endpoint, {
     createConnection: () => socket,
     maxSessionMemory: MAX_SESSION_MEMORY_MB,
     maxOutstandingPings: MAX_PINGS,
-    settings: { initialWindowSize: MAX_WINDOW_BYTES },
+    settings: { initialWindowSize: MAX_RECEIVE_WINDOW_BYTES },
   });
   return new Promise((resolve, reject) => {
     const stopWaiting = () => {

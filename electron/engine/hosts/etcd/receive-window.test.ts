@@ -1,14 +1,14 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { growingWindow, MAX_WINDOW_BYTES } from './receive-window.ts';
+import { createReceiveWindowTuner, MAX_RECEIVE_WINDOW_BYTES } from './receive-window.ts';
 
 it.each([
   { bytesPerMs: 100, window: 128 * 1024 },
-  { bytesPerMs: 100_000, window: MAX_WINDOW_BYTES },
+  { bytesPerMs: 100_000, window: MAX_RECEIVE_WINDOW_BYTES },
 ])('grows to $window bytes on a line of $bytesPerMs bytes a millisecond', ({ bytesPerMs, window }) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const sizes: number[] = [];
-  const onData = growingWindow({ destroyed: false, setLocalWindowSize: (bytes) => sizes.push(bytes) });
+  const onData = createReceiveWindowTuner({ destroyed: false, setLocalWindowSize: (bytes) => sizes.push(bytes) });
   const chunk = new Uint8Array(16_384);
   for (let count = 0; count < 1000; count++) {
     vi.advanceTimersByTime(chunk.length / bytesPerMs);

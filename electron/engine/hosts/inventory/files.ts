@@ -15,7 +15,7 @@ const MAX_FOLDER_DEPTH = 16;
 const NEXT_STEP = 'Check the path and its permissions, and import again.';
 
 /** Whether a file or folder of this name belongs to the inventory. */
-export type FileFilter = (name: string, isFolder: boolean) => boolean;
+export type InventoryFileFilter = (name: string, isFolder: boolean) => boolean;
 
 /** Methods throw FailureError `badInventory`. */
 export class InventoryFiles {
@@ -37,7 +37,7 @@ export class InventoryFiles {
   }
 
   /** The file itself, or those below the folder in the order in which Ansible reads them. Skips hidden ones and backups. */
-  async filesAt(path: string, belongs: FileFilter, depth = 0): Promise<string[]> {
+  async filesAt(path: string, belongs: InventoryFileFilter, depth = 0): Promise<string[]> {
     if (!(await this.isFolder(path))) return [path];
     if (depth > MAX_FOLDER_DEPTH)
       refuseInventory({ file: path }, `directories can be nested at most ${MAX_FOLDER_DEPTH} levels deep.`);

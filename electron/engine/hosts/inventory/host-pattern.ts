@@ -1,5 +1,11 @@
 /** Adds the hosts that a name with ranges and a port stands for, such as db[01:03].example.com:2222. Pure. */
-import { checkName, type Inventory, MAX_HOSTS, refuseTooManyHosts, type InventoryVariable } from './inventory.ts';
+import {
+  checkInventoryName,
+  type Inventory,
+  MAX_INVENTORY_HOSTS,
+  refuseTooManyHosts,
+  type InventoryVariable,
+} from './inventory.ts';
 import { type SourceLocation, refuseInventory } from './problems.ts';
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
@@ -14,13 +20,13 @@ interface HostEntry {
 
 /** Throws FailureError `badInventory`. */
 export function addHostsFromPattern(inventory: Inventory, { pattern, group, variables, origin }: HostEntry): void {
-  checkName(pattern, origin);
+  checkInventoryName(pattern, origin);
   const { name, port } = withoutPort(pattern);
   if (/\s|[^:]:$/.test(name)) refuseInventory(origin, 'a host name must not contain spaces or end with a colon.');
   // Text and ranges alternate.
   const parts = name.split(RANGE).map((part, at) => (at % 2 === 0 ? textOf(part, origin) : rangeOf(part, origin)));
   const count = parts.reduce((product, part) => product * part.count, 1);
-  if (count > MAX_HOSTS) refuseTooManyHosts(origin);
+  if (count > MAX_INVENTORY_HOSTS) refuseTooManyHosts(origin);
   if (count === 0) return inventory.warn(origin, 'the range ends before it begins, so it has no hosts.');
   for (let index = 0; index < count; index++) {
     const host = nameAt(parts, index);

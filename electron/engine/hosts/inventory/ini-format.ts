@@ -2,13 +2,13 @@
 import { addHostsFromPattern } from './host-pattern.ts';
 import type { Inventory, InventoryVariable } from './inventory.ts';
 import { type SourceLocation, refuseInventory } from './problems.ts';
-import { iniValue } from './scalars.ts';
-import { shellWords } from './shell-words.ts';
+import { parseIniValue } from './scalars.ts';
+import { splitShellWords } from './shell-words.ts';
 
 const SECTION = /^\[([^:\]\s]+)(?::(\w+))?\]\s*(?:#.*)?$/s;
 
 /** Throws FailureError `badInventory`. */
-export function readIni(inventory: Inventory, text: string, file: string): void {
+export function readIniInventory(inventory: Inventory, text: string, file: string): void {
   let [group, kind] = ['ungrouped', 'hosts'];
   // Groups that so far have only a `vars` section. They are checked at the end, because a group may be defined later.
   const onlyVariables = new Map<string, SourceLocation>();
@@ -45,7 +45,7 @@ function refuseSection(origin: SourceLocation): never {
 
 function hostLine(line: string, origin: SourceLocation): { pattern: string; variables: InventoryVariable[] } {
   const [pattern = '', ...words] =
-    shellWords(line, { comments: true }) ?? refuseInventory(origin, 'a quote is not closed.');
+    splitShellWords(line, { comments: true }) ?? refuseInventory(origin, 'a quote is not closed.');
   if (words.some((word) => !word.includes('=')))
     refuseInventory(origin, 'after a host, write variables as name=value, with quotes around a value that has spaces.');
   return { pattern, variables: words.map((word) => variableOf(word, origin)) };
@@ -55,7 +55,7 @@ function variableOf(text: string, origin: SourceLocation): InventoryVariable {
   const at = text.indexOf('=');
   if (at === -1) refuseInventory(origin, 'in a :vars section, write name=value.');
   const written = text.slice(at + 1).trim();
-  const value = iniValue(written);
+  const value = parseIniValue(written);
   const digits = typeof value === 'number' ? written.split(/[\s#]/, 1)[0] : undefined;
   return { name: text.slice(0, at).trim(), value, digits, origin };
 }

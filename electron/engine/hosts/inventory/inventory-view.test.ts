@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { writeFiles } from '../../../../test/fixtures/inventories/recording.ts';
-import { networkOf } from '../../../contract/host-network.ts';
+import { hostNetworkOf } from '../../../contract/host-network.ts';
 import { type InventoryRequest, inventoryRequestSchema, inventoryViewSchema } from '../../../contract/inventory.ts';
 import { describeSkippedHosts } from '../../../shared/host-import.ts';
-import { HostTargets, type HostTargetsOptions } from '../registry/host-targets.ts';
-import { realWorld } from '../ssh/config/world.ts';
+import { SshTargetResolver, type SshTargetResolverOptions } from '../registry/host-targets.ts';
+import { localSshConfigEnvironment } from '../ssh/config/world.ts';
 import { inventoryView } from './inventory-view.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'sy-inventory-'));
@@ -17,9 +17,13 @@ writeFiles(home, { config: 'Host short\n HostName 192.0.2.9\n Port 2209\n ProxyJ
 /** The result is parsed like the call's. */
 async function view(text: string, request: Partial<InventoryRequest> = {}, fleet: object[] = []) {
   writeFiles(home, { 'site/hosts': text });
-  const world = realWorld({ home, files: [{ path: join(home, 'config'), kind: 'user' }], environment: {} });
+  const world = localSshConfigEnvironment({
+    home,
+    files: [{ path: join(home, 'config'), kind: 'user' }],
+    environment: {},
+  });
   const options = { world, store: { listHosts: () => fleet }, knownHostsPath: join(home, 'known_hosts') };
-  const targets = new HostTargets(options as unknown as HostTargetsOptions);
+  const targets = new SshTargetResolver(options as unknown as SshTargetResolverOptions);
   return inventoryViewSchema.parse(await inventoryView({ path: '~/site/hosts', ...request }, { targets, world }));
 }
 
@@ -179,7 +183,7 @@ it.each([
   ['ip6=fd00::1', {}, 'ip6 is not used'],
 ])("uses Kubespray's %s, or says that it does not", async (variables, network, says) => {
   const [host] = (await view(`a ansible_host=192.0.2.1 ${variables}\n`)).hosts;
-  expect(networkOf(host?.login ?? {})).toEqual(network);
+  expect(hostNetworkOf(host?.login ?? {})).toEqual(network);
   expect(host?.warnings?.join()).toMatch(says || /^$/);
 });
 

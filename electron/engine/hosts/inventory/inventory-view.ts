@@ -1,34 +1,34 @@
 /** Joins an inventory with the SSH configuration and the fleet: the hosts as they would be added. */
 import { resolve } from 'node:path';
-import { labelValueSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { hostLabelValueSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import {
   type InventoryHost,
   type InventoryRequest,
   type InventoryView,
-  readLabelSources,
+  parseInventoryLabelMap,
 } from '../../../contract/inventory.ts';
-import { changedLabels, type Labels } from '../../../contract/labels.ts';
+import { applyLabelsChange, type Labels } from '../../../contract/labels.ts';
 import { type HostAuth, hostNameFrom } from '../../../contract/login.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { settleEach } from '../registry/configured-hosts.ts';
-import type { HostTargets } from '../registry/host-targets.ts';
+import { settleEachHost } from '../registry/configured-hosts.ts';
+import type { SshTargetResolver } from '../registry/host-targets.ts';
 import { expandTilde } from '../ssh/config/tokens.ts';
 import type { SshConfigEnvironment } from '../ssh/config/world.ts';
-import type { ListedHost } from './inventory.ts';
-import { inventoryNetwork, unusedBastion } from './kubespray.ts';
-import { inventoryLogin, variableText, whyUnreadable } from './login.ts';
+import type { ResolvedAnsibleHost } from './inventory.ts';
+import { inventoryNetwork, unusedBastionWarnings } from './kubespray.ts';
+import { inventoryLogin, variableText, whyVariableUnreadable } from './login.ts';
 import { withSourceLocation } from './problems.ts';
 import { readInventory } from './read-inventory.ts';
 
-export interface InventoryParts {
-  readonly targets: Pick<HostTargets, 'describer'>;
+export interface InventoryDeps {
+  readonly targets: Pick<SshTargetResolver, 'describer'>;
   readonly world: Pick<SshConfigEnvironment, 'home' | 'homeOf'>;
 }
 
 /** Throws FailureError `badInventory`. */
 export async function inventoryView(
   request: InventoryRequest,
-  { targets, world }: InventoryParts,
+  { targets, world }: InventoryDeps,
 ): Promise<InventoryView> {
   const absolute = (path: string, from = '') => resolve(from, expandTilde(path, world));
   const read = await readInventory(absolute(request.path), request.workingFolder && absolute(request.workingFolder));
@@ -55,9 +55,9 @@ export async function inventoryView(
       login: { name, ...place, ...network, auth, via: via ?? null, transport: 'builtin', ...(labels && { labels }) },
     };
   };
-  const settled = await settleEach(named(read.hosts), hostOf);
+  const settled = await settleEachHost(named(read.hosts), hostOf);
   const hosts = settled.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
-  const ofBastion = request.via === undefined ? unusedBastion(read.hosts, hosts) : [];
+  const ofBastion = request.via === undefined ? unusedBastionWarnings(read.hosts, hosts) : [];
   return {
     hosts,
     skipped: read.hosts.flatMap(({ name, groups }, at) => {
@@ -71,12 +71,12 @@ export async function inventoryView(
 
 /** `name`: in the fleet. */
 interface Named {
-  readonly host: ListedHost;
+  readonly host: ResolvedAnsibleHost;
   readonly name: string;
 }
 
 /** Host names in the fleet have a limited length and alphabet, so two may collide. The later host gets a number. */
-function named(hosts: readonly ListedHost[]): Named[] {
+function named(hosts: readonly ResolvedAnsibleHost[]): Named[] {
   const plain = hosts.map((host) => ({ host, name: hostNameFrom(host.name) || 'host' }));
   const taken = new Set(plain.map(({ name }) => name));
   const given = new Set<string>();
@@ -90,28 +90,31 @@ function named(hosts: readonly ListedHost[]): Named[] {
 }
 
 /** Reads a host's labels from its variables. An invalid label is skipped with a warning that omits its value. Pure. */
-function inventoryLabels(host: ListedHost, labelFrom = ''): { labels: Labels | undefined; warnings: string[] } {
+function inventoryLabels(
+  host: ResolvedAnsibleHost,
+  labelFrom = '',
+): { labels: Labels | undefined; warnings: string[] } {
   const found = new Map<string, string>();
   const warnings: string[] = [];
   for (const [key, name] of sourcesIn(labelFrom)) {
     const variable = host.variable(name);
     if (variable === undefined || variable.value === null || variable.value === '') continue;
     // Use the digits as written, because as numbers the racks 1.1 and 1.10 would be equal.
-    const { data: value, error } = labelValueSchema.safeParse(
+    const { data: value, error } = hostLabelValueSchema.safeParse(
       (variable.digits ?? variableText(variable)).toLowerCase(),
     );
-    const problem = whyUnreadable(variable) ?? (error && `is not valid: ${error.issues[0]?.message}`);
+    const problem = whyVariableUnreadable(variable) ?? (error && `is not valid: ${error.issues[0]?.message}`);
     if (problem)
       warnings.push(
         withSourceLocation(variable.origin, `${name} ${problem}. The label ${key} is therefore not set from it.`),
       );
     else if (value !== undefined) found.set(key, value);
   }
-  return { labels: changedLabels(undefined, Object.fromEntries(found)), warnings };
+  return { labels: applyLabelsChange(undefined, Object.fromEntries(found)), warnings };
 }
 
 /** Names the variables that were asked for, but that no host has. */
-function missingLabelVariables(hosts: readonly ListedHost[], labelFrom = ''): string[] {
+function missingLabelVariables(hosts: readonly ResolvedAnsibleHost[], labelFrom = ''): string[] {
   const usual = sourcesIn('');
   return [...sourcesIn(labelFrom)]
     .filter(([key, name]) => usual.get(key) !== name && !hosts.some((host) => host.variable(name)))
@@ -119,7 +122,7 @@ function missingLabelVariables(hosts: readonly ListedHost[], labelFrom = ''): st
 }
 
 function sourcesIn(labelFrom: string): Map<string, string> {
-  const sources = readLabelSources(labelFrom);
+  const sources = parseInventoryLabelMap(labelFrom);
   if (typeof sources === 'string') throw new RangeError(sources);
   return sources;
 }

@@ -2,9 +2,9 @@
 import { encodingProblem } from '../../../contract/text-file.ts';
 import { withSourceLocation, type SourceLocation, refuseInventory } from './problems.ts';
 
-export const MAX_HOSTS = 10_000;
+export const MAX_INVENTORY_HOSTS = 10_000;
 /** Limits the total number of variables and group memberships, after ranges, aliases and child groups are expanded. */
-export const MAX_ENTRIES = 1_000_000;
+export const MAX_INVENTORY_ENTRIES = 1_000_000;
 const MAX_NAME_CHARACTERS = 253;
 const MAX_WARNINGS = 100;
 
@@ -21,7 +21,7 @@ export interface InventoryVariable {
 export type InventoryVariables = ReadonlyMap<string, InventoryVariable>;
 
 /** What group_vars and host_vars of one folder hold, by the name of the group or host. */
-export interface VariableFiles {
+export interface InventoryVariableFiles {
   readonly groups: ReadonlyMap<string, InventoryVariables>;
   readonly hosts: ReadonlyMap<string, InventoryVariables>;
 }
@@ -44,7 +44,7 @@ interface Host {
 }
 
 /** A host as `ansible-inventory --list` shows it. */
-export interface ListedHost {
+export interface ResolvedAnsibleHost {
   readonly name: string;
   /** Where the host is named first. */
   readonly origin: SourceLocation;
@@ -82,15 +82,15 @@ export class Inventory {
   /** Bounds the work, because a short file can stand for any number of entries. */
   count(origin: SourceLocation, entries = 1): void {
     this.#entries += entries;
-    if (this.#entries > MAX_ENTRIES)
+    if (this.#entries > MAX_INVENTORY_ENTRIES)
       refuseInventory(
         origin,
-        `with ranges, aliases and child groups expanded, an inventory can have at most ${MAX_ENTRIES} entries.`,
+        `with ranges, aliases and child groups expanded, an inventory can have at most ${MAX_INVENTORY_ENTRIES} entries.`,
       );
   }
 
   addGroup(name: string, origin: SourceLocation): void {
-    checkName(name, origin);
+    checkInventoryName(name, origin);
     this.count(origin);
     this.#group(name);
   }
@@ -109,7 +109,7 @@ export class Inventory {
     const host = known ?? { origin, groups: new Set(), variables: new Map() };
     host.groups.add(this.#group(group));
     if (known) return;
-    if (this.#hosts.size === MAX_HOSTS) refuseTooManyHosts(origin);
+    if (this.#hosts.size === MAX_INVENTORY_HOSTS) refuseTooManyHosts(origin);
     if (port) host.variables.set('ansible_port', { name: 'ansible_port', value: port, origin });
     this.#hosts.set(name, host);
   }
@@ -126,7 +126,7 @@ export class Inventory {
   }
 
   /** Call it after the last file. A later folder's variables win. */
-  hostsWith(folders: readonly VariableFiles[]): ListedHost[] {
+  hostsWith(folders: readonly InventoryVariableFiles[]): ResolvedAnsibleHost[] {
     this.#measureDepths();
     return [...this.#hosts].map(([name, host]) => {
       const groups = this.#groupsOf(host);
@@ -194,11 +194,11 @@ export class Inventory {
 }
 
 export function refuseTooManyHosts(origin: SourceLocation): never {
-  return refuseInventory(origin, `an inventory can have at most ${MAX_HOSTS} hosts.`);
+  return refuseInventory(origin, `an inventory can have at most ${MAX_INVENTORY_HOSTS} hosts.`);
 }
 
 /** Also rejects a misplaced variable. Ansible would take it for a name, and Synod would then display its value. */
-export function checkName(name: string, origin: SourceLocation): void {
+export function checkInventoryName(name: string, origin: SourceLocation): void {
   const problem = encodingProblem(name);
   if (problem !== null) refuseInventory(origin, `${problem}.`);
   if (name === '' || name.length > MAX_NAME_CHARACTERS)

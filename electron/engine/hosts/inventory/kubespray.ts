@@ -1,15 +1,18 @@
 /** Reads Kubespray's network variables from an inventory. Each is either used or reported as unused. Pure. */
 import { isIP } from 'node:net';
-import { networkInputSchema, type HostNetwork } from '../../../contract/host-network.ts';
+import { hostNetworkInputSchema, type HostNetwork } from '../../../contract/host-network.ts';
 import type { InventoryHost } from '../../../contract/inventory.ts';
-import type { ListedHost, InventoryVariable } from './inventory.ts';
-import { variableText, whyUnreadable } from './login.ts';
+import type { ResolvedAnsibleHost, InventoryVariable } from './inventory.ts';
+import { variableText, whyVariableUnreadable } from './login.ts';
 import { withSourceLocation } from './problems.ts';
 
 const UNUSED = ['ip6', 'access_ip6', 'etcd_address', 'etcd_access_address'];
 
 /** A node listens on `ip`. Others reach it at `access_ip`, which differs behind NAT. */
-export function inventoryNetwork(host: ListedHost, sshAddress: string): { network: HostNetwork; warnings: string[] } {
+export function inventoryNetwork(
+  host: ResolvedAnsibleHost,
+  sshAddress: string,
+): { network: HostNetwork; warnings: string[] } {
   const given = (name: string) =>
     [host.variable(name) ?? []].flat().filter(({ value }) => value !== null && value !== '');
   const unused = UNUSED.flatMap(given).map(({ name, origin }) =>
@@ -18,7 +21,8 @@ export function inventoryNetwork(host: ListedHost, sshAddress: string): { networ
   const variables = ['ip', 'access_ip'].flatMap(given);
   const problems = variables.flatMap((variable) => {
     const problem =
-      whyUnreadable(variable) ?? (addressIn(variable) === undefined ? 'is not a valid IP address for a host' : null);
+      whyVariableUnreadable(variable) ??
+      (addressIn(variable) === undefined ? 'is not a valid IP address for a host' : null);
     const effect =
       'As a result, ip and access_ip are not used: nodes listen on the SSH address unless you set a peer address for the host.';
     return problem === null ? [] : [withSourceLocation(variable.origin, `${variable.name} ${problem}. ${effect}`)];
@@ -31,12 +35,15 @@ export function inventoryNetwork(host: ListedHost, sshAddress: string): { networ
 }
 
 function addressIn(variable: InventoryVariable): string | undefined {
-  const { data: address = '' } = networkInputSchema.shape.peerAddress.safeParse(variableText(variable));
+  const { data: address = '' } = hostNetworkInputSchema.shape.peerAddress.safeParse(variableText(variable));
   return isIP(address) ? address : undefined;
 }
 
 /** Only Kubespray's playbooks use `bastion` as a jump host. To Ansible it is an ordinary host; Synod does not guess. */
-export function unusedBastion(listed: readonly ListedHost[], hosts: readonly InventoryHost[]): string[] {
+export function unusedBastionWarnings(
+  listed: readonly ResolvedAnsibleHost[],
+  hosts: readonly InventoryHost[],
+): string[] {
   const bastions = listed.filter(({ name, groups }) => [name, ...groups].includes('bastion'));
   const names = new Set(bastions.map(({ name }) => name));
   if (hosts.every(({ alias, via }) => via !== null || names.has(alias))) return [];

@@ -5,9 +5,9 @@ import type { InventoryRequest } from '../../../contract/inventory.ts';
 import { jumpHostsInputSchema } from '../../../contract/login.ts';
 import { encodingProblem } from '../../../contract/text-file.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import type { ListedHost, InventoryVariable } from './inventory.ts';
+import type { ResolvedAnsibleHost, InventoryVariable } from './inventory.ts';
 import { withSourceLocation, refuseInventory } from './problems.ts';
-import { type SshSettingName, sshArguments } from './ssh-arguments.ts';
+import { type SshSettingName, parseSshArguments } from './ssh-arguments.ts';
 
 const MAX_VALUE_CHARACTERS = 2000;
 
@@ -61,7 +61,7 @@ interface Found {
 }
 
 /** Throws FailureError `badInventory` and `notOverSsh`. */
-export function inventoryLogin(host: ListedHost, instead: Instead): InventoryLogin {
+export function inventoryLogin(host: ResolvedAnsibleHost, instead: Instead): InventoryLogin {
   refuseOtherConnection(host);
   const given = ARGUMENTS.map((name) => argumentsIn(host, name, instead));
   const find = (setting: SshSettingName): Found | undefined => {
@@ -90,7 +90,7 @@ export function inventoryLogin(host: ListedHost, instead: Instead): InventoryLog
   };
 }
 
-function refuseOtherConnection(host: ListedHost): void {
+function refuseOtherConnection(host: ResolvedAnsibleHost): void {
   const connection = first(host, ['ansible_connection'], BY_HAND);
   if (connection === undefined) return;
   const { text: plugin, variable } = connection;
@@ -103,13 +103,13 @@ function refuseOtherConnection(host: ListedHost): void {
 }
 
 /** If the operator has specified the jump hosts, arguments that cannot be parsed are skipped instead of refused. */
-function argumentsIn(host: ListedHost, name: string, { via }: Instead) {
+function argumentsIn(host: ResolvedAnsibleHost, name: string, { via }: Instead) {
   const variable = host.variable(name);
   if (variable === undefined || variable.value === null) return undefined;
   const warning = (text: string) => [withSourceLocation(variable.origin, `${name} ${text}.`)];
-  const unread = whyUnreadable(variable);
+  const unread = whyVariableUnreadable(variable);
   const { settings, unused, problem } =
-    unread === null ? sshArguments(variableText(variable)) : { settings: {}, unused: [], problem: unread };
+    unread === null ? parseSshArguments(variableText(variable)) : { settings: {}, unused: [], problem: unread };
   if (problem !== null && via === undefined)
     refuseInventory(variable.origin, `${name} ${problem}.`, NEXT_STEPS.proxyjump);
   const ignored = `has options that are not imported: ${formatList(unused)}. Synod takes such options from the SSH configuration, and always verifies host keys`;
@@ -121,15 +121,15 @@ function argumentsIn(host: ListedHost, name: string, { via }: Instead) {
 }
 
 /** The first of these variables that is set. An empty one sets nothing. */
-function first(host: ListedHost, names: readonly string[], nextStep: string): Found | undefined {
+function first(host: ResolvedAnsibleHost, names: readonly string[], nextStep: string): Found | undefined {
   const variable = names.map(host.variable).find((one) => one !== undefined && one.value !== null);
   if (variable === undefined || variable.value === '') return undefined;
-  const unread = whyUnreadable(variable);
+  const unread = whyVariableUnreadable(variable);
   if (unread !== null) refuseInventory(variable.origin, `${variable.name} ${unread}.`, nextStep);
   return { text: variableText(variable), variable };
 }
 
-export function whyUnreadable({ value }: InventoryVariable): string | null {
+export function whyVariableUnreadable({ value }: InventoryVariable): string | null {
   if (typeof value === 'boolean') return 'is read as true or false, because it has no quotes';
   if (typeof value === 'object' && value?.unread === 'collection') return 'is a list or a map';
   if (typeof value === 'object') return 'is encrypted with Ansible Vault, which Synod does not decrypt';
@@ -163,14 +163,14 @@ function isJumps(text: string): boolean {
   return text.split(',').every((jump) => JUMP.test(jump)) && jumpHostsInputSchema.safeParse(text).success;
 }
 
-function secretWarnings(host: ListedHost): string[] {
+function secretWarnings(host: ResolvedAnsibleHost): string[] {
   return SECRETS.flatMap((name) => host.variable(name) ?? []).map(({ name, origin }) =>
     withSourceLocation(origin, `${name} is not read. Synod asks for a password if the host requires one.`),
   );
 }
 
 /** Warns about variable names in capitals. People write them that way because Ansible's environment variables are in capitals. */
-function capitalWarnings(host: ListedHost): string[] {
+function capitalWarnings(host: ResolvedAnsibleHost): string[] {
   return [...Object.values(VARIABLES).flat(), ...ARGUMENTS]
     .flatMap((name) => host.variable(name.toUpperCase()) ?? [])
     .map(({ name, origin }) =>

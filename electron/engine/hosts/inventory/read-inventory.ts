@@ -1,20 +1,20 @@
 /** Reads an inventory with the files of variables beside it, like `ansible-inventory --list`. Runs and decrypts nothing. */
 import { dirname, extname, join } from 'node:path';
 import { shellQuote } from '../ssh/basics/shell-command.ts';
-import { type FileFilter, InventoryFiles } from './files.ts';
-import { readIni } from './ini-format.ts';
+import { type InventoryFileFilter, InventoryFiles } from './files.ts';
+import { readIniInventory } from './ini-format.ts';
 import {
   Inventory,
-  type ListedHost,
+  type ResolvedAnsibleHost,
   type InventoryVariable,
-  type VariableFiles,
+  type InventoryVariableFiles,
   type InventoryVariables,
 } from './inventory.ts';
 import { refuseInventory } from './problems.ts';
-import { YamlFile } from './yaml-format.ts';
+import { YamlInventoryFile } from './yaml-format.ts';
 
 export interface ParsedInventory {
-  readonly hosts: ListedHost[];
+  readonly hosts: ResolvedAnsibleHost[];
   /** Without `all`. */
   readonly groups: string[];
   readonly warnings: string[];
@@ -29,8 +29,8 @@ interface Reading {
 
 /** Files of variables have these extensions. Only the first that exists counts. */
 const EXTENSIONS = ['', '.yml', '.yaml', '.json'];
-const isOfVariables: FileFilter = (name, isFolder) => (isFolder ? [''] : EXTENSIONS).includes(extname(name));
-const isOfInventory: FileFilter = (name) =>
+const isOfVariables: InventoryFileFilter = (name, isFolder) => (isFolder ? [''] : EXTENSIONS).includes(extname(name));
+const isOfInventory: InventoryFileFilter = (name) =>
   !/^(host_vars|group_vars|vars_plugins)$|\.(pyc|pyo|swp|bak|rpm|md|txt|rst|orig|cfg|retry)$/.test(name);
 const isEncrypted = (text: string) => text.startsWith('$ANSIBLE_VAULT;');
 
@@ -45,7 +45,7 @@ export async function readInventory(path: string, workingFolder?: string): Promi
     inventory.warn({ file }, `${unread} Its hosts and variables are missing.`);
   }
   const own = (await files.isFolder(path)) ? path : dirname(path);
-  const folders: VariableFiles[] = [];
+  const folders: InventoryVariableFiles[] = [];
   for (const folder of new Set([own, workingFolder ?? own]))
     folders.push({
       groups: await variablesIn(join(folder, 'group_vars'), inventory.groupNames, reading),
@@ -70,7 +70,7 @@ function addFile(inventory: Inventory, text: string, file: string): string | nul
     return 'this is a script or a binary file, and Synod does not run dynamic inventories.';
   if (extname(file) === '.toml') return 'Synod reads inventories in INI and YAML, not in TOML.';
   if (isYaml(text)) {
-    const yaml = new YamlFile(inventory, text, file);
+    const yaml = new YamlInventoryFile(inventory, text, file);
     if (yaml.isPlugin) return 'this file configures an inventory plugin, which Synod does not run.';
     if (yaml.isListing)
       refuseInventory(
@@ -79,7 +79,7 @@ function addFile(inventory: Inventory, text: string, file: string): string | nul
         'Import the inventory itself, or the output of ansible-inventory with --list -y.',
       );
     yaml.addGroups();
-  } else readIni(inventory, text, file);
+  } else readIniInventory(inventory, text, file);
   return null;
 }
 
@@ -107,7 +107,8 @@ async function variablesIn(
       if (isEncrypted(text))
         inventory.warn({ file }, 'this file is encrypted with Ansible Vault, so its variables are not read.');
       else
-        for (const variable of new YamlFile(inventory, text, file).variables()) variables.set(variable.name, variable);
+        for (const variable of new YamlInventoryFile(inventory, text, file).variables())
+          variables.set(variable.name, variable);
     }
     found.set(owner, variables);
   }

@@ -11,7 +11,7 @@ const PYTHON_NUMBER =
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '\\': '\\', "'": "'", '"': '"' };
 
 /** In INI, a value that is a Python literal counts as that, and may have a comment. Lists and maps stay text here. */
-export function iniValue(written: string): InventoryValue {
+export function parseIniValue(written: string): InventoryValue {
   const text = written.trim();
   if (/^['"]/.test(text)) return quoted(text) ?? written;
   const word = (text.split('#', 1)[0] ?? '').trim();
@@ -29,7 +29,7 @@ function quoted(text: string): string | null {
 }
 
 /** A YAML value without quotes. Ansible reads YAML 1.1, where `yes` is true and 022 is octal. */
-export function yamlValue(text: string): InventoryValue {
+export function parseYamlValue(text: string): InventoryValue {
   if (/^(|~|null|Null|NULL)$/.test(text)) return null;
   if (/^(yes|Yes|YES|true|True|TRUE|on|On|ON)$/.test(text)) return true;
   if (/^(no|No|NO|false|False|FALSE|off|Off|OFF)$/.test(text)) return false;

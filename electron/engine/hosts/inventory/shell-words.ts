@@ -1,7 +1,7 @@
 /** Splits text into words by a shell's rules for quotes, as Ansible does. Expands nothing. Pure. */
 
 /** `comments`: a "#" outside quotes ends the text, also within a word. null: a quote is not closed. */
-export function shellWords(text: string, { comments }: { comments: boolean }): string[] | null {
+export function splitShellWords(text: string, { comments }: { comments: boolean }): string[] | null {
   const words: string[] = [];
   let word: string | null = null;
   let quote = '';

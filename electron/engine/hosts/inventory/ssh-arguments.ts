@@ -1,5 +1,5 @@
 /** Finds the login and the jump hosts among arguments for ssh. Pure. */
-import { shellWords } from './shell-words.ts';
+import { splitShellWords } from './shell-words.ts';
 
 const SETTINGS = ['hostname', 'port', 'user', 'identityfile', 'proxyjump'] as const;
 export type SshSettingName = (typeof SETTINGS)[number];
@@ -25,8 +25,8 @@ interface Option {
   readonly value: string;
 }
 
-export function sshArguments(text: string): SshArguments {
-  const parsed = optionsOf(shellWords(text, { comments: false }));
+export function parseSshArguments(text: string): SshArguments {
+  const parsed = optionsOf(splitShellWords(text, { comments: false }));
   if (parsed === null || parsed.operands.length > 0) return { settings: {}, unused: [], problem: NOT_UNDERSTOOD };
   const settings: SshArguments['settings'] = {};
   const unused: string[] = [];
@@ -52,7 +52,7 @@ const keywordOf = (name: string): string => (name.startsWith('-') ? name : name.
 /** Parses a ProxyCommand of the form `ssh -W %h:%p user@host`, the predecessor of ProxyJump. null: any other command. */
 function jumpOf(command: string): { via: string; unused: string[] } | null {
   if (command.toLowerCase() === 'none') return { via: 'none', unused: [] };
-  const [program = '', ...words] = shellWords(command, { comments: false }) ?? [];
+  const [program = '', ...words] = splitShellWords(command, { comments: false }) ?? [];
   const { options = [], operands = [] } = optionsOf(words) ?? {};
   const valueOf = (keyword: string) => options.find(({ name }) => keywordOf(name) === keyword)?.value;
   const [host = ''] = operands;

@@ -1,10 +1,10 @@
 /** Reads an inventory in Ansible's YAML format, and files of variables. JSON is YAML too. Pure. */
 import { type ErrorCode, isMap, isScalar, LineCounter, type Node } from 'yaml';
-import { MAX_NESTING, type YamlProblem, yamlTree } from '../../state/yaml/yaml-tree.ts';
+import { MAX_YAML_DEPTH, type YamlProblem, parseYamlTree } from '../../state/yaml/yaml-tree.ts';
 import { addHostsFromPattern } from './host-pattern.ts';
-import { type Inventory, MAX_ENTRIES, type InventoryValue, type InventoryVariable } from './inventory.ts';
+import { type Inventory, MAX_INVENTORY_ENTRIES, type InventoryValue, type InventoryVariable } from './inventory.ts';
 import { type SourceLocation, refuseInventory } from './problems.ts';
-import { yamlValue } from './scalars.ts';
+import { parseYamlValue } from './scalars.ts';
 
 interface Entry {
   readonly name: string;
@@ -13,7 +13,7 @@ interface Entry {
 }
 
 /** The constructor and all methods throw FailureError `badInventory`. */
-export class YamlFile {
+export class YamlInventoryFile {
   readonly #inventory: Inventory;
   readonly #file: string;
   readonly #lines = new LineCounter();
@@ -24,8 +24,8 @@ export class YamlFile {
     this.#file = file;
     this.#lines.addNewLine(0);
     for (const { index } of text.matchAll(/\n/g)) this.#lines.addNewLine(index + 1);
-    this.#root = yamlTree(text, {
-      maxValues: MAX_ENTRIES,
+    this.#root = parseYamlTree(text, {
+      maxValues: MAX_INVENTORY_ENTRIES,
       uniqueKeys: false,
       refuse: (offset, problem) => refuseInventory(this.#originAt(offset), described(problem)),
       visited: (values) => inventory.count({ file }, values),
@@ -122,7 +122,7 @@ function valueOf(node: Node | null): InventoryValue {
   if (isMap(node) && node.items.length === 1 && node.has('__ansible_vault')) return { unread: 'vault' };
   if (!isScalar(node)) return { unread: 'collection' };
   const text = node.source ?? '';
-  return node.type === 'PLAIN' && node.tag !== 'tag:yaml.org,2002:str' ? yamlValue(text) : text;
+  return node.type === 'PLAIN' && node.tag !== 'tag:yaml.org,2002:str' ? parseYamlValue(text) : text;
 }
 
 /** Replaces the YAML library's messages, because they quote the file, which may contain passwords. */
@@ -142,8 +142,8 @@ function described(problem: YamlProblem): string {
     case 'secondDocument':
       return 'a file can contain only one YAML document.';
     case 'tooDeep':
-      return `lists and maps can be nested at most ${MAX_NESTING} levels deep.`;
+      return `lists and maps can be nested at most ${MAX_YAML_DEPTH} levels deep.`;
     case 'tooManyValues':
-      return `with its aliases expanded, a file can have at most ${MAX_ENTRIES} values.`;
+      return `with its aliases expanded, a file can have at most ${MAX_INVENTORY_ENTRIES} values.`;
   }
 }

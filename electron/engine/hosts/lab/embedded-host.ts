@@ -5,7 +5,7 @@ import { timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import ssh2, { type AuthContext, type Connection, type Server } from 'ssh2';
-import { type HostEnvironment, serveSession } from './host-session.ts';
+import { type LabHostEnvironment, serveLabSshSession } from './host-session.ts';
 
 export interface EmbeddedHostOptions {
   address: string;
@@ -16,7 +16,7 @@ export interface EmbeddedHostOptions {
   user: string;
   /** The only key that may log in: "ssh-ed25519 AAAA…". */
   clientPublicKey: string;
-  place: HostEnvironment;
+  place: LabHostEnvironment;
 }
 
 /** Starts the server and returns it with its port. If no port is free, throws the error of the last one. */
@@ -43,7 +43,7 @@ function makeServer(options: EmbeddedHostOptions): Server {
     client.on('error', () => {});
     client.on('authentication', (context) => authenticate(context, options));
     client.on('ready', () => {
-      client.on('session', (accept) => serveSession(accept(), options.place));
+      client.on('session', (accept) => serveLabSshSession(accept(), options.place));
     });
   });
 }

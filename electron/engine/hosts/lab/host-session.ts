@@ -5,7 +5,7 @@ import type { Readable, Writable } from 'node:stream';
 import type { PseudoTtyInfo, ServerChannel, Session } from 'ssh2';
 import { tryOrNull } from '../../state/basics/attempt.ts';
 
-export interface HostEnvironment {
+export interface LabHostEnvironment {
   home: string;
   /** The complete environment of programs on the host. */
   environment: Record<string, string>;
@@ -17,7 +17,7 @@ const SCRIPT = '/usr/bin/script';
 const HANGUP_GRACE_MS = 1000;
 
 /** Serves exec, shell, and sftp if the system has an sftp-server. */
-export function serveSession(session: Session, place: HostEnvironment): void {
+export function serveLabSshSession(session: Session, place: LabHostEnvironment): void {
   const environment = { ...place.environment };
   let terminal: PseudoTtyInfo | null = null;
   let running: ChildProcessWithoutNullStreams | null = null;

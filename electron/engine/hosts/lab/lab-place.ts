@@ -2,12 +2,12 @@
 import { createHash } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { ownUser } from '../../state/computer/own-user.ts';
+import { currentOsUser } from '../../state/computer/own-user.ts';
 import { whyCannotHostNodes } from '../../state/computer/system.ts';
-import { MAX_ROOT_BYTES } from './lab-state.ts';
+import { MAX_LAB_ROOT_PATH_BYTES } from './lab-state.ts';
 
 /**
- * Leaves room for a node's longest socket path. Labs of earlier releases may have paths of up to MAX_ROOT_BYTES, and
+ * Leaves room for a node's longest socket path. Labs of earlier releases may have paths of up to MAX_LAB_ROOT_PATH_BYTES, and
  * are not moved.
  */
 const MAX_NEW_ROOT_BYTES = 48;
@@ -20,8 +20,8 @@ const MAX_NEW_ROOT_BYTES = 48;
 export function labRootFor(stateDir: string): string {
   const real = existsSync(stateDir) ? realpathSync(stateDir) : resolve(stateDir);
   const inside = join(real, 'lab');
-  const longestBytes = existsSync(inside) ? MAX_ROOT_BYTES : MAX_NEW_ROOT_BYTES;
+  const longestBytes = existsSync(inside) ? MAX_LAB_ROOT_PATH_BYTES : MAX_NEW_ROOT_BYTES;
   if (Buffer.byteLength(inside) <= longestBytes || whyCannotHostNodes !== null) return inside;
   const digest = createHash('sha256').update(real).digest('hex').slice(0, 12);
-  return join(realpathSync('/tmp'), `synod-lab-${ownUser().uid}-${digest}`);
+  return join(realpathSync('/tmp'), `synod-lab-${currentOsUser().uid}-${digest}`);
 }

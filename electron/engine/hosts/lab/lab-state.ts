@@ -14,7 +14,7 @@ export const LAB_ROOT_VARIABLE = 'SYNOD_LAB_ROOT';
 export const LAB_HOST_VARIABLE = 'SYNOD_LAB_HOST';
 
 /** Maximum length of the root's path. A new lab gets a shorter one: see lab-place.ts. */
-export const MAX_ROOT_BYTES = 55;
+export const MAX_LAB_ROOT_PATH_BYTES = 55;
 
 const portSchema = z.number().int().min(1).max(65535);
 

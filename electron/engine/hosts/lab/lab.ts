@@ -13,27 +13,27 @@ import { dirname, resolve } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseJsonAs } from '../../state/basics/attempt.ts';
-import { ownUser } from '../../state/computer/own-user.ts';
+import { currentOsUser } from '../../state/computer/own-user.ts';
 import { makePrivateFile, writeDurably } from '../../state/computer/private-files.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { hostKeyFingerprint, knownHostName } from '../ssh/basics/known-hosts.ts';
 import { readIfPresent } from '../ssh/config/world.ts';
-import { newKeyPair } from '../ssh/keys/key-pair.ts';
+import { generateSshKeyPair } from '../ssh/keys/key-pair.ts';
 import { endLabProcesses, findLabServer, labRootOf } from './lab-processes.ts';
 import {
   isLabRoot,
   LAB_ROOT_VARIABLE,
   type LabHost,
   type LabState,
-  MAX_ROOT_BYTES,
+  MAX_LAB_ROOT_PATH_BYTES,
   labLayout,
   createLabRoot,
   readLabState,
   writeJson,
 } from './lab-state.ts';
-import { type LabNetwork, labNetworkOf, randomPort, reserveNetwork } from './ports.ts';
-import { isAlive, signalProcess } from './process-identity.ts';
-import { type ListeningReport, serverReportSchema } from './server-report.ts';
+import { type LabNetwork, labNetworkOf, randomPort, reserveLabNetwork } from './ports.ts';
+import { isProcessAlive, signalProcess } from './process-identity.ts';
+import { type LabListeningReport, labServerReportSchema } from './server-report.ts';
 
 export interface LabServerProgram {
   /** Node 24. */
@@ -81,9 +81,9 @@ export async function labUp(options: LabUpOptions): Promise<LabState> {
 }
 
 function checkLength(root: string): void {
-  if (Buffer.byteLength(root) > MAX_ROOT_BYTES) {
+  if (Buffer.byteLength(root) > MAX_LAB_ROOT_PATH_BYTES) {
     throw new Error(
-      `${root} is too long for the Unix sockets in it: specify a lab directory with a path of ${MAX_ROOT_BYTES} bytes or fewer`,
+      `${root} is too long for the Unix sockets in it: specify a lab directory with a path of ${MAX_LAB_ROOT_PATH_BYTES} bytes or fewer`,
     );
   }
 }
@@ -92,7 +92,7 @@ async function bringUp(root: string, options: LabUpOptions): Promise<LabState> {
   await createLabRoot(root);
   const before = await withClientKey(root, await readLabState(root));
   const [first] = before.hosts;
-  const network = first === undefined ? await reserveNetwork() : labNetworkOf(first.address);
+  const network = first === undefined ? await reserveLabNetwork() : labNetworkOf(first.address);
   try {
     const hosts = [...before.hosts];
     while (hosts.length < options.hosts) hosts.push(await makeHost(root, hosts.length + 1, network));
@@ -155,7 +155,7 @@ async function withClientKey(root: string, before: LabState | null): Promise<Lab
   return {
     root,
     hosts: [],
-    user: ownUser().username,
+    user: currentOsUser().username,
     clientKeyPath: layout.clientKey,
     knownHostsPath: layout.knownHosts,
   };
@@ -176,7 +176,7 @@ async function makeHost(root: string, number: number, network: LabNetwork): Prom
 async function publicKeyAt(path: string, comment: string): Promise<string> {
   const present = await readIfPresent(`${path}.pub`);
   if (present !== null) return present.trim().split(' ').slice(0, 2).join(' ');
-  const pair = newKeyPair(comment);
+  const pair = generateSshKeyPair(comment);
   await writeFile(path, pair.private, { mode: 0o600 });
   // The public key is written last. If it exists, the private key is complete.
   await writeFile(`${path}.pub`, `${pair.public}\n`, { mode: 0o600 });
@@ -191,15 +191,15 @@ async function writeState(state: LabState): Promise<void> {
   await writeDurably(state.knownHostsPath, lines.join(''));
 }
 
-type RunningServer = Pick<ListeningReport, 'identity' | 'hosts'>;
+type RunningServer = Pick<LabListeningReport, 'identity' | 'hosts'>;
 
 /**
  * The running server, or null. A server without a readable report is found by its marker. Then it is unknown which
  * hosts it serves.
  */
 async function runningServer(root: string): Promise<RunningServer | null> {
-  const report = parseJsonAs(serverReportSchema, await readIfPresent(labLayout(root).server));
-  if (report?.kind === 'listening' && (await isAlive(report.identity))) {
+  const report = parseJsonAs(labServerReportSchema, await readIfPresent(labLayout(root).server));
+  if (report?.kind === 'listening' && (await isProcessAlive(report.identity))) {
     // If the lab's folder is a copy, its report names the original lab's server, so check the owner.
     const owner = await labRootOf(report.identity.pid);
     if (owner === null || owner === root) return report;
@@ -217,13 +217,13 @@ function serves(report: RunningServer, state: LabState): boolean {
 async function stopServer(server: RunningServer): Promise<void> {
   const startedAt = performance.now();
   await signalProcess(server.identity, 'SIGTERM');
-  while (await isAlive(server.identity)) {
+  while (await isProcessAlive(server.identity)) {
     if (performance.now() - startedAt > 2000) await signalProcess(server.identity, 'SIGKILL');
     await delay(10);
   }
 }
 
-async function startServer(state: LabState, program: LabServerProgram): Promise<ListeningReport> {
+async function startServer(state: LabState, program: LabServerProgram): Promise<LabListeningReport> {
   const { serverLog } = labLayout(state.root);
   const log = await open(serverLog, 'a', 0o600);
   const environment = { PATH: process.env['PATH'], HOME: process.env['HOME'], [LAB_ROOT_VARIABLE]: state.root };
@@ -236,7 +236,7 @@ async function startServer(state: LabState, program: LabServerProgram): Promise<
   await log.close();
   const problem = await Promise.race([
     once(server, 'message', { signal: AbortSignal.timeout(SERVER_START_TIMEOUT_MS) }).then(([message]) => {
-      const report = serverReportSchema.parse(message);
+      const report = labServerReportSchema.parse(message);
       return report.kind === 'listening' ? report : report.problem;
     }),
     once(server, 'exit').then(([code]) => `it exited with code ${code}`),

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { type LabNetwork, labNetworkOf, reserveNetwork } from './ports.ts';
+import { type LabNetwork, labNetworkOf, reserveLabNetwork } from './ports.ts';
 
 async function reserve(candidates?: string[]): Promise<LabNetwork> {
-  const network = await reserveNetwork(candidates);
+  const network = await reserveLabNetwork(candidates);
   onTestFinished(() => network.release());
   return network;
 }

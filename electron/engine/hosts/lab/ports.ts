@@ -46,7 +46,7 @@ const randomNetworks = () => Array.from({ length: 30 }, () => `127.${randomInt(1
  * A /24 of the loopback range on which nothing listens, so that labs side by side can use the same ports. If the system
  * allows no such address, all hosts share 127.0.0.1. `candidates`: the first address of each network to try.
  */
-export async function reserveNetwork(candidates: readonly string[] = randomNetworks()): Promise<LabNetwork> {
+export async function reserveLabNetwork(candidates: readonly string[] = randomNetworks()): Promise<LabNetwork> {
   for (const first of candidates) {
     const reservation = await listenAt(first, RESERVATION_PORT);
     if (reservation === null) continue;

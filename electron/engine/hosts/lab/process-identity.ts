@@ -20,13 +20,13 @@ export async function identifyProcess(pid: number): Promise<ProcessIdentity | nu
   return { pid, startedAt };
 }
 
-export async function isAlive(identity: ProcessIdentity): Promise<boolean> {
+export async function isProcessAlive(identity: ProcessIdentity): Promise<boolean> {
   return (await identifyProcess(identity.pid))?.startedAt === identity.startedAt;
 }
 
 /** Sends the signal only if it is still the same process. false: it has ended. */
 export async function signalProcess(identity: ProcessIdentity, signal: NodeJS.Signals): Promise<boolean> {
-  if (!(await isAlive(identity))) return false;
+  if (!(await isProcessAlive(identity))) return false;
   try {
     process.kill(identity.pid, signal);
     return true;

@@ -13,7 +13,7 @@ export interface LabResidue {
   what: string;
 }
 
-export interface ResidueScope {
+export interface LabResidueScope {
   /** The hosts before the lab was removed. The ports of their SSH servers must be free. */
   hosts: LabState['hosts'];
   /** More addresses that must be free: the ports of the nodes. */
@@ -27,9 +27,9 @@ const POLL_INTERVAL_MS = 100;
  * Polls for a while. The kernel only closes the sockets of a killed process when its last thread has ended, which may
  * take a moment.
  */
-export async function residueAfterSettling(
+export async function settledLabResidue(
   root: string,
-  scope: ResidueScope,
+  scope: LabResidueScope,
   signal?: AbortSignal,
 ): Promise<LabResidue[]> {
   const deadline = performance.now() + SETTLES_WITHIN_MS;
@@ -41,7 +41,7 @@ export async function residueAfterSettling(
 }
 
 /** Returns [] if nothing is left. While the lab runs, returns everything that belongs to it. */
-export async function labResidue(root: string, scope: ResidueScope): Promise<LabResidue[]> {
+export async function labResidue(root: string, scope: LabResidueScope): Promise<LabResidue[]> {
   const real = resolve(root);
   const found = await Promise.all([leftProcesses(real), leftListeners(real, scope), leftUnixSockets(real)]);
   return found.flat().concat(existsSync(real) ? { kind: 'file', what: real } : []);
@@ -64,7 +64,7 @@ async function leftUnixSockets(root: string): Promise<LabResidue[]> {
  * Finds this user's processes that still listen on the lab's addresses. Labs of earlier releases share addresses, so
  * ports that now belong to another user or another lab are ignored.
  */
-async function leftListeners(root: string, scope: ResidueScope): Promise<LabResidue[]> {
+async function leftListeners(root: string, scope: LabResidueScope): Promise<LabResidue[]> {
   const places = [...scope.ports, ...scope.hosts.map(({ address, sshPort }) => ({ address, port: sshPort }))];
   const suspects = (await listTcpListeners()).filter(
     ({ address, port, uid }) =>

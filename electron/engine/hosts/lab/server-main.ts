@@ -16,19 +16,19 @@ import {
 } from './lab-state.ts';
 import { portCandidates } from './ports.ts';
 import { identifyProcess } from './process-identity.ts';
-import type { ListeningReport, ServerReport } from './server-report.ts';
+import type { LabListeningReport, LabServerReport } from './server-report.ts';
 
-async function serve(root: string): Promise<ListeningReport> {
+async function serve(root: string): Promise<LabListeningReport> {
   const state = await readLabState(root);
   const identity = await identifyProcess(process.pid);
   if (state === null || identity === null) throw new Error(`${root} has no lab to serve`);
   const hosts = await Promise.all(state.hosts.map(async (host) => await serveHost(state, host)));
-  const report: ListeningReport = { kind: 'listening', identity, hosts };
+  const report: LabListeningReport = { kind: 'listening', identity, hosts };
   await writeJson(labLayout(root).server, report);
   return report;
 }
 
-async function serveHost(state: LabState, host: LabHost): Promise<ListeningReport['hosts'][number]> {
+async function serveHost(state: LabState, host: LabHost): Promise<LabListeningReport['hosts'][number]> {
   const layout = labLayout(state.root);
   const { sshPort } = await startEmbeddedHost({
     address: host.address,
@@ -55,7 +55,7 @@ function environmentOf(state: LabState, host: LabHost): Record<string, string> {
   };
 }
 
-function report(message: ServerReport): void {
+function report(message: LabServerReport): void {
   if (process.send === undefined) return;
   // The process that started the lab may have ended. The lab keeps running.
   process.on('error', () => {});

@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { processIdentitySchema } from './process-identity.ts';
 
-export const serverReportSchema = z.discriminatedUnion('kind', [
+export const labServerReportSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('listening'),
     identity: processIdentitySchema,
@@ -14,5 +14,5 @@ export const serverReportSchema = z.discriminatedUnion('kind', [
   }),
   z.object({ kind: z.literal('failed'), problem: z.string() }),
 ]);
-export type ServerReport = z.infer<typeof serverReportSchema>;
-export type ListeningReport = Extract<ServerReport, { kind: 'listening' }>;
+export type LabServerReport = z.infer<typeof labServerReportSchema>;
+export type LabListeningReport = Extract<LabServerReport, { kind: 'listening' }>;

@@ -1,13 +1,13 @@
-/** The only interface between a change and a host. Previews get a `HostReader`, steps a `HostPort`. Both hide SSH. */
+/** The only interface between a change and a host. Previews get a `HostReader`, steps a `HostAccess`. Both hide SSH. */
 import type { Writable } from 'node:stream';
 import type { InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
-import type { GatheredFacts } from '../registry/facts.ts';
+import type { GatheredHostFacts } from '../registry/facts.ts';
 import type { HostRegistry } from '../registry/hosts.ts';
-import type { ReadingScript, Script, ScriptLimits } from './script.ts';
-import type { HostSession, HostTransport, HostLogin, Upload, UploadedFile } from './transport.ts';
+import type { ReadOnlyShellScript, HostShellScript, ScriptLimits } from './script.ts';
+import type { HostSession, HostTransport, HostLogin, FileUpload, UploadedFile } from './transport.ts';
 
-export interface HostCall {
+export interface HostCallOptions {
   readonly login: HostLogin;
   readonly signal?: AbortSignal | undefined;
   /** Records the call in the audit log, as `what`. */
@@ -20,41 +20,45 @@ export interface HostCall {
   readonly stdoutTo?: Writable | undefined;
 }
 
-/** Calls throw SshError: `commandFailed` with the script's exit code, `outcomeUnknown` if the answer was lost. See `runScript`. */
+/** Calls throw SshError: `commandFailed` with the script's exit code, `outcomeUnknown` if the answer was lost. See `runRemoteScript`. */
 export interface HostReader {
   /** Logs in, and becomes root if the login says so. Every other call does that too. */
   connect(login: HostLogin, signal?: AbortSignal): Promise<void>;
   /** See `HostRegistry.gather`. */
-  gather(hostId: string, signal?: AbortSignal, options?: { again?: boolean }): Promise<GatheredFacts>;
+  gather(hostId: string, signal?: AbortSignal, options?: { again?: boolean }): Promise<GatheredHostFacts>;
   /** The last known reachability. Does not contact the host. */
   isReachable(hostId: string): boolean;
-  read<Input, Output>(script: ReadingScript<Input, Output>, input: Input, call: HostCall): Promise<Output>;
+  read<Input, Output>(script: ReadOnlyShellScript<Input, Output>, input: Input, call: HostCallOptions): Promise<Output>;
 }
 
-export interface HostPort extends HostReader {
-  run<Input, Output>(script: Script<Input, Output>, input: Input, call: HostCall): Promise<Output>;
+export interface HostAccess extends HostReader {
+  run<Input, Output>(script: HostShellScript<Input, Output>, input: Input, call: HostCallOptions): Promise<Output>;
   /** Does nothing if the host has the file, and continues an interrupted upload. */
-  upload(file: Upload, call: HostCall): Promise<UploadedFile>;
+  upload(file: FileUpload, call: HostCallOptions): Promise<UploadedFile>;
 }
 
 /** Root in `system` mode, otherwise the host's user. */
-export function loginFor(
+export function loginForInstallMode(
   { place }: { readonly place: InstallMode },
   { hostId }: { readonly hostId: string },
 ): HostLogin {
   return { hostId, asRoot: place === 'system' };
 }
 
-export function hostPort(
+export function createHostAccess(
   hosts: Pick<HostRegistry, 'get' | 'gather' | 'isReachable'>,
   transport: HostTransport,
-): HostPort {
-  const logged = async <T>(call: HostCall, name: string, work: (session: HostSession) => Promise<T>): Promise<T> => {
+): HostAccess {
+  const logged = async <T>(
+    call: HostCallOptions,
+    name: string,
+    work: (session: HostSession) => Promise<T>,
+  ): Promise<T> => {
     const { login, signal, log, what = name } = call;
     const session = await transport.open(login, signal);
     return log ? log.record(hosts.get(login.hostId).name, what, () => work(session)) : work(session);
   };
-  const run: HostPort['run'] = (script, input, call) => {
+  const run: HostAccess['run'] = (script, input, call) => {
     const { signal, stdoutTo, limits = script.limits } = call;
     return logged(call, script.name, (session) => session.run(script, input, { ...limits, signal, stdoutTo }));
   };

@@ -3,10 +3,10 @@
  * host acts on the input alone, so the input is data and never shell lines.
  */
 import type { ExecOptions } from '../ssh/command-run.ts';
-import type { SentScript } from '../ssh/run-script.ts';
+import type { RemoteScript } from '../ssh/run-script.ts';
 
 /** The simulated host must implement each of these scripts, or it does not compile. */
-export type ScriptName =
+export type HostScriptName =
   | 'answer'
   | 'observe'
   | 'applySteps'
@@ -41,22 +41,22 @@ export type ScriptName =
   | 'readPieces'
   | 'backupJob';
 
-export type Shell = SentScript['shell'];
+export type ScriptShell = RemoteScript['shell'];
 
 export type ScriptLimits = Readonly<Pick<ExecOptions, 'patienceMs' | 'timeoutMs' | 'maxOutputBytes'>>;
 
 interface ScriptWith<Effect, Input, Output> {
-  readonly name: ScriptName;
+  readonly name: HostScriptName;
   readonly effect: Effect;
   readonly limits?: ScriptLimits;
-  readonly shell: (input: Input) => Shell | Promise<Shell>;
+  readonly shell: (input: Input) => ScriptShell | Promise<ScriptShell>;
   /** Only called if the script has run to its end, with exit code 0. */
   readonly read: (stdout: string, input: Input) => Output;
 }
 
 /** Changes nothing on the host. */
-export type ReadingScript<Input, Output> = ScriptWith<'reads', Input, Output>;
-export type Script<Input, Output = void> = ScriptWith<'reads' | 'changes', Input, Output>;
+export type ReadOnlyShellScript<Input, Output> = ScriptWith<'reads', Input, Output>;
+export type HostShellScript<Input, Output = void> = ScriptWith<'reads' | 'changes', Input, Output>;
 
 /** `read` of a script that has no output. */
-export const noOutput = (): void => undefined;
+export const ignoreScriptOutput = (): void => undefined;

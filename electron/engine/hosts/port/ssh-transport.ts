@@ -3,9 +3,9 @@ import { open } from 'node:fs/promises';
 import { deflateSync } from 'node:zlib';
 import type { HostRegistry } from '../registry/hosts.ts';
 import type { HostPrivileges } from '../registry/privileges.ts';
-import { runScript } from '../ssh/run-script.ts';
-import type { Executor } from '../ssh/elevation.ts';
-import { upload } from '../ssh/upload.ts';
+import { runRemoteScript } from '../ssh/run-script.ts';
+import type { CommandExecutor } from '../ssh/elevation.ts';
+import { uploadOverSsh } from '../ssh/upload.ts';
 import { nodeUserExecutor } from './as-node-user.ts';
 import type { HostSession, HostTransport } from './transport.ts';
 
@@ -19,14 +19,14 @@ export function sshTransport(
   };
 }
 
-export function sshSession(executor: Executor): HostSession {
+export function sshSession(executor: CommandExecutor): HostSession {
   return {
     run: async (script, input, options) => {
       const shell = await script.shell(input);
-      return script.read(await runScript(executor, { ...script, shell }, options), input);
+      return script.read(await runRemoteScript(executor, { ...script, shell }, options), input);
     },
     upload: async ({ compress, asNode, ...file }, signal) =>
-      upload(asNode ? nodeUserExecutor(executor) : executor, {
+      uploadOverSsh(asNode ? nodeUserExecutor(executor) : executor, {
         ...file,
         alsoAt: file.localPath,
         compress: compress === 'always' || (await isCompressible(file.localPath)),

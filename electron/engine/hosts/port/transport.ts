@@ -1,13 +1,13 @@
 /** What carries the port's calls to a host: SSH (`ssh-transport.ts`), or a simulated fleet. */
 import type { Writable } from 'node:stream';
-import type { Script, ScriptLimits } from './script.ts';
+import type { HostShellScript, ScriptLimits } from './script.ts';
 
 export interface HostLogin {
   readonly hostId: string;
   readonly asRoot: boolean;
 }
 
-export interface Upload {
+export interface FileUpload {
   readonly localPath: string;
   /** Absolute. Its folder is created if it is missing. */
   readonly remotePath: string;
@@ -28,14 +28,14 @@ export interface UploadedFile {
   readonly identity: string | null;
 }
 
-export interface RunOptions extends ScriptLimits {
+export interface HostRunOptions extends ScriptLimits {
   readonly signal?: AbortSignal | undefined;
   readonly stdoutTo?: Writable | undefined;
 }
 
 export interface HostSession {
-  run<Input, Output>(script: Script<Input, Output>, input: Input, options: RunOptions): Promise<Output>;
-  upload(file: Upload, signal?: AbortSignal): Promise<UploadedFile>;
+  run<Input, Output>(script: HostShellScript<Input, Output>, input: Input, options: HostRunOptions): Promise<Output>;
+  upload(file: FileUpload, signal?: AbortSignal): Promise<UploadedFile>;
 }
 
 export interface HostTransport {

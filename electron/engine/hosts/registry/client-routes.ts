@@ -6,7 +6,7 @@
 import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { localClientAddressOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { localUserAtHost } from '../../state/audit/this-console.ts';
-import type { ClusterKeys, ConsoleTls } from '../../state/certificates/cluster-keys.ts';
+import type { ClusterTlsKeys, ConsoleTls } from '../../state/certificates/cluster-keys.ts';
 import { endpointOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import type { TransportStream, EtcdEndpoint, ConnectionRoute } from '../etcd/open-session.ts';
 import type { HostRegistry } from './hosts.ts';
@@ -23,10 +23,10 @@ export interface PinnedRoute extends MemberRoute {
   readonly routeTaken: () => ConnectionRoute | null;
 }
 
-export interface ClientRoutesParts {
+export interface ClientRoutesDeps {
   readonly hosts: Pick<HostRegistry, 'get' | 'view'>;
   readonly privileges: Pick<HostPrivileges, 'channel'>;
-  readonly keysOf: (clusterId: string) => ClusterKeys;
+  readonly keysOf: (clusterId: string) => ClusterTlsKeys;
 }
 
 interface Request {
@@ -46,12 +46,12 @@ const SSH_AFTER_MS = 250;
 const RELAY_PAUSE_MS = 2000;
 
 export class ClientRoutes {
-  readonly #parts: ClientRoutesParts;
+  readonly #deps: ClientRoutesDeps;
   /** Keyed by node id. */
   readonly #lastRoutes = new Map<string, ConnectionRoute>();
 
-  constructor(parts: ClientRoutesParts) {
-    this.#parts = parts;
+  constructor(deps: ClientRoutesDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -59,7 +59,7 @@ export class ClientRoutes {
    * second route is worth trying only if its first route failed to connect.
    */
   async asConsole(cluster: StoredCluster, members: readonly StoredMember[]): Promise<MemberRoute[]> {
-    const keys = this.#parts.keysOf(cluster.clusterId);
+    const keys = this.#deps.keysOf(cluster.clusterId);
     const tls = (await keys.authorityHere()).pair === null ? null : await keys.consoleTls();
     const routes = members.map((member) => {
       const route = (only?: ConnectionRoute) =>
@@ -74,7 +74,7 @@ export class ClientRoutes {
 
   /** One route for each member that ends at its client port, as a client's connection does. */
   async toPorts(cluster: StoredCluster, members: readonly StoredMember[]): Promise<PinnedRoute[]> {
-    const tls = await this.#parts.keysOf(cluster.clusterId).consoleTls();
+    const tls = await this.#deps.keysOf(cluster.clusterId).consoleTls();
     return members.map((member) => this.toPort(cluster, member, tls));
   }
 
@@ -88,7 +88,7 @@ export class ClientRoutes {
   }
 
   #route(cluster: StoredCluster, member: StoredMember, request: Request): PinnedRoute {
-    const { hosts } = this.#parts;
+    const { hosts } = this.#deps;
     const { nodeId, hostId } = member;
     const isHostLost = () => request.tls !== null && hosts.view(hostId).reachability.state === 'unreachable';
     let taken: ConnectionRoute | null = null;
@@ -131,7 +131,7 @@ export class ClientRoutes {
     const isPlainPort = (target: RelayTarget | undefined) => target !== undefined && 'port' in target && !target.tlsDir;
     const asRoot = cluster.place === 'system' && !targets.every(isPlainPort);
     const how = { command: relayCommand(cluster, targets), asRoot };
-    const start = (closed: AbortSignal) => this.#parts.privileges.channel(member.hostId, how, closed);
+    const start = (closed: AbortSignal) => this.#deps.privileges.channel(member.hostId, how, closed);
     const { stream, targetAt } = await openRelay(start, signal);
     return { stream, needsTls: isPlainPort(targets[targetAt]) };
   }

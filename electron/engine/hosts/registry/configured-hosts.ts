@@ -1,19 +1,19 @@
 /** Describes the hosts in the SSH configuration. */
-import type { ConfiguredHost } from '../../../contract/login.ts';
+import type { SshConfigHost } from '../../../contract/login.ts';
 import type { Failure } from '../../../contract/model.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { type SshTarget, targetLabel } from '../ssh/basics/target.ts';
+import { type SshTarget, sshTargetLabel } from '../ssh/basics/target.ts';
 
 /** Each host may open files, and start a process for `Match exec`. */
 const AT_ONCE = 32;
 
 export interface ConfiguredHosts {
-  readonly readable: ConfiguredHost[];
+  readonly readable: SshConfigHost[];
   readonly unreadable: { readonly alias: string; readonly failure: Failure }[];
 }
 
 /** Like `Promise.allSettled`, for some hosts at a time. */
-export async function settleEach<H, R>(
+export async function settleEachHost<H, R>(
   hosts: readonly H[],
   resolve: (host: H) => Promise<R>,
 ): Promise<PromiseSettledResult<R>[]> {
@@ -26,9 +26,9 @@ export async function settleEach<H, R>(
 /** If no host's configuration can be read, throws the first error. */
 export async function resolveAllAliases(
   aliases: readonly string[],
-  resolve: (alias: string) => Promise<ConfiguredHost>,
+  resolve: (alias: string) => Promise<SshConfigHost>,
 ): Promise<ConfiguredHosts> {
-  const settled = await settleEach(aliases, resolve);
+  const settled = await settleEachHost(aliases, resolve);
   const problems = settled.flatMap((one, at) => (one.status === 'rejected' ? [{ alias: aliases[at] ?? '', one }] : []));
   if (problems.length === aliases.length && problems[0] !== undefined) throw problems[0].one.reason;
   return {
@@ -42,7 +42,7 @@ export function configuredHostOf(of: {
   readonly alias: string;
   readonly target: SshTarget;
   readonly twin: { readonly name: string } | null;
-}): ConfiguredHost {
+}): SshConfigHost {
   const { address, port, user, via, auth } = of.target;
   return {
     alias: of.alias,
@@ -59,5 +59,5 @@ export function configuredHostOf(of: {
 /** "first, then second": the jump hosts in the order in which they are used. */
 function describeHops(hop: SshTarget): string {
   const before = hop.via?.kind === 'jump' ? `${describeHops(hop.via.hop)}, then ` : '';
-  return before + targetLabel(hop);
+  return before + sshTargetLabel(hop);
 }

@@ -1,13 +1,13 @@
 /**
  * The engine's base context. Each context lists the services of its own folder and of the lower layers, and a function
- * takes the smallest context that has what it needs. The larger ones are `LiveContext`, `ClusterContext`,
- * `ApplyContext` and `ProvisioningParts`.
+ * takes the smallest context that has what it needs. The larger ones are `LiveFleetContext`, `ClusterContext`,
+ * `ApplyContext` and `ProvisioningDeps`.
  */
 import type { Logger } from 'pino';
 import type { HostView } from '../../../contract/model.ts';
 import type { AuditLog } from '../../state/audit/audit.ts';
 import type { CertificateDates } from '../../state/certificates/certificate-dates.ts';
-import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
+import type { ClusterTlsKeys } from '../../state/certificates/cluster-keys.ts';
 import type { CaStore } from '../../state/certificates/ca-store.ts';
 import type { EngineResources } from '../../state/computer/resources.ts';
 import type { OperationManager } from '../../state/operations/operations.ts';
@@ -27,7 +27,7 @@ export interface HostContext {
   readonly audit: AuditLog;
   /** `clusters/` in the state folder. */
   readonly clustersDir: string;
-  readonly keysOf: (clusterId: string) => ClusterKeys;
+  readonly keysOf: (clusterId: string) => ClusterTlsKeys;
   readonly cas: CaStore;
   readonly dates: CertificateDates;
   readonly agents: AgentPool;

@@ -29,7 +29,7 @@ export const diskShellFunction = String.raw`disk() {
 }`;
 
 /** The last line that `disk NAME …` has printed. null: the folder is missing, or `df` has failed. */
-export function parseDisk(stdout: string, name: string): FileSystemInfo | null {
+export function parseFileSystemInfo(stdout: string, name: string): FileSystemInfo | null {
   const line = stdout.split('\n').findLast((one) => one.startsWith(`disk\t${name}\t`)) ?? '';
   const [, , free = '', total = '', inodes = '', type = '', options = '', mountPoint = ''] = line.split('\t');
   if (!/^-?\d+$/.test(free)) return null;

@@ -1,7 +1,7 @@
 import { execSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { hostKeyFingerprint, type KnownHostLine } from '../ssh/basics/known-hosts.ts';
-import type { Executor } from '../ssh/elevation.ts';
+import type { CommandExecutor } from '../ssh/elevation.ts';
 import { checkExpectedHostKey } from './expected-key.ts';
 
 const keyOf = (name: string) => Buffer.from(`\0\0\0${name}`);
@@ -10,7 +10,7 @@ const expected = hostKeyFingerprint(keyOf('ed25519'));
 function compare({ trusted, onHost }: { trusted: string[]; onHost: string[] }): Promise<void> {
   const lines = trusted.map((name) => ({ publicKey: keyOf(name).toString('base64'), path: 'known' }) as KnownHostLine);
   const stdout = onHost.map((name) => `ssh-${name} ${keyOf(name).toString('base64')} root@db1\n`).join('');
-  const connection: Executor = {
+  const connection: CommandExecutor = {
     label: 'db1',
     exec: async (command, options) => {
       const input = `cat() { printf %s '${stdout}'; }\n${options?.stdin as string}`;

@@ -2,9 +2,9 @@
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { hostKeyFingerprint } from '../ssh/basics/known-hosts.ts';
-import { runScript } from '../ssh/run-script.ts';
-import type { Executor } from '../ssh/elevation.ts';
-import type { KnownKeys } from './host-targets.ts';
+import { runRemoteScript } from '../ssh/run-script.ts';
+import type { CommandExecutor } from '../ssh/elevation.ts';
+import type { KnownHostKeys } from './host-targets.ts';
 
 const PUBLIC_KEYS = 'cat /etc/ssh/ssh_host_*_key.pub 2>/dev/null || true';
 
@@ -15,11 +15,11 @@ const fingerprintOfText = (key: string) => hostKeyFingerprint(Buffer.from(key, '
  * of another type or by a certificate, so its own list of keys counts too.
  */
 export async function checkExpectedHostKey(
-  host: { readonly name: string; readonly known: KnownKeys; readonly connection: Executor },
+  host: { readonly name: string; readonly known: KnownHostKeys; readonly connection: CommandExecutor },
   expected: string,
 ): Promise<void> {
   const { lines } = host.known;
-  const stdout = await runScript(host.connection, { name: 'host keys', effect: 'reads', shell: PUBLIC_KEYS });
+  const stdout = await runRemoteScript(host.connection, { name: 'host keys', effect: 'reads', shell: PUBLIC_KEYS });
   const trusted = lines.map(({ publicKey }) => fingerprintOfText(publicKey));
   const all = [...trusted, ...(stdout.match(/(?<= )AAAA\S+/g) ?? []).map(fingerprintOfText)];
   if (all.length === 0 || all.includes(expected)) return;

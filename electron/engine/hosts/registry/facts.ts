@@ -8,14 +8,18 @@ import {
   type NodeAddresses,
 } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { hostLayout, nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { isInSession, killsAtLogout, logindQueryArguments } from '../../../../cluster-node/shared/formats/logind.ts';
+import {
+  isInLogindSession,
+  logindKillsAtLogout,
+  logindQueryArguments,
+} from '../../../../cluster-node/shared/formats/logind.ts';
 import { type HostFacts, hostFactsSchema } from '../../../contract/host-facts.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import { shellQuote } from '../ssh/basics/shell-command.ts';
-import { type FileSystemInfo, diskShellFunction, parseDisk } from './disk.ts';
-import { type OwnAddress, ownAddressScript, parseOwnAddress } from './own-address.ts';
-import { parseKibibytes, linesAfterPrefix, parseNumber, parseValues } from './script-output.ts';
+import { type FileSystemInfo, diskShellFunction, parseFileSystemInfo } from './disk.ts';
+import { type OwnAddressCheck, ownAddressCheckScript, parseOwnAddressCheck } from './own-address.ts';
+import { parseKibibytes, linesAfterPrefix, parseNumber, parseKeyValueLines } from './script-output.ts';
 
 /** Shell lines that need `$user` and `say`. They start no process on a host without systemd. */
 const lingerStateScript = `if [ -d /run/systemd/system ]; then
@@ -34,12 +38,12 @@ const lingerStateScript = `if [ -d /run/systemd/system ]; then
 fi`;
 
 /** An address and port that a program listens on. `0.0.0.0` and `::` are all addresses. */
-export interface Listener {
+export interface TcpListener {
   readonly address: string;
   readonly port: number;
 }
 
-export interface GatheredFacts {
+export interface GatheredHostFacts {
   readonly facts: HostFacts;
   readonly place: NonNullable<StoredHost['place']>;
   readonly homeWritable: boolean;
@@ -49,15 +53,15 @@ export interface GatheredFacts {
   readonly homeDisk: FileSystemInfo | null;
   readonly life: LingerState;
   /** Where a node would listen for peers. */
-  readonly ownAddress: OwnAddress;
+  readonly ownAddress: OwnAddressCheck;
   /** Where a node would listen for clients, if that is elsewhere. */
-  readonly ownClientAddress?: OwnAddress;
-  readonly listeners: readonly Listener[];
+  readonly ownClientAddress?: OwnAddressCheck;
+  readonly listeners: readonly TcpListener[];
   /** null: the host's `date` prints no fractions of a second. */
   readonly hostUnixMs: number | null;
 }
 
-export function listenersOf(gathered: Pick<GatheredFacts, 'ownAddress' | 'ownClientAddress'>) {
+export function listenAddressChecksOf(gathered: Pick<GatheredHostFacts, 'ownAddress' | 'ownClientAddress'>) {
   return { peer: gathered.ownAddress, client: gathered.ownClientAddress ?? gathered.ownAddress };
 }
 
@@ -65,13 +69,13 @@ export function listenersOf(gathered: Pick<GatheredFacts, 'ownAddress' | 'ownCli
 const OF_CLIENTS = 'client.';
 
 /** Facts about a login that do not change within minutes. */
-export type KnownFacts = Pick<HostFacts, 'user' | 'privilege' | 'libc'>;
+export type KnownLoginFacts = Pick<HostFacts, 'user' | 'privilege' | 'libc'>;
 
 /**
  * `known`: facts that the script need not collect again. If null, it collects all facts and tries sudo, and the host
  * logs any refusal of sudo.
  */
-export function factsScript(node: NodeAddresses, known: KnownFacts | null = null): string {
+export function hostFactsScript(node: NodeAddresses, known: KnownLoginFacts | null = null): string {
   const { peer, client } = listenAddressesOf(node);
   const whoAndWhat =
     known === null
@@ -94,8 +98,8 @@ first /proc/sys/kernel/random/boot_id; say bootId "$line"
 [ -w "$HOME" ] && say homeWritable yes || say homeWritable no
 for file in "$HOME"/${hostLayout.nodeDir('n-*')}/${nodeLayout.config}; do [ ! -f "$file" ] || { file=\${file%/*}; say homeNode "\${file##*/}"; }; done
 ${lingerStateScript}
-${ownAddressScript(peer)}
-${client === peer ? '' : `{\n${ownAddressScript(client)}\n} | sed 's/^/${OF_CLIENTS}/'`}
+${ownAddressCheckScript(peer)}
+${client === peer ? '' : `{\n${ownAddressCheckScript(client)}\n} | sed 's/^/${OF_CLIENTS}/'`}
 [ -d /run/systemd/system ] && say serviceManager systemd || say serviceManager none
 set -- # Some awks end at a file that is not there.
 for file in /proc/net/tcp /proc/net/tcp6 /etc/os-release; do [ ! -f "$file" ] || [ ! -r "$file" ] || set -- "$@" "of=\${file##*/}" "$file"; done
@@ -139,9 +143,9 @@ const rawSchema = z.object({
   clock: z.string(),
 });
 
-/** Throws FailureError `badFacts` if this is not the output of `factsScript`. */
-export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number }): GatheredFacts {
-  const parsed = parseValues(rawSchema, stdout);
+/** Throws FailureError `badFacts` if this is not the output of `hostFactsScript`. */
+export function parseHostFacts(stdout: string, at: { host: string; nowUnixMs: number }): GatheredHostFacts {
+  const parsed = parseKeyValueLines(rawSchema, stdout);
   if (!parsed.success)
     throw new FailureError(
       {
@@ -156,7 +160,7 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
   const raw = parsed.data;
   const [kernelName = '', hostname, kernel, architecture] = raw.uname.split(' ');
   const [homeDevice = '', homeInode = ''] = raw.homeStat.split(' ');
-  const homeDisk = parseDisk(stdout, 'home');
+  const homeDisk = parseFileSystemInfo(stdout, 'home');
   const ofClients = linesAfterPrefix(stdout, OF_CLIENTS);
   return {
     facts: hostFactsSchema.parse({
@@ -180,8 +184,8 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
     homeNodeIds: linesAfterPrefix(stdout, 'homeNode='),
     homeDisk,
     life: parseLingerState(stdout, raw),
-    ownAddress: parseOwnAddress(stdout),
-    ...(ofClients.length > 0 && { ownClientAddress: parseOwnAddress(ofClients.join('\n')) }),
+    ownAddress: parseOwnAddressCheck(stdout),
+    ...(ofClients.length > 0 && { ownClientAddress: parseOwnAddressCheck(ofClients.join('\n')) }),
     listeners: linesAfterPrefix(stdout, 'listener=').map(parseListener),
     hostUnixMs: unixMsOf(raw.clock),
   };
@@ -197,7 +201,7 @@ function unixMsOf(clock: string): number | null {
  * Parses `0B00007F:094B` from /proc/net/tcp: the address as 32-bit words in the host's byte order (here
  * little-endian), and the port.
  */
-function parseListener(text: string): Listener {
+function parseListener(text: string): TcpListener {
   const [hex = '', portHex = ''] = text.split(':');
   const words = hex.match(/.{8}/g) ?? [];
   const bytes = words.flatMap((word) => (word.match(/../g) ?? []).reverse().map((byte) => Number.parseInt(byte, 16)));
@@ -232,8 +236,8 @@ export function parseLingerState(
   const said = (key: string) => linesAfterPrefix(stdout, `${key}=`).join('\n');
   const linger = said('linger');
   if (linger === 'on') return { lingering: 'on', isKilledAtLogout: false };
-  const kills = killsAtLogout(said('logind'), user);
-  const isKilledAtLogout = kills === true && isInSession(said('cgroup'));
+  const kills = logindKillsAtLogout(said('logind'), user);
+  const isKilledAtLogout = kills === true && isInLogindSession(said('cgroup'));
   // logind escapes unusual characters in its linger file's name, so the result could not be checked.
   if (linger === '' || kills === null || !/^[\w.@ -]+$/.test(user)) return { lingering: 'off', isKilledAtLogout };
   if (linger === 'allowed' || privilege === 'root') return { lingering: 'allowed', isKilledAtLogout };

@@ -1,13 +1,13 @@
 /** Changes that operators make to the list of hosts. Each one is recorded in the audit log with its result. */
 import { isDeepStrictEqual } from 'node:util';
 import type { HostRemovalPreview } from '../../../contract/host-removal.ts';
-import { changedLabels, type LabelsChange, MAX_LABELS, formatLabels } from '../../../contract/labels.ts';
+import { applyLabelsChange, type LabelsChange, MAX_HOST_LABELS, formatLabels } from '../../../contract/labels.ts';
 import type { HostAddress, HostView, NewHost, Operation } from '../../../contract/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster, StoredHost } from '../../state/store/records.ts';
 import type { HostContext } from './context.ts';
 
-export interface HostActionParts extends HostContext {
+export interface HostActionDeps extends HostContext {
   /** The running operation that is changing the cluster. */
   readonly conflictOn: (cluster: StoredCluster) => Operation | null;
   /** Forgets the nodes on a host that will never return. */
@@ -17,7 +17,7 @@ export interface HostActionParts extends HostContext {
 
 type Route = { readonly [K in 'transport' | 'via']?: HostAddress[K] | undefined };
 
-export async function addHost({ audit, hosts }: HostActionParts, host: NewHost): Promise<string> {
+export async function addHost({ audit, hosts }: HostActionDeps, host: NewHost): Promise<string> {
   const act = { kind: 'hostAdd', title: `Add host ${host.name}`, host: host.name, address: host.address };
   const login = `${host.user}@${host.address}, port ${host.port}`;
   const say = ({ reachability: { state, failure } }: HostView) => {
@@ -28,7 +28,11 @@ export async function addHost({ audit, hosts }: HostActionParts, host: NewHost):
   return (await audit.act(act, () => hosts.add(host), say)).hostId;
 }
 
-export async function trustKey({ audit, hosts }: HostActionParts, hostId: string, fingerprint: string): Promise<void> {
+export async function trustFleetHostKey(
+  { audit, hosts }: HostActionDeps,
+  hostId: string,
+  fingerprint: string,
+): Promise<void> {
   const { name } = hosts.get(hostId);
   const act = { kind: 'hostKeyTrust', title: `Trust the host key of ${name}`, host: name };
   await audit.act(
@@ -39,10 +43,10 @@ export async function trustKey({ audit, hosts }: HostActionParts, hostId: string
 }
 
 /** Omitted settings stay as they are. Throws FailureError `busy` while an operation needs the connection. */
-export async function setHostRoute(parts: HostActionParts, hostId: string, given: Route): Promise<void> {
-  const { audit, hosts, privileges } = parts;
+export async function setHostRoute(deps: HostActionDeps, hostId: string, given: Route): Promise<void> {
+  const { audit, hosts, privileges } = deps;
   const host = hosts.get(hostId);
-  refuseWhileWorkedOn(parts, host);
+  refuseWhileWorkedOn(deps, host);
   const { transport = host.transport, via = host.via } = given;
   const act = { kind: 'hostWay', title: `Change the connection to ${host.name}`, host: host.name };
   const work = async () => {
@@ -54,19 +58,19 @@ export async function setHostRoute(parts: HostActionParts, hostId: string, given
 
 /** Throws FailureError `refused` for too many labels. */
 export async function labelHost(
-  { audit, hosts, store }: HostActionParts,
+  { audit, hosts, store }: HostActionDeps,
   hostId: string,
   change: LabelsChange,
 ): Promise<void> {
   const { name, labels: before } = hosts.get(hostId);
-  const labels = changedLabels(before, change);
+  const labels = applyLabelsChange(before, change);
   if (isDeepStrictEqual(labels, before)) return;
   const shown = formatLabels({ labels });
-  if (shown.length > MAX_LABELS)
+  if (shown.length > MAX_HOST_LABELS)
     throw new FailureError({
       kind: 'refused',
       host: name,
-      message: `${name} would have ${shown.length} labels, but a host can have at most ${MAX_LABELS}.`,
+      message: `${name} would have ${shown.length} labels, but a host can have at most ${MAX_HOST_LABELS}.`,
       nextStep: 'Remove a label first.',
     });
   await audit.act(
@@ -78,23 +82,23 @@ export async function labelHost(
 
 /** `isGone`: the host will never return, so its nodes are forgotten as well. */
 export async function removeHost(
-  parts: HostActionParts,
+  deps: HostActionDeps,
   hostId: string,
   { isGone, confirmName }: { isGone: boolean; confirmName: string | null },
 ): Promise<void> {
-  const { audit, hosts, forgetNodesOn } = parts;
+  const { audit, hosts, forgetNodesOn } = deps;
   const host = hosts.get(hostId);
-  if (isGone) refuseWhileWorkedOn(parts, host);
+  if (isGone) refuseWhileWorkedOn(deps, host);
   const title = isGone ? `Forget host ${host.name}, which is permanently lost` : `Remove host ${host.name}`;
   await audit.act({ kind: 'hostRemove', title, host: host.name }, async () => {
     if (isGone) await forgetNodesOn(hostId, confirmName);
-    else if (confirmName !== host.name) await refuseUnlisted(parts, host);
+    else if (confirmName !== host.name) await refuseUnlisted(deps, host);
     await hosts.remove(hostId);
   });
 }
 
 /** Refuses a host with nodes that this console does not know. `HostRegistry.remove` refuses a host with known nodes. */
-async function refuseUnlisted({ store, previewRemoval }: HostActionParts, { hostId, name }: StoredHost): Promise<void> {
+async function refuseUnlisted({ store, previewRemoval }: HostActionDeps, { hostId, name }: StoredHost): Promise<void> {
   if (store.listMembersOnHost(hostId).length > 0) return;
   const { unlisted, warnings } = await previewRemoval(hostId);
   if (unlisted.length === 0) return;
@@ -108,7 +112,7 @@ async function refuseUnlisted({ store, previewRemoval }: HostActionParts, { host
 }
 
 /** A running operation must not lose its connection. */
-function refuseWhileWorkedOn({ store, conflictOn }: HostActionParts, host: StoredHost): void {
+function refuseWhileWorkedOn({ store, conflictOn }: HostActionDeps, host: StoredHost): void {
   const clusters = store.listMembersOnHost(host.hostId).map(({ clusterId }) => store.cluster(clusterId));
   const [running] = clusters.flatMap((cluster) => conflictOn(cluster) ?? []);
   if (running === undefined) return;

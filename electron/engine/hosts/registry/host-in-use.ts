@@ -12,7 +12,7 @@ export function isRemovedMember(store: FleetStore, member: StoredMember): boolea
 }
 
 /** Advice for a host that will never answer again. */
-export function forgetHostAdvice(host: string): Advice {
+export function adviceToForgetHost(host: string): Advice {
   return advice(`If ${host} is permanently lost, remove it from the fleet.`, { kind: 'forgetHost', host });
 }
 
@@ -26,7 +26,7 @@ export function lostHostAdvice({ cluster, node, host }: Readonly<Record<'cluster
 }
 
 /** Advice that deletes the files of a node that is given up. */
-export function cleanUpAdvice(store: FleetStore, { clusterId, name: node, isLeaving }: StoredMember): Advice {
+export function adviceToCleanUpNode(store: FleetStore, { clusterId, name: node, isLeaving }: StoredMember): Advice {
   const cluster = store.getCluster(clusterId)?.name ?? clusterId;
   return isLeaving
     ? advice(`Remove ${node} from ${cluster} again to clean up the host.`, { kind: 'removeNode', cluster, node })
@@ -42,7 +42,7 @@ export function hostInUseError(store: FleetStore, { name }: StoredHost, member: 
     return new FailureError({
       ...facts,
       message: `${name} still has ${member.name} of ${clusterName}, which was removed but not cleaned up.`,
-      ...asNextStep(joinAdvice([cleanUpAdvice(store, member), forgetHostAdvice(name)])),
+      ...asNextStep(joinAdvice([adviceToCleanUpNode(store, member), adviceToForgetHost(name)])),
     });
   const names = { cluster: clusterName, node: member.name };
   const isOnly = store.listMembers(member.clusterId).length === 1;

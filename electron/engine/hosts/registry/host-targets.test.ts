@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { onBehalfOf, presentCallers } from '../../state/computer/caller.ts';
+import { onBehalfOf, connectedCallers } from '../../state/computer/caller.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import * as words from '../ssh/config/words.ts';
-import { realWorld } from '../ssh/config/world.ts';
-import { HostTargets, type HostTargetsOptions } from './host-targets.ts';
+import { localSshConfigEnvironment } from '../ssh/config/world.ts';
+import { SshTargetResolver, type SshTargetResolverOptions } from './host-targets.ts';
 
 const block = (at: number) => `Host db${at}-a db${at}-a.*\n HostName 127.0.0.1\n Port ${1000 + at}\n`;
 const file = (at: number) => `/home/.ssh/hosts/${at}`;
@@ -29,11 +29,11 @@ async function workFor(layout: string, hosts: number): Promise<number> {
   );
   const glob = vi.fn(async (pattern: string) => (pattern.endsWith('*') ? [...files.keys()] : [pattern]));
   const listHosts = vi.fn(() => []);
-  const split = vi.spyOn(words, 'splitArguments');
+  const split = vi.spyOn(words, 'splitSshConfigArguments');
   split.mockClear();
-  const world = realWorld({ home: '/home', files: [{ path: '/config', kind: 'user' }], read, glob });
-  const options = { world, store: { listHosts } } as unknown as HostTargetsOptions;
-  const { readable: listed } = await new HostTargets(options).listConfigured();
+  const world = localSshConfigEnvironment({ home: '/home', files: [{ path: '/config', kind: 'user' }], read, glob });
+  const options = { world, store: { listHosts } } as unknown as SshTargetResolverOptions;
+  const { readable: listed } = await new SshTargetResolver(options).listConfigured();
   expect(listed.map(({ alias, user, port }) => [alias, user, port])).toEqual(
     all.map((at) => [`db${at}-a`, 'ops', 1000 + at]),
   );
@@ -49,13 +49,13 @@ it.for(Object.keys(layouts))('lists ten times the hosts with ten times the work:
 it('logs in with what a command has listed, while consoles and other commands see changes', async () => {
   let text = 'Host db\n Port 1\n HostKeyAlias first\n';
   const read = async (path: string) => (path === '/config' ? text : null);
-  const world = realWorld({ home: '/home', files: [{ path: '/config', kind: 'user' }], read });
+  const world = localSshConfigEnvironment({ home: '/home', files: [{ path: '/config', kind: 'user' }], read });
   const options = { world, knownHostsPath: '/nowhere', store: { listHosts: () => [] } };
-  const targets = new HostTargets(options as unknown as HostTargetsOptions);
+  const targets = new SshTargetResolver(options as unknown as SshTargetResolverOptions);
   const host = { hostId: 'h-a', alias: 'db', address: '127.0.0.1', auth: { kind: 'default' } } as StoredHost;
   const callers = [false, true, false].map((isConsole) => ({ isConsole, canAnswer: false, environment: {} }));
-  for (const caller of callers) presentCallers.add(caller);
-  onTestFinished(() => presentCallers.clear());
+  for (const caller of callers) connectedCallers.add(caller);
+  onTestFinished(() => connectedCallers.clear());
   for (const caller of callers.slice(0, 2)) await onBehalfOf(caller, () => targets.listConfigured());
   text = 'Host db\n Port 2\n HostKeyAlias second\n';
   const poll = async () => `${(await targets.resolve('db')).port} ${(await targets.of(host)).hostKeyAlias}`;

@@ -1,21 +1,21 @@
 /** Determines how to log in to each host, from its record and the SSH configuration. */
 import { join } from 'node:path';
-import type { ConfiguredHost } from '../../../contract/login.ts';
+import type { SshConfigHost } from '../../../contract/login.ts';
 import { type EngineCaller, currentCaller } from '../../state/computer/caller.ts';
 import { systemSshDir } from '../../state/computer/folders.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { type KnownHostLine, knownHostName, knownKeysOf } from '../ssh/basics/known-hosts.ts';
-import { type SshTarget, targetKey, targetLabel } from '../ssh/basics/target.ts';
-import { type ConfigSnapshot, configSnapshotOf } from '../ssh/config/config-files.ts';
-import { configuredTarget, type TargetRequest } from '../ssh/config/configured-target.ts';
+import { type SshTarget, sshPoolKey, sshTargetLabel } from '../ssh/basics/target.ts';
+import { type SshConfigSnapshot, sshConfigSnapshotOf } from '../ssh/config/config-files.ts';
+import { resolveSshTarget, type SshTargetRequest } from '../ssh/config/configured-target.ts';
 import type { SshConfigEnvironment } from '../ssh/config/world.ts';
-import { addKnownKeys, readKnownHosts } from '../ssh/keys/host-keys.ts';
+import { addKnownHostKeys, readKnownHosts } from '../ssh/keys/host-keys.ts';
 import { knownHostsPathsOf } from '../ssh/ssh2/connect.ts';
 import { type ConfiguredHosts, configuredHostOf, resolveAllAliases } from './configured-hosts.ts';
 import { loginSecrets, type SecretSources } from './login-secrets.ts';
 
-export interface HostTargetsOptions {
+export interface SshTargetResolverOptions {
   readonly store: FleetStore;
   readonly secretSources: SecretSources;
   /** See `HostRegistryOptions`. */
@@ -25,18 +25,18 @@ export interface HostTargetsOptions {
 }
 
 /** `name`: the name of the keys in known_hosts. */
-export interface KnownKeys {
+export interface KnownHostKeys {
   readonly name: string;
   readonly lines: readonly KnownHostLine[];
 }
 
-export class HostTargets {
-  readonly #options: HostTargetsOptions;
-  readonly #listedFor = new WeakMap<EngineCaller, ConfigSnapshot>();
+export class SshTargetResolver {
+  readonly #options: SshTargetResolverOptions;
+  readonly #listedFor = new WeakMap<EngineCaller, SshConfigSnapshot>();
   /** Synod's own file comes first. */
   readonly knownHostsPaths: readonly string[];
 
-  constructor(options: HostTargetsOptions) {
+  constructor(options: SshTargetResolverOptions) {
     this.#options = options;
     const { knownHostsPath, world } = options;
     this.knownHostsPaths = [
@@ -66,8 +66,8 @@ export class HostTargets {
     return (caller && this.#listedFor.get(caller)) ?? this.#options.world;
   }
 
-  async #readForList(): Promise<ConfigSnapshot> {
-    const snapshot = await configSnapshotOf(this.#options.world);
+  async #readForList(): Promise<SshConfigSnapshot> {
+    const snapshot = await sshConfigSnapshotOf(this.#options.world);
     const caller = currentCaller();
     if (caller?.isConsole === false) this.#listedFor.set(caller, snapshot);
     return snapshot;
@@ -81,7 +81,7 @@ export class HostTargets {
     const request = { alias: host.alias ?? host.address, name, overrides, auth, transport };
     // Lab hosts have addresses of this computer and keys that Synod created, so the SSH configuration is not for them.
     const isLab = host.origin === 'lab';
-    const target = await configuredTarget(request, secrets, isLab ? { ...this.#options.world, files: [] } : world);
+    const target = await resolveSshTarget(request, secrets, isLab ? { ...this.#options.world, files: [] } : world);
     // The address always comes from the record. A later change of the configuration must not connect to a different
     // host.
     return { ...target, address: host.address, ...this.#labKnownHosts(host), ...(await this.#ownName(host)) };
@@ -106,7 +106,7 @@ export class HostTargets {
    * The known keys of this host at its present address. Keys that Synod was told to trust come before those in other
    * files.
    */
-  async knownKeys(host: StoredHost): Promise<KnownKeys> {
+  async knownKeys(host: StoredHost): Promise<KnownHostKeys> {
     // If the configuration cannot be read, uses only the host's address.
     const target = await this.of(host).catch(async () => ({ ...this.bare(host), ...(await this.#ownName(host)) }));
     const all = await readKnownHosts(knownHostsPathsOf(target, this.knownHostsPaths));
@@ -140,11 +140,11 @@ export class HostTargets {
   /** Called before a move. From then on, the host's keys are stored under its id. */
   async keepKeys(host: StoredHost): Promise<void> {
     const { name, lines } = await this.knownKeys(host);
-    if (name !== host.hostId && lines.length > 0) await addKnownKeys(this.ownKnownHosts(host), host.hostId, lines);
+    if (name !== host.hostId && lines.length > 0) await addKnownHostKeys(this.ownKnownHosts(host), host.hostId, lines);
   }
 
   /** Reads the SSH configuration for a name. Throws SshError `badConfiguration`. */
-  async resolve(alias: string): Promise<ConfiguredHost> {
+  async resolve(alias: string): Promise<SshConfigHost> {
     return await this.#resolver(this.#world)(asConfigured(alias));
   }
 
@@ -156,27 +156,27 @@ export class HostTargets {
   }
 
   /** Like `resolve`, for many hosts with settings of their own. Reads the SSH configuration once. */
-  async describer(): Promise<(request: TargetRequest) => Promise<ConfiguredHost>> {
+  async describer(): Promise<(request: SshTargetRequest) => Promise<SshConfigHost>> {
     return this.#resolver(await this.#readForList());
   }
 
-  #resolver(world: SshConfigEnvironment): (request: TargetRequest) => Promise<ConfiguredHost> {
+  #resolver(world: SshConfigEnvironment): (request: SshTargetRequest) => Promise<SshConfigHost> {
     const { store, secretSources } = this.#options;
     const hosts = store.listHosts();
     const byAlias = Map.groupBy(hosts, ({ alias }) => alias);
-    const byLabel = Map.groupBy(hosts, (host) => targetLabel(this.bare(host)));
+    const byLabel = Map.groupBy(hosts, (host) => sshTargetLabel(this.bare(host)));
     /** The fleet's host with the same login and jump hosts, under another alias. */
     const reachedBy = async (target: SshTarget): Promise<StoredHost | null> => {
-      for (const host of byLabel.get(targetLabel(target)) ?? []) {
+      for (const host of byLabel.get(sshTargetLabel(target)) ?? []) {
         const known = await this.of(host, secretSources, world).catch(() => null);
-        if (known !== null && targetKey(known) === targetKey(target)) return host;
+        if (known !== null && sshPoolKey(known) === sshPoolKey(target)) return host;
       }
       return null;
     };
     return async (request) => {
       const { alias, overrides } = request;
       const secrets = loginSecrets({ hostId: '', name: alias }, secretSources);
-      const target = await configuredTarget(request, secrets, world);
+      const target = await resolveSshTarget(request, secrets, world);
       // With another port, user or jump host, the same alias may be another host.
       const namesake = Object.values(overrides).some(Boolean) ? undefined : byAlias.get(alias)?.[0];
       return configuredHostOf({ alias, target, twin: namesake ?? (await reachedBy(target)) });
@@ -184,4 +184,4 @@ export class HostTargets {
   }
 }
 
-const asConfigured = (alias: string): TargetRequest => ({ alias, overrides: {}, auth: { kind: 'default' } });
+const asConfigured = (alias: string): SshTargetRequest => ({ alias, overrides: {}, auth: { kind: 'default' } });

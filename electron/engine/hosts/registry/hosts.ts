@@ -10,7 +10,7 @@ import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import { runScript } from '../ssh/run-script.ts';
+import { runRemoteScript } from '../ssh/run-script.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
 import type { SshConfigEnvironment } from '../ssh/config/world.ts';
 import type { HostConnection, HostConnectionState } from '../ssh/connection.ts';
@@ -18,19 +18,19 @@ import { trustHostKey } from '../ssh/keys/host-keys.ts';
 import { SshPool } from '../ssh/pool.ts';
 import { duplicateHostError, hasSameAddress, duplicateHostsOf } from './duplicate-host.ts';
 import { checkExpectedHostKey } from './expected-key.ts';
-import { factsScript, type GatheredFacts, parseFacts } from './facts.ts';
+import { hostFactsScript, type GatheredHostFacts, parseHostFacts } from './facts.ts';
 import { hostInUseError } from './host-in-use.ts';
-import type { HostLink } from './host-link.ts';
-import { HostTargets } from './host-targets.ts';
+import type { HostConnector } from './host-link.ts';
+import { SshTargetResolver } from './host-targets.ts';
 import { type SecretSources, provisionalSecrets } from './login-secrets.ts';
-import { tryNewLogin, type NewLogin } from './new-login.ts';
+import { tryHostLoginChange, type HostLoginChange } from './new-login.ts';
 import type { PromptQueue } from './prompts.ts';
 import {
   nextReachability,
   type Reachability,
   reachabilityOf,
   unknownReachability,
-  markUnusable,
+  unusableReachability,
 } from './reachability.ts';
 import type { SecretStore } from './secrets.ts';
 
@@ -47,7 +47,7 @@ export interface HostRegistryOptions {
   /** Path of the Node executable. */
   readonly nodePath: string;
   /** Default: the SSH connections. */
-  readonly link?: HostLink | undefined;
+  readonly link?: HostConnector | undefined;
   readonly log: Logger;
   readonly clock: () => number;
 }
@@ -56,7 +56,7 @@ const KNOWN_FOR_MS = 5 * 60_000;
 
 interface LiveHost {
   reachability: Reachability;
-  gathered: GatheredFacts | null;
+  gathered: GatheredHostFacts | null;
   askedAllAtUnixMs: number;
   clockOffsetMs: number | null;
   unsubscribe: () => void;
@@ -65,10 +65,10 @@ interface LiveHost {
 export class HostRegistry {
   readonly #options: HostRegistryOptions;
   readonly #pool: SshPool;
-  readonly #link: HostLink;
+  readonly #link: HostConnector;
   readonly #secretSources: SecretSources;
   /** How to log in to each host. */
-  readonly targets: HostTargets;
+  readonly targets: SshTargetResolver;
   readonly #live = new Map<string, LiveHost>();
   readonly #listeners = new Listeners<string>();
   /** Calls the listener with a host's id when its reachability or facts change. */
@@ -79,13 +79,13 @@ export class HostRegistry {
   constructor(options: HostRegistryOptions) {
     this.#options = options;
     this.#secretSources = { secrets: options.secrets, prompts: options.prompts, answered: new Map() };
-    this.targets = new HostTargets({ ...options, secretSources: this.#secretSources });
+    this.targets = new SshTargetResolver({ ...options, secretSources: this.#secretSources });
     this.#pool = new SshPool({ knownHostsPaths: this.targets.knownHostsPaths, nodePath: options.nodePath });
     this.#link = options.link ?? this.#sshLink();
     for (const host of options.store.listHosts()) this.#observe(host);
   }
 
-  #sshLink(): HostLink {
+  #sshLink(): HostConnector {
     return {
       watch: (host, listener) => this.#pool.known(this.targets.bare(host), host.hostId).onState(listener),
       reach: async (host, signal) => {
@@ -93,9 +93,9 @@ export class HostRegistry {
         return {
           state: () => connection.state,
           facts: async (known) => {
-            const shell = factsScript(nodeAddressesOf(host), known);
-            const stdout = await runScript(connection, { name: 'facts', effect: 'reads', shell }, { signal });
-            return parseFacts(stdout, { host: host.name, nowUnixMs: this.#options.clock() });
+            const shell = hostFactsScript(nodeAddressesOf(host), known);
+            const stdout = await runRemoteScript(connection, { name: 'facts', effect: 'reads', shell }, { signal });
+            return parseHostFacts(stdout, { host: host.name, nowUnixMs: this.#options.clock() });
           },
         };
       },
@@ -103,7 +103,7 @@ export class HostRegistry {
         const { wanted, secret } = login;
         const key = `${wanted.hostId}, trial ${++this.#trials}`;
         const secrets = provisionalSecrets(this.#secretSources.secrets, { hostId: wanted.hostId, secret });
-        return tryNewLogin(login, {
+        return tryHostLoginChange(login, {
           target: await this.targets.of(wanted, { ...this.#secretSources, secrets }),
           connect: (to) => this.#pool.connection(to, { key }),
           targets: this.targets,
@@ -216,8 +216,8 @@ export class HostRegistry {
     await this.#tryGather(hostId);
   }
 
-  /** Like `tryNewLogin`, while the present connection stays open. Also throws FailureError `duplicateHost`. */
-  async tryOut(login: Omit<NewLogin, 'before'>): Promise<GatheredFacts> {
+  /** Like `tryHostLoginChange`, while the present connection stays open. Also throws FailureError `duplicateHost`. */
+  async tryOut(login: Omit<HostLoginChange, 'before'>): Promise<GatheredHostFacts> {
     const { wanted } = login;
     const before = this.get(wanted.hostId);
     await this.#refuseOthersAt(wanted, before);
@@ -277,18 +277,18 @@ export class HostRegistry {
    * Collects the current facts and stores them. `again`: does not ask for user and rights again if they were read a
    * moment ago, because hosts log each refusal of sudo. Throws SshError, FailureError `badFacts`.
    */
-  async gather(hostId: string, signal?: AbortSignal, options: { again?: boolean } = {}): Promise<GatheredFacts> {
+  async gather(hostId: string, signal?: AbortSignal, options: { again?: boolean } = {}): Promise<GatheredHostFacts> {
     try {
       return await this.#ask(hostId, signal, options);
     } catch (error) {
       const live = this.#live.get(hostId);
-      if (live) live.reachability = markUnusable(live.reachability, failureOf(error), this.#options.clock());
+      if (live) live.reachability = unusableReachability(live.reachability, failureOf(error), this.#options.clock());
       this.#listeners.tell(hostId);
       throw error;
     }
   }
 
-  async #ask(hostId: string, signal?: AbortSignal, { again = false } = {}): Promise<GatheredFacts> {
+  async #ask(hostId: string, signal?: AbortSignal, { again = false } = {}): Promise<GatheredHostFacts> {
     const { gathered: before = null, askedAllAtUnixMs = 0 } = this.#live.get(hostId) ?? {};
     const isKnown = again && this.#options.clock() < askedAllAtUnixMs + KNOWN_FOR_MS;
     const known = isKnown ? (before?.facts ?? null) : null;
@@ -311,7 +311,7 @@ export class HostRegistry {
   }
 
   /** The last facts since the engine started. null: none. */
-  gathered(hostId: string): GatheredFacts | null {
+  gathered(hostId: string): GatheredHostFacts | null {
     return this.#live.get(hostId)?.gathered ?? null;
   }
 

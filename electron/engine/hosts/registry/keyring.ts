@@ -15,7 +15,7 @@ const TIMEOUT_MS = 60_000;
 const PROBE_TIMEOUT_MS = 3000;
 
 /** Uses the keyring if there is one, otherwise memory. */
-export async function keyringOrMemory(): Promise<SecretStore> {
+export async function openSecretStore(): Promise<SecretStore> {
   if (!(await hasKeyring())) return memorySecretStore();
   return { persistent: true, get: lookUp, set: store, delete: clear };
 }

@@ -11,17 +11,17 @@ import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import { knownHostName, type OfferedHostKey } from '../ssh/basics/known-hosts.ts';
-import { runScript } from '../ssh/run-script.ts';
+import { runRemoteScript } from '../ssh/run-script.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
 import type { SshTarget } from '../ssh/basics/target.ts';
 import type { HostConnection } from '../ssh/connection.ts';
-import { addKnownKeys, trustHostKey } from '../ssh/keys/host-keys.ts';
+import { addKnownHostKeys, trustHostKey } from '../ssh/keys/host-keys.ts';
 import { hasSameAddress } from './duplicate-host.ts';
 import { checkExpectedHostKey } from './expected-key.ts';
-import { factsScript, type GatheredFacts, parseFacts } from './facts.ts';
-import type { HostTargets, KnownKeys } from './host-targets.ts';
+import { hostFactsScript, type GatheredHostFacts, parseHostFacts } from './facts.ts';
+import type { SshTargetResolver, KnownHostKeys } from './host-targets.ts';
 
-export interface NewLogin {
+export interface HostLoginChange {
   readonly before: StoredHost;
   readonly wanted: StoredHost;
   /** Password or passphrase. null: use the known one, or ask. */
@@ -30,27 +30,27 @@ export interface NewLogin {
   readonly fingerprint: string | null;
 }
 
-export interface NewLoginParts {
+export interface LoginChangeDeps {
   readonly target: SshTarget;
   readonly connect: (target: SshTarget) => Promise<HostConnection>;
-  readonly targets: HostTargets;
+  readonly targets: SshTargetResolver;
   readonly clock: () => number;
 }
 
 /** Throws SshError, FailureError `otherMachine`. */
-export async function tryNewLogin(login: NewLogin, parts: NewLoginParts): Promise<GatheredFacts> {
+export async function tryHostLoginChange(login: HostLoginChange, deps: LoginChangeDeps): Promise<GatheredHostFacts> {
   const { before, wanted } = login;
-  const known = await parts.targets.knownKeys(before);
+  const known = await deps.targets.knownKeys(before);
   const folder = await mkdtemp(join(tmpdir(), 'synod-'));
   try {
-    const target = await targetFor(login, { ...parts, known, folder });
-    const connection = await parts.connect(target).catch(async (error: unknown) => {
-      await trustExpected(error, login, { known, target, own: parts.targets.ownKnownHosts(before) });
-      return parts.connect(target);
+    const target = await targetFor(login, { ...deps, known, folder });
+    const connection = await deps.connect(target).catch(async (error: unknown) => {
+      await trustExpected(error, login, { known, target, own: deps.targets.ownKnownHosts(before) });
+      return deps.connect(target);
     });
-    const shell = factsScript(nodeAddressesOf(wanted));
-    const stdout = await runScript(connection, { name: 'facts', effect: 'reads', shell });
-    const gathered = parseFacts(stdout, { host: wanted.name, nowUnixMs: parts.clock() });
+    const shell = hostFactsScript(nodeAddressesOf(wanted));
+    const stdout = await runRemoteScript(connection, { name: 'facts', effect: 'reads', shell });
+    const gathered = parseHostFacts(stdout, { host: wanted.name, nowUnixMs: deps.clock() });
     const [was, is] = [before.facts?.machineId ?? null, gathered.facts.machineId];
     const isSameRoute = hasSameAddress(wanted, before) && wanted.via === before.via && wanted.alias === before.alias;
     if (!isSameRoute && was !== null && is !== null && was !== is)
@@ -65,13 +65,13 @@ export async function tryNewLogin(login: NewLogin, parts: NewLoginParts): Promis
 
 /** If the host was seen before, trusts only its known keys. */
 async function targetFor(
-  { before }: NewLogin,
-  { target, known, folder }: NewLoginParts & { known: KnownKeys; folder: string },
+  { before }: HostLoginChange,
+  { target, known, folder }: LoginChangeDeps & { known: KnownHostKeys; folder: string },
 ): Promise<SshTarget> {
   const isUnseen = before.facts === null && known.lines.length === 0;
   if (isUnseen || known.name === knownHostName(target)) return target;
   const knownHostsPath = join(folder, 'known_hosts');
-  await addKnownKeys(knownHostsPath, before.hostId, known.lines);
+  await addKnownHostKeys(knownHostsPath, before.hostId, known.lines);
   return { ...target, knownHostsPath, hostKeyAlias: before.hostId };
 }
 
@@ -81,8 +81,8 @@ async function targetFor(
  */
 async function trustExpected(
   error: unknown,
-  login: NewLogin,
-  { known, target, own }: { known: KnownKeys; target: SshTarget; own: string },
+  login: HostLoginChange,
+  { known, target, own }: { known: KnownHostKeys; target: SshTarget; own: string },
 ): Promise<void> {
   const { before, wanted, fingerprint } = login;
   const offered = error instanceof SshError ? error.offeredKey : null;
@@ -103,7 +103,7 @@ function say({ keyType, fingerprint }: OfferedHostKey): string {
   return `${keyType} ${fingerprint}`;
 }
 
-function otherMachine({ before, wanted }: NewLogin, reason: string, also = ''): FailureError {
+function otherMachine({ before, wanted }: HostLoginChange, reason: string, also = ''): FailureError {
   return new FailureError({
     kind: 'otherMachine',
     host: before.name,

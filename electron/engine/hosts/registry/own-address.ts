@@ -5,7 +5,7 @@
 import { shellQuote } from '../ssh/basics/shell-command.ts';
 import { pythonOrPerlCommand, NO_INTERPRETER_EXIT_CODE } from './interpreted.ts';
 
-export interface OwnAddress {
+export interface OwnAddressCheck {
   /**
    * `untried`: the host cannot run the test, or did not finish it. `local`: only the host itself could connect to the
    * address. `foreign`: none of the host's interfaces has the address.
@@ -50,7 +50,7 @@ while read -r one _; do case $one in fe[89ab]?:*) chosen=\${chosen:-$one} ;; *) 
 echo "$chosen")`;
 
 /** True for addresses at which no other host can connect: loopback, and IPv6 addresses that need an interface. */
-export function isLocalOnly(address: string): boolean {
+export function isLocalOnlyAddress(address: string): boolean {
   return /^((::ffff:)?127(\.\d+){3}|::1|fe80:.*|(.*\.)?localhost)$/i.test(address);
 }
 
@@ -58,8 +58,8 @@ export function isLocalOnly(address: string): boolean {
  * Shell lines that need the `say` function. They skip the test for the address at which SSH arrived, and for an
  * explicit loopback address, which means that the hosts share one machine.
  */
-export function ownAddressScript(address: string): string {
-  if (isLocalOnly(address)) return `say bind ${shellQuote(`given ${address}`)}`;
+export function ownAddressCheckScript(address: string): string {
+  if (isLocalOnlyAddress(address)) return `say bind ${shellQuote(`given ${address}`)}`;
   return `${chosenAddress}
 address=${shellQuote(address)}
 set -- \${SSH_CONNECTION:-}
@@ -72,14 +72,15 @@ else
 fi`;
 }
 
-export function parseOwnAddress(stdout: string): OwnAddress {
+export function parseOwnAddressCheck(stdout: string): OwnAddressCheck {
   const [, said = 'untried', resolved = null] = /^bind=(\w+)(?: (\S+))?$/m.exec(stdout) ?? [];
   const reachedAt = /^reachedAt=(\S+)$/m.exec(stdout)?.[1] ?? null;
   const line = [...stdout.matchAll(/^hostsLine=(\d+) (\S+)$/gm)].find(([, , address]) => address === resolved);
   const found = { resolved, reachedAt, hostsLine: line === undefined ? null : Number(line[1]) };
   if (said === 'given') return { ...found, state: 'usable' };
   // A loopback result is acceptable only if SSH also arrived through loopback: the host is then the console's own computer.
-  if (resolved !== null && isLocalOnly(resolved) && !isLocalOnly(reachedAt ?? '')) return { ...found, state: 'local' };
+  if (resolved !== null && isLocalOnlyAddress(resolved) && !isLocalOnlyAddress(reachedAt ?? ''))
+    return { ...found, state: 'local' };
   if (said === 'bound') return { ...found, state: 'usable' };
   return { ...found, state: said === 'unresolved' || said === 'foreign' ? said : 'untried' };
 }
@@ -93,7 +94,7 @@ export interface UnusableHostName {
 
 /** Shell lines that resolve the names among these addresses, all at once. A name without an answer in time is left out. */
 export function resolvePeersScript(addresses: readonly string[]): string {
-  const names = [...new Set(addresses)].filter((one) => !/^[\d.]+$|:/.test(one) && !isLocalOnly(one));
+  const names = [...new Set(addresses)].filter((one) => !/^[\d.]+$|:/.test(one) && !isLocalOnlyAddress(one));
   if (names.length === 0) return '';
   return `${chosenAddress}
 for name in ${names.map(shellQuote).join(' ')}; do (
@@ -105,6 +106,6 @@ for name in ${names.map(shellQuote).join(' ')}; do (
 export function parseUnusableHostNames(stdout: string): UnusableHostName[] {
   return [...stdout.matchAll(/^name\t(\S+)\t(\S*)$/gm)]
     .map(([, name = '', resolved = '']) => ({ name, resolved: resolved || null }))
-    .filter(({ resolved }) => resolved === null || isLocalOnly(resolved))
+    .filter(({ resolved }) => resolved === null || isLocalOnlyAddress(resolved))
     .toSorted((a, b) => a.name.localeCompare(b.name));
 }

@@ -4,10 +4,10 @@ import type { ShellCommand } from '../ssh/basics/shell-command.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
 import {
   type PrivilegeElevation,
-  type Executor,
+  type CommandExecutor,
   elevatedExecutor,
   elevatedCommand,
-  findRights,
+  findLoginRights,
   trySudoPassword,
 } from '../ssh/elevation.ts';
 import type { HostChannel } from '../ssh/host-channel.ts';
@@ -44,14 +44,14 @@ export class HostPrivileges {
   /** Keyed by host id. Several callers wait for the same result, so that nobody is asked twice. */
   readonly #known = new Map<string, Promise<PrivilegeElevation>>();
 
-  constructor(parts: { hosts: Pick<HostRegistry, 'connection' | 'get'>; secrets: SecretStore; prompts: PromptQueue }) {
-    this.#hosts = parts.hosts;
-    this.#secrets = parts.secrets;
-    this.#prompts = parts.prompts;
+  constructor(deps: { hosts: Pick<HostRegistry, 'connection' | 'get'>; secrets: SecretStore; prompts: PromptQueue }) {
+    this.#hosts = deps.hosts;
+    this.#secrets = deps.secrets;
+    this.#prompts = deps.prompts;
   }
 
   /** Runs commands on the host as root. Throws SshError, also `sudoRefused` and `sudoPasswordNeeded`. */
-  async root(hostId: string, signal?: AbortSignal): Promise<Executor> {
+  async root(hostId: string, signal?: AbortSignal): Promise<CommandExecutor> {
     const connection = await this.#hosts.connection(hostId, signal);
     const elevation = await this.elevation(hostId, signal);
     const root = elevatedExecutor(connection, elevation);
@@ -107,7 +107,7 @@ export class HostPrivileges {
 
   async #find(hostId: string): Promise<PrivilegeElevation> {
     const connection = await this.#hosts.connection(hostId);
-    const rights = await findRights(connection);
+    const rights = await findLoginRights(connection);
     if (rights.kind === 'root') return rights;
     if (rights.kind === 'none') throw this.#refused(hostId, rights.said);
     if (rights.kind === 'sudo') return { kind: 'sudo', password: null, needsTerminal: rights.needsTerminal };

@@ -1,12 +1,12 @@
 import { afterEach, expect, it } from 'vitest';
-import { type EngineCaller, onBehalfOf, presentCallers } from '../../state/computer/caller.ts';
+import { type EngineCaller, onBehalfOf, connectedCallers } from '../../state/computer/caller.ts';
 import { PromptQueue } from './prompts.ts';
 
-afterEach(() => presentCallers.clear());
+afterEach(() => connectedCallers.clear());
 
 function arrives(traits: Partial<EngineCaller> = {}): EngineCaller {
   const caller = { isConsole: false, canAnswer: true, environment: {}, ...traits };
-  presentCallers.add(caller);
+  connectedCallers.add(caller);
   return caller;
 }
 
@@ -37,7 +37,7 @@ it("does not let a script wait for an answer at another command's terminal", asy
 it('passes on the question of a command that leaves, and declines it after the last one', async () => {
   const prompts = new PromptQueue();
   const [one, other] = [arrives(), arrives()];
-  const leave = (caller: EngineCaller) => presentCallers.delete(caller) && prompts.dismiss(caller);
+  const leave = (caller: EngineCaller) => connectedCallers.delete(caller) && prompts.dismiss(caller);
   const answer = onBehalfOf(one, () => ask(prompts, 'one'));
   leave(one);
   expect(await seenBy(prompts, other)).toEqual(['one']);

@@ -4,11 +4,11 @@
  * to everybody. If nobody is there, the login fails with what was missing. The answers are not kept here.
  */
 import { randomUUID } from 'node:crypto';
-import type { Prompt } from '../../../contract/login.ts';
-import { latest } from '../../state/basics/latest.ts';
-import { type EngineCaller, currentCaller, presentCallers } from '../../state/computer/caller.ts';
+import type { OperatorPrompt } from '../../../contract/login.ts';
+import { streamLatestValues } from '../../state/basics/latest.ts';
+import { type EngineCaller, currentCaller, connectedCallers } from '../../state/computer/caller.ts';
 
-export type PromptQuestion = Omit<Prompt, 'promptId'>;
+export type PromptQuestion = Omit<OperatorPrompt, 'promptId'>;
 
 export interface PromptAnswer {
   /** One answer per field. */
@@ -21,7 +21,7 @@ export interface PromptAnswer {
 const PATIENCE_MS = 180_000;
 
 interface Open {
-  readonly prompt: Prompt;
+  readonly prompt: OperatorPrompt;
   /** null: anybody may answer. */
   asker: EngineCaller | null;
   readonly answer: PromiseWithResolvers<PromptAnswer | null>;
@@ -72,10 +72,10 @@ export class PromptQueue {
   }
 
   /** The open prompts, now and after each change. When the last watcher leaves, open prompts are declined. */
-  watch(signal: AbortSignal | undefined): AsyncGenerator<Prompt[]> {
+  watch(signal: AbortSignal | undefined): AsyncGenerator<OperatorPrompt[]> {
     // Capture the caller now, because a generator runs in the context of whoever reads it.
     const caller = currentCaller();
-    return latest({
+    return streamLatestValues({
       read: () => [...this.#open.values()].filter(({ asker }) => sees(caller, asker)).map(({ prompt }) => prompt),
       subscribe: (watcher) => {
         this.#watchers.set(watcher, caller);
@@ -101,7 +101,7 @@ export class PromptQueue {
    * prompts, because logins begin as soon as it connects.
    */
   #isHeard(asker: EngineCaller | null): boolean {
-    const listeners = [...this.#watchers.values(), ...[...presentCallers].filter(({ canAnswer }) => canAnswer)];
+    const listeners = [...this.#watchers.values(), ...[...connectedCallers].filter(({ canAnswer }) => canAnswer)];
     return listeners.some((listener) => sees(listener, asker));
   }
 

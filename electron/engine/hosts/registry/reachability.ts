@@ -24,7 +24,7 @@ function sinceWhen(before: Reachability, next: Reachability): number {
 }
 
 /** For a host that accepts the login but cannot be used. The login must be fixed. */
-export function markUnusable(before: Reachability, failure: Failure, nowUnixMs: number): Reachability {
+export function unusableReachability(before: Reachability, failure: Failure, nowUnixMs: number): Reachability {
   const isUseless = ['authFailed', 'commandFailed', 'scriptCutOff', 'badFacts'].includes(failure.kind);
   if (before.state !== 'reachable' || !isUseless) return before;
   return { state: 'authFailed', sinceUnixMs: nowUnixMs, offeredKey: null, failure };

@@ -7,7 +7,7 @@ export function linesAfterPrefix(stdout: string, prefix: string): string[] {
 }
 
 /** If several lines have one key, the last counts. */
-export function parseValues<T>(schema: z.ZodType<T>, stdout: string): z.ZodSafeParseResult<T> {
+export function parseKeyValueLines<T>(schema: z.ZodType<T>, stdout: string): z.ZodSafeParseResult<T> {
   const pairs = [...stdout.matchAll(/(?<![^\n])([^=\n]+)=([^\n]*)/g)];
   return schema.safeParse(Object.fromEntries(pairs.map(([, key, value]) => [key, value?.trim()])));
 }

@@ -5,10 +5,10 @@
 import type { Readable, Writable } from 'node:stream';
 import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { formatBytes, formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import type { CommandExit, RunningCommand } from './basics/link.ts';
 import { hasOutputMarker, streamAfterMarker, outputAfterMarker } from './basics/own-output.ts';
-import { FIRST_WINDOW_BYTES, sendPaced } from './basics/paced-send.ts';
+import { INITIAL_SEND_WINDOW_BYTES, sendPaced } from './basics/paced-send.ts';
 import type { ShellCommand } from './basics/shell-command.ts';
 import { SshError, type SshErrorDetails } from './basics/ssh-error.ts';
 
@@ -21,7 +21,7 @@ export interface ExecOptions {
   stdoutTo?: Writable | undefined;
   /** Called with the number of `stdin` bytes that have reached the host, if `stdin` is a stream or is long. */
   onArrived?: ((bytes: number) => void) | undefined;
-  /** How long the command may go without input, output and use of the CPU. Default: `timeoutsMs.script`. */
+  /** How long the command may go without input, output and use of the CPU. Default: `progressTimeoutsMs.script`. */
   patienceMs?: number | undefined;
   /** Replaces `patienceMs` where elapsed time matters: a limit on the total time, including connecting. */
   timeoutMs?: number | undefined;
@@ -38,7 +38,7 @@ export interface ExecResult {
   stderr: string;
 }
 
-interface RunParts {
+interface RunDeps {
   /** Why the connection has ended. null: it has not. */
   lost: () => SshError | null;
   measureCpu: () => Promise<number | null>;
@@ -61,8 +61,8 @@ export class CommandRun {
     this.#options = options;
   }
 
-  async on(running: RunningCommand, parts: RunParts): Promise<ExecResult> {
-    const { signal, timeoutMs, patienceMs = timeoutsMs.script } = this.#options;
+  async on(running: RunningCommand, deps: RunDeps): Promise<ExecResult> {
+    const { signal, timeoutMs, patienceMs = progressTimeoutsMs.script } = this.#options;
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const stop = (error: SshError): void => {
       reject(error);
@@ -71,7 +71,7 @@ export class CommandRun {
     const onAbort = (): void => stop(this.#aborted());
     this.#patience =
       timeoutMs === undefined
-        ? new ProgressTimeout(patienceMs, () => stop(this.#stalled(patienceMs)), { measure: parts.measureCpu })
+        ? new ProgressTimeout(patienceMs, () => stop(this.#stalled(patienceMs)), { measure: deps.measureCpu })
         : new ProgressTimeout(timeoutMs, () => stop(this.#timedOut(timeoutMs)));
     signal?.addEventListener('abort', onAbort, { once: true });
     try {
@@ -84,7 +84,7 @@ export class CommandRun {
       this.#patience.stop();
       signal?.removeEventListener('abort', onAbort);
     }
-    return this.#judge(running.exit, parts.lost());
+    return this.#judge(running.exit, deps.lost());
   }
 
   #collect(running: RunningCommand, stop: (error: SshError) => void): void {
@@ -113,7 +113,7 @@ export class CommandRun {
   #feed(running: RunningCommand, stop: (error: SshError) => void): void {
     const { stdin = '', onArrived } = this.#options;
     const isWhole = typeof stdin === 'string' || stdin instanceof Uint8Array;
-    if (isWhole && stdin.length <= FIRST_WINDOW_BYTES) return void running.stdin.end(stdin);
+    if (isWhole && stdin.length <= INITIAL_SEND_WINDOW_BYTES) return void running.stdin.end(stdin);
     let isClosed = false;
     // A command may end before it has read everything. Then the source must be closed.
     void running.closed.then(() => {

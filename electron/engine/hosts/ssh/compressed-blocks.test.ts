@@ -2,27 +2,32 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync, zstdDecompressSync } from 'node:zlib';
 import { expect, it, vi } from 'vitest';
-import { BLOCK_BYTES, BlockOffsets, compressedBlocks, forgetBlocks } from './compressed-blocks.ts';
+import {
+  COMPRESSION_BLOCK_BYTES,
+  CompressedBlockOffsets,
+  compressedBlocks,
+  evictCompressedBlocks,
+} from './compressed-blocks.ts';
 
 it('compresses each block once for several hosts, and can begin anywhere', async () => {
-  const content = Buffer.alloc(2.5 * BLOCK_BYTES, 'seven b');
+  const content = Buffer.alloc(2.5 * COMPRESSION_BLOCK_BYTES, 'seven b');
   const read = vi.fn((from: number, end: number) => Readable.from([content.subarray(from, end)]));
   const source = { sha256: 'digest', totalBytes: content.length, read };
   const arrivesFrom = async (from: number) =>
     gunzipSync(await buffer(compressedBlocks(source, 'gzip', from, () => {}))).equals(content.subarray(from));
   expect(await Promise.all([0, 0, 1000].map(arrivesFrom))).toEqual([true, true, true]);
   expect(read).toHaveBeenCalledTimes(4);
-  forgetBlocks(source.sha256);
+  evictCompressedBlocks(source.sha256);
   await arrivesFrom(0);
   expect(read).toHaveBeenCalledTimes(7);
 });
 
 it('tells how much of the file has arrived, also within a block', () => {
-  const offsets = new BlockOffsets(500);
+  const offsets = new CompressedBlockOffsets(500);
   offsets.add(1000, 100);
   offsets.add(2000, 1000);
   expect([0, 50, 100, 600, 1100].map((sent) => offsets.fileByteAt(sent))).toEqual([500, 750, 1000, 1500, 2000]);
-  expect(new BlockOffsets(500).fileByteAt(70)).toBe(570);
+  expect(new CompressedBlockOffsets(500).fileByteAt(70)).toBe(570);
 });
 
 it('gives each host the blocks of its own codec', async () => {

@@ -6,23 +6,23 @@ import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { constants, gzip, zstdCompress } from 'node:zlib';
 
-export const BLOCK_BYTES = 1 << 20;
+export const COMPRESSION_BLOCK_BYTES = 1 << 20;
 /** A block is forgotten this long after it was made, so that the engine does not hold 40 MB for good. */
 const KEPT_MS = 60_000;
 /** Enough blocks to cache a whole runtime. A large backup is only partly cached at any time. */
 const MAX_KEPT = 128;
 
 /** Programs that a host may have, the best first: zstd takes a third of gzip's time on both sides. */
-export const CODECS = ['zstd', 'gzip'] as const;
-export type Codec = (typeof CODECS)[number];
+export const COMPRESSION_CODECS = ['zstd', 'gzip'] as const;
+export type CompressionCodec = (typeof COMPRESSION_CODECS)[number];
 
-const chunkSize = BLOCK_BYTES / 2;
-const compress: Record<Codec, (block: Buffer) => Promise<Buffer>> = {
+const chunkSize = COMPRESSION_BLOCK_BYTES / 2;
+const compress: Record<CompressionCodec, (block: Buffer) => Promise<Buffer>> = {
   zstd: (block) => promisify(zstdCompress)(block, { chunkSize }),
   gzip: (block) => promisify(gzip)(block, { chunkSize, level: constants.Z_BEST_SPEED }),
 };
 
-export interface BlockSource {
+export interface CompressionSource {
   readonly sha256: string;
   readonly totalBytes: number;
   /** Reads from the first offset to before the second. */
@@ -34,13 +34,13 @@ const blocks = new Map<string, Promise<Buffer>>();
 
 /** `onBlock` is called before each block is yielded, with its end offset in the file and its compressed size. */
 export async function* compressedBlocks(
-  source: BlockSource,
-  codec: Codec,
+  source: CompressionSource,
+  codec: CompressionCodec,
   fromByte: number,
   onBlock: (endByte: number, sentBytes: number) => void,
 ): AsyncGenerator<Buffer> {
   for (let at = fromByte; at < source.totalBytes; ) {
-    const end = Math.min(source.totalBytes, at - (at % BLOCK_BYTES) + BLOCK_BYTES);
+    const end = Math.min(source.totalBytes, at - (at % COMPRESSION_BLOCK_BYTES) + COMPRESSION_BLOCK_BYTES);
     const block = await blockOf(source, codec, at, end);
     onBlock(end, block.length);
     yield block;
@@ -49,7 +49,7 @@ export async function* compressedBlocks(
 }
 
 /** Finds how far into the file a number of compressed bytes reaches. */
-export class BlockOffsets {
+export class CompressedBlockOffsets {
   #before: { fileByte: number; sentByte: number };
   readonly #ends: { fileByte: number; sentByte: number }[] = [];
 
@@ -73,7 +73,12 @@ export class BlockOffsets {
   }
 }
 
-function blockOf(source: BlockSource, codec: Codec, fromByte: number, endByte: number): Promise<Buffer> {
+function blockOf(
+  source: CompressionSource,
+  codec: CompressionCodec,
+  fromByte: number,
+  endByte: number,
+): Promise<Buffer> {
   const key = `${source.sha256} ${codec} ${fromByte}`;
   const known = blocks.get(key);
   if (known !== undefined) return known;
@@ -90,6 +95,6 @@ function blockOf(source: BlockSource, codec: Codec, fromByte: number, endByte: n
 }
 
 /** Drops the cached blocks of a file that arrived with a wrong digest: it may have changed while it was read. */
-export function forgetBlocks(sha256: string): void {
+export function evictCompressedBlocks(sha256: string): void {
   for (const key of blocks.keys()) if (key.startsWith(sha256)) blocks.delete(key);
 }

@@ -9,10 +9,10 @@ import pLimit, { type LimitFunction } from 'p-limit';
 import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { raceWithAbort } from '../../../shared/or-aborted.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
-import { acquireSlot } from './basics/concurrency-limit.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
+import { acquireConcurrencySlot } from './basics/concurrency-limit.ts';
 import {
-  abortedError,
+  sshAbortedError,
   isSessionShortage,
   type SshLink,
   LOGIN_SHELL,
@@ -27,9 +27,9 @@ import {
 import { streamAfterMarker } from './basics/own-output.ts';
 import { type ShellCommand, sh } from './basics/shell-command.ts';
 import { needsOperator, SshError } from './basics/ssh-error.ts';
-import { hostLabel, type SshTarget, targetLabel } from './basics/target.ts';
+import { hostLabel, type SshTarget, sshTargetLabel } from './basics/target.ts';
 import { CommandRun, type ExecOptions, type ExecResult } from './command-run.ts';
-import { cpuMeasure } from './cpu-use.ts';
+import { createCommandCpuMeter } from './cpu-use.ts';
 import { dial } from './dial.ts';
 import { type HostChannel, type HostShell, hostChannel } from './host-channel.ts';
 
@@ -56,14 +56,14 @@ export interface SshPoolOptions {
 }
 
 /** Shared by all connections of a pool. */
-export interface SshPoolShared {
+export interface SshPoolSharedState {
   connects: LimitFunction;
   openProxy: OpenProxyStream;
   /** Aborts when the pool has ended. */
   ended: AbortSignal;
 }
 
-export interface WaitOptions {
+export interface ConnectionWaitOptions {
   signal?: AbortSignal | undefined;
 }
 
@@ -83,7 +83,7 @@ export class HostConnection {
   readonly label: string;
   #target: SshTarget;
   readonly #options: SshPoolOptions;
-  readonly #shared: SshPoolShared;
+  readonly #shared: SshPoolSharedState;
   readonly #commands = pLimit(CONCURRENT_COMMANDS);
   readonly #listeners = new Listeners<HostConnectionState>();
   /** Calls the listener after each change of the state. */
@@ -101,7 +101,7 @@ export class HostConnection {
   /** A second connection for hosts that allow only one session per connection (MaxSessions 1). */
   #beside: HostConnection | null = null;
 
-  constructor(target: SshTarget, options: SshPoolOptions, shared: SshPoolShared) {
+  constructor(target: SshTarget, options: SshPoolOptions, shared: SshPoolSharedState) {
     this.label = hostLabel(target);
     this.#target = target;
     this.#options = options;
@@ -114,20 +114,20 @@ export class HostConnection {
 
   /** Sets a new login or new jump hosts for the next connection. User, address and port must be the same. */
   useTarget(target: SshTarget): void {
-    if (targetLabel(target) !== targetLabel(this.#target))
-      throw new TypeError(`${targetLabel(target)} is not ${this.label}`);
+    if (sshTargetLabel(target) !== sshTargetLabel(this.#target))
+      throw new TypeError(`${sshTargetLabel(target)} is not ${this.label}`);
     this.#target = target;
     this.#beside?.useTarget(target);
   }
 
   /** Connects now if necessary, without waiting for the next retry. Throws SshError. */
-  async connect(options: WaitOptions = {}): Promise<void> {
+  async connect(options: ConnectionWaitOptions = {}): Promise<void> {
     await this.#orGiveUp(this.#attempt(), options.signal);
   }
 
   /** Runs `command` with /bin/sh in the home folder and waits for its end. Throws SshError. */
   async exec(command: ShellCommand, options: ExecOptions = {}): Promise<ExecResult> {
-    const { signal, timeoutMs, patienceMs = timeoutsMs.script } = options;
+    const { signal, timeoutMs, patienceMs = progressTimeoutsMs.script } = options;
     const beganAtMs = performance.now();
     const withTimeLeft = (): ExecOptions =>
       timeoutMs === undefined
@@ -146,10 +146,10 @@ export class HostConnection {
   }
 
   #cpuMeasure({ stdout, closed }: RunningCommand): () => Promise<number | null> {
-    return cpuMeasure(stdout, (command) => {
+    return createCommandCpuMeter(stdout, (command) => {
       const ended = new AbortController();
       void closed.then(() => ended.abort());
-      return this.exec(command, { timeoutMs: timeoutsMs.script, signal: ended.signal });
+      return this.exec(command, { timeoutMs: progressTimeoutsMs.script, signal: ended.signal });
     });
   }
 
@@ -157,8 +157,11 @@ export class HostConnection {
    * Starts `command` with /bin/sh and returns its streams. They live as long as the connection. `timeoutMs`: timeout
    * for the start.
    */
-  async channel(command: ShellCommand, options: WaitOptions & { timeoutMs?: number } = {}): Promise<HostChannel> {
-    const waits = { signal: options.signal, timeoutMs: options.timeoutMs ?? timeoutsMs.script };
+  async channel(
+    command: ShellCommand,
+    options: ConnectionWaitOptions & { timeoutMs?: number } = {},
+  ): Promise<HostChannel> {
+    const waits = { signal: options.signal, timeoutMs: options.timeoutMs ?? progressTimeoutsMs.script };
     const here = this.#withChannel(commandOpener(command), waits, async (link, running) => {
       const kept = this.#kept(link, running, command);
       return { ...kept, stdout: streamAfterMarker(kept.stdout), measureCpu: this.#cpuMeasure(running) };
@@ -167,8 +170,8 @@ export class HostConnection {
   }
 
   /** Starts the login's shell in a terminal. It lives as long as the connection. Throws SshError. */
-  async shell(size: TerminalSize, options: WaitOptions = {}): Promise<HostShell> {
-    const waits = { signal: options.signal, timeoutMs: timeoutsMs.script };
+  async shell(size: TerminalSize, options: ConnectionWaitOptions = {}): Promise<HostShell> {
+    const waits = { signal: options.signal, timeoutMs: progressTimeoutsMs.script };
     const here = this.#withChannel(shellOpener(size), waits, async (link, running) => ({
       ...this.#kept(link, running, LOGIN_SHELL),
       resize: running.resize,
@@ -196,7 +199,7 @@ export class HostConnection {
   }
 
   /** Opens a stream from the host to an address that it can reach. Throws SshError. */
-  async forward(place: { address: string; port: number }, options: WaitOptions = {}): Promise<Duplex> {
+  async forward(place: { address: string; port: number }, options: ConnectionWaitOptions = {}): Promise<Duplex> {
     const link = await this.#orGiveUp(this.#attempt(), options.signal);
     const opening = link.forward(place);
     const abandon = (): void => void opening.then((late) => late.destroy()).catch(() => {});
@@ -254,7 +257,7 @@ export class HostConnection {
     const signal = waits.signal === undefined ? late.signal : AbortSignal.any([late.signal, waits.signal]);
     let release = (): void => {};
     try {
-      release = await this.#orGiveUp(acquireSlot(this.#commands, signal), signal);
+      release = await this.#orGiveUp(acquireConcurrencySlot(this.#commands, signal), signal);
       const { link, running } = await this.#started(opening, { signal, timeoutMs: waits.timeoutMs });
       patience.stop();
       return await use(link, running);
@@ -306,7 +309,7 @@ export class HostConnection {
   /** The running attempt to connect, or a new one. All callers share it. */
   async #attempt(): Promise<SshLink> {
     if (this.#link !== null) return this.#link;
-    if (this.#shared.ended.aborted) throw abortedError(this.label, this.#shared.ended);
+    if (this.#shared.ended.aborted) throw sshAbortedError(this.label, this.#shared.ended);
     this.#connecting ??= this.#connectOnce().finally(() => (this.#connecting = null));
     return await this.#connecting;
   }
@@ -322,7 +325,7 @@ export class HostConnection {
         keepaliveIntervalMs: this.#options.keepaliveIntervalMs ?? 5_000,
         nodePath: this.#options.nodePath ?? process.execPath,
         openProxy: async (to) => await this.#orGiveUp(this.#shared.openProxy(to, signal), signal),
-        enter: async () => await this.#orGiveUp(acquireSlot(this.#shared.connects, signal), signal),
+        enter: async () => await this.#orGiveUp(acquireConcurrencySlot(this.#shared.connects, signal), signal),
         signal,
       });
       return this.#adopt(link);
@@ -377,7 +380,7 @@ export class HostConnection {
     return raceWithAbort(promise, signal).catch((error: unknown) => {
       if (!signal?.aborted) throw error;
       abandon?.();
-      throw abortedError(this.label, signal);
+      throw sshAbortedError(this.label, signal);
     });
   }
 

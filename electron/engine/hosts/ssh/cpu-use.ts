@@ -22,7 +22,7 @@ END {
 }`;
 
 /** Returns a `measure` for the progress timeout. Call it in the same tick in which reading `stdout` begins. */
-export function cpuMeasure(
+export function createCommandCpuMeter(
   stdout: Readable,
   ask: (command: ShellCommand) => Promise<{ stdout: string }>,
 ): () => Promise<number | null> {

@@ -4,9 +4,9 @@ import { SshError } from './basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from './basics/target.ts';
 import { jumpChainOf } from './openssh/client-config.ts';
 import { connectOpenSsh } from './openssh/openssh-connect.ts';
-import { type ConnectOptions, connectOnce } from './ssh2/connect.ts';
+import { type SshConnectOptions, connectSsh2 } from './ssh2/connect.ts';
 
-export interface DialOptions extends Omit<ConnectOptions, 'stream'> {
+export interface DialOptions extends Omit<SshConnectOptions, 'stream'> {
   openProxy: OpenProxyStream;
   /** Waits until this host may connect. Returns a function that lets the next one connect. */
   enter: () => Promise<() => void>;
@@ -54,7 +54,7 @@ async function dialAllowed(target: SshTarget, options: DialOptions): Promise<Ssh
   let leave = (): void => {};
   try {
     leave = await options.enter();
-    return await connectOnce(target, { ...options, stream });
+    return await connectSsh2(target, { ...options, stream });
   } catch (error) {
     stream?.destroy();
     throw error;

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { SshError } from './basics/ssh-error.ts';
-import { type Executor, findRights, trySudoPassword } from './elevation.ts';
+import { type CommandExecutor, findLoginRights, trySudoPassword } from './elevation.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'synod-sudo-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -16,7 +16,7 @@ function program(name: string, script: string): void {
 }
 
 /** This computer, with a sudo that prints `said` and refuses. */
-function loginWhere(said: string): Executor {
+function loginWhere(said: string): CommandExecutor {
   program('sudo', `cat >/dev/null; printf '%s\\n' "${said}" >&2; exit 1`);
   program('id', 'echo 1000');
   const env = { PATH: `${folder}:${process.env['PATH']}` };
@@ -38,7 +38,7 @@ it.each([
   ['sudo-rs 0.2.14, by its source', 'sudo: interactive authentication is required', 'password'],
   ['sudo-rs 0.2.5, Debian 13', "sudo-rs: I'm sorry plain. I'm afraid I can't do that", 'none'],
 ])('%s says to `sudo -n`: %s', async (_program, said, kind) => {
-  expect(await findRights(loginWhere(said))).toMatchObject({ kind });
+  expect(await findLoginRights(loginWhere(said))).toMatchObject({ kind });
 });
 
 it.each([

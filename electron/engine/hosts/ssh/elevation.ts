@@ -5,13 +5,13 @@
  */
 import { randomBytes } from 'node:crypto';
 import { PassThrough, Readable } from 'node:stream';
-import { posixShell, type ShellCommand, ShellFragment, sh } from './basics/shell-command.ts';
+import { withShellUnlessScript, type ShellCommand, ShellFragment, sh } from './basics/shell-command.ts';
 import type { ExecOptions, ExecResult } from './command-run.ts';
 import type { HostConnection } from './connection.ts';
-import { runScript } from './run-script.ts';
+import { runRemoteScript } from './run-script.ts';
 
 /** Runs commands on a host, as the login or as root. */
-export type Executor = Pick<HostConnection, 'label' | 'exec'>;
+export type CommandExecutor = Pick<HostConnection, 'label' | 'exec'>;
 
 export type PrivilegeElevation =
   | { readonly kind: 'root' }
@@ -46,8 +46,8 @@ esac
 `;
 
 /** Asks the host and changes nothing. Throws SshError. */
-export async function findRights(connection: Executor): Promise<LoginRights> {
-  const stdout = await runScript(connection, { name: 'rights', effect: 'reads', shell: rightsScript });
+export async function findLoginRights(connection: CommandExecutor): Promise<LoginRights> {
+  const stdout = await runRemoteScript(connection, { name: 'rights', effect: 'reads', shell: rightsScript });
   const [kind = '', ...rest] = (stdout.trim().split('\n').at(-1) ?? '').split(' ');
   if (kind === 'root') return { kind };
   if (kind === 'sudo' || kind === 'password') return { kind, needsTerminal: rest[0] === 'terminal' };
@@ -59,7 +59,7 @@ export type SudoAnswer = 'taken' | 'wrong' | { readonly refusal: string };
 
 /** Tries the password only once, because failures may lock the login. Throws SshError. */
 export async function trySudoPassword(
-  connection: Executor,
+  connection: CommandExecutor,
   elevation: Extract<PrivilegeElevation, { kind: 'sudo' }>,
 ): Promise<SudoAnswer> {
   const command = sh`LC_ALL=C; export LC_ALL; ${fragment(sudoCommand(sh`true`, elevation))}`;
@@ -95,7 +95,7 @@ function sudoCommand(
   command: ShellCommand,
   { password, needsTerminal }: Extract<PrivilegeElevation, { kind: 'sudo' }>,
 ): ShellCommand {
-  const inner = fragment(posixShell(command));
+  const inner = fragment(withShellUnlessScript(command));
   // -k ignores a recently entered password, so that sudo always reads the password that is sent.
   const whole = password === null ? sh`sudo -n -- ${inner}` : sh`sudo -k -S -p '' -- ${inner}`;
   if (!needsTerminal) return whole;
@@ -107,7 +107,7 @@ function fragment(command: ShellCommand): ShellFragment {
 }
 
 /** Runs the connection's commands as root. */
-export function elevatedExecutor(connection: Executor, elevation: PrivilegeElevation): Executor {
+export function elevatedExecutor(connection: CommandExecutor, elevation: PrivilegeElevation): CommandExecutor {
   if (elevation.kind === 'root') return connection;
   return {
     label: connection.label,

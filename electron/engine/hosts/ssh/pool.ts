@@ -5,8 +5,13 @@ import { startInShell } from '../../state/computer/programs.ts';
 import { jumpHostError } from './basics/hop-failure.ts';
 import type { OpenProxyStream } from './basics/link.ts';
 import { SshError } from './basics/ssh-error.ts';
-import { hostLabel, type SshTarget, targetKey } from './basics/target.ts';
-import { HostConnection, type SshPoolShared, type SshPoolOptions, type WaitOptions } from './connection.ts';
+import { hostLabel, type SshTarget, sshPoolKey } from './basics/target.ts';
+import {
+  HostConnection,
+  type SshPoolSharedState,
+  type SshPoolOptions,
+  type ConnectionWaitOptions,
+} from './connection.ts';
 import { WAKE_POLL_MS, WakeMonitor } from './wake.ts';
 
 /** By default, sshd refuses more than 10 simultaneous attempts. */
@@ -17,7 +22,7 @@ export class SshPool {
   readonly #connections = new Map<string, HostConnection>();
   readonly #hops = new Map<string, HostConnection>();
   readonly #options: SshPoolOptions;
-  readonly #shared: SshPoolShared;
+  readonly #shared: SshPoolSharedState;
   readonly #ended = new AbortController();
 
   readonly #wakeTimer: NodeJS.Timeout;
@@ -37,7 +42,7 @@ export class SshPool {
    * Returns the host's open connection. Connects now, without waiting for the next retry, and uses this target's
    * login from now on. Throws SshError; then the connection stays in the pool as `lost`. `key`: see `known`.
    */
-  async connection(target: SshTarget, options: WaitOptions & { key?: string } = {}): Promise<HostConnection> {
+  async connection(target: SshTarget, options: ConnectionWaitOptions & { key?: string } = {}): Promise<HostConnection> {
     const connection = this.known(target, options.key);
     connection.useTarget(target);
     await connection.connect(options);
@@ -48,7 +53,7 @@ export class SshPool {
    * Returns the host's connection in any state, for observation. Creates it as `idle` if necessary. `key`: identifies
    * the host if its login may change. Default: login and jump hosts.
    */
-  known(target: SshTarget, key = targetKey(target)): HostConnection {
+  known(target: SshTarget, key = sshPoolKey(target)): HostConnection {
     return this.#kept(this.#connections, key, target);
   }
 
@@ -77,7 +82,7 @@ export class SshPool {
   }
 
   #hop(target: SshTarget): HostConnection {
-    const connection = this.#kept(this.#hops, targetKey(target), target);
+    const connection = this.#kept(this.#hops, sshPoolKey(target), target);
     connection.useTarget(target);
     return connection;
   }

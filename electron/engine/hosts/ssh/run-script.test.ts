@@ -8,8 +8,8 @@ import { buffer } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { scriptFromStdin, sh } from './basics/shell-command.ts';
 import { CommandRun } from './command-run.ts';
-import type { Executor } from './elevation.ts';
-import { runScript, type SentScript } from './run-script.ts';
+import type { CommandExecutor } from './elevation.ts';
+import { runRemoteScript, type RemoteScript } from './run-script.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -17,12 +17,12 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-const reading = (shell: SentScript['shell']): SentScript => ({ name: 'probe', effect: 'reads', shell });
-const changing = (shell: string): SentScript => ({ name: 'steps', effect: 'changes', shell });
+const reading = (shell: RemoteScript['shell']): RemoteScript => ({ name: 'probe', effect: 'reads', shell });
+const changing = (shell: string): RemoteScript => ({ name: 'steps', effect: 'changes', shell });
 
 describe.for(['/bin/sh', '/bin/bash'].filter(existsSync))('a script for %s', (program) => {
   /** This computer as a host. `session` gets the shell's command line, and returns what the host runs instead. */
-  function host(session = (shell: string) => `exec ${shell}`): Executor {
+  function host(session = (shell: string) => `exec ${shell}`): CommandExecutor {
     return {
       label: 'db1',
       exec: (command, options) => {
@@ -51,16 +51,16 @@ describe.for(['/bin/sh', '/bin/bash'].filter(existsSync))('a script for %s', (pr
 
   it('runs to its end although a command reads all of its input', async () => {
     const script = `cat >/dev/null\n${'# more than a shell reads at once\n'.repeat(500)}printf last`;
-    expect(await runScript(host(), reading(script))).toBe('last');
+    expect(await runRemoteScript(host(), reading(script))).toBe('last');
   });
 
   it.for(['echo a; exit 0; echo b', 'exec echo a', 'trap "echo a" EXIT', 'set -e; echo a # comment'])(
     'may end as it likes: %s',
-    async (script) => expect(await runScript(host(), reading(script))).toBe('a\n'),
+    async (script) => expect(await runRemoteScript(host(), reading(script))).toBe('a\n'),
   );
 
   it('fails with its own exit code', () =>
-    expect(runScript(host(), changing('set -e; (echo why >&2; exit 2); true'))).rejects.toMatchObject({
+    expect(runRemoteScript(host(), changing('set -e; (echo why >&2; exit 2); true'))).rejects.toMatchObject({
       kind: 'commandFailed',
       exitCode: 2,
       stderr: 'why\n',
@@ -68,14 +68,16 @@ describe.for(['/bin/sh', '/bin/bash'].filter(existsSync))('a script for %s', (pr
 
   it('takes data and streams its output unchanged', async () => {
     const stdoutTo = new PassThrough();
-    await runScript(host(), reading({ command: sh`cat; printf '\\377\\000'`, stdin: 'a' }), { stdoutTo });
+    await runRemoteScript(host(), reading({ command: sh`cat; printf '\\377\\000'`, stdin: 'a' }), { stdoutTo });
     expect([...(await buffer(stdoutTo))]).toEqual([97, 255, 0]);
   });
 
   it('does nothing if it arrives in part, and shows none of its text', async () => {
     for (const bytes of [0, 21, 50, 60, 75, 80, 120, 170]) {
       const cutting = host((shell) => `dd bs=1 count=${bytes} 2>/dev/null | ${shell}`);
-      const error = await runScript(cutting, changing("touch one\necho 'secret' >two")).catch((one: unknown) => one);
+      const error = await runRemoteScript(cutting, changing("touch one\necho 'secret' >two")).catch(
+        (one: unknown) => one,
+      );
       expect(error).toMatchObject({ kind: 'outcomeUnknown', host: 'db1', command: 'sh -s (steps)' });
       expect(String(error)).not.toContain('secret');
     }
@@ -85,11 +87,13 @@ describe.for(['/bin/sh', '/bin/bash'].filter(existsSync))('a script for %s', (pr
   it('is cut off if the end of its output is lost', async () => {
     const losing = host((shell) => `${shell} | sed -n 1p`);
     for (const shell of ['echo a; echo b', { command: sh`echo a; echo b` }])
-      await expect(runScript(losing, reading(shell))).rejects.toMatchObject({ kind: 'scriptCutOff' });
+      await expect(runRemoteScript(losing, reading(shell))).rejects.toMatchObject({ kind: 'scriptCutOff' });
   });
 
   it('has an unknown outcome if it is killed', async () => {
-    const error = await runScript(host(), changing(": secret; sh -c 'kill -9 $PPID'; :")).catch((one: unknown) => one);
+    const error = await runRemoteScript(host(), changing(": secret; sh -c 'kill -9 $PPID'; :")).catch(
+      (one: unknown) => one,
+    );
     expect(error).toMatchObject({ kind: 'outcomeUnknown', stderr: expect.not.stringContaining('secret') });
   });
 
@@ -97,7 +101,7 @@ describe.for(['/bin/sh', '/bin/bash'].filter(existsSync))('a script for %s', (pr
     const [stdoutTo, cancel] = [new PassThrough(), new AbortController()];
     stdoutTo.once('data', () => cancel.abort());
     const script = changing('trap \'touch told; exit 1\' TERM; echo; while [ -d "$PWD" ]; do :; done');
-    const ran = runScript(host(), script, { stdoutTo, signal: cancel.signal });
+    const ran = runRemoteScript(host(), script, { stdoutTo, signal: cancel.signal });
     await Promise.all([expect(ran).rejects.toMatchObject({ kind: 'aborted' }), once(stdoutTo, 'end')]);
     expect(readdirSync(folder)).toEqual(['told']);
   });

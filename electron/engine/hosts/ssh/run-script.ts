@@ -8,7 +8,7 @@ import { SshError } from './basics/ssh-error.ts';
 import type { ExecOptions } from './command-run.ts';
 import type { HostConnection } from './connection.ts';
 
-export interface SentScript {
+export interface RemoteScript {
   /** Names the script in errors. */
   readonly name: string;
   readonly effect: 'reads' | 'changes';
@@ -27,9 +27,9 @@ const SIGNAL_CODES = { above: 128, upTo: 159 };
  * A script may leave early with `exit 0`. Throws SshError. If the script was cut off, the kind is `scriptCutOff`, or
  * `outcomeUnknown` if it changes the host.
  */
-export async function runScript(
+export async function runRemoteScript(
   executor: Pick<HostConnection, 'label' | 'exec'>,
-  script: SentScript,
+  script: RemoteScript,
   options: ScriptOptions = {},
 ): Promise<string> {
   const { shell, name, effect } = script;

@@ -13,14 +13,14 @@ import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { type ShellCommand, ShellFragment, sh } from './basics/shell-command.ts';
 import { SshError } from './basics/ssh-error.ts';
 import {
-  BlockOffsets,
-  type BlockSource,
-  CODECS,
-  type Codec,
+  CompressedBlockOffsets,
+  type CompressionSource,
+  COMPRESSION_CODECS,
+  type CompressionCodec,
   compressedBlocks,
-  forgetBlocks,
+  evictCompressedBlocks,
 } from './compressed-blocks.ts';
-import type { Executor } from './elevation.ts';
+import type { CommandExecutor } from './elevation.ts';
 
 export interface UploadRequest {
   localPath: string;
@@ -77,7 +77,7 @@ const CUT_OFF = 8;
  * Throws SshError: `diskFull`, `uploadCorrupted`, `localFile`, or the errors of `exec`. Can be repeated: it
  * continues, or does nothing.
  */
-export async function upload(connection: Executor, request: UploadRequest): Promise<UploadResult> {
+export async function uploadOverSsh(connection: CommandExecutor, request: UploadRequest): Promise<UploadResult> {
   const file = await describeSource(connection, request);
   const found = await probe(connection, file, request);
   const { sha256, totalBytes } = file;
@@ -95,7 +95,7 @@ export async function upload(connection: Executor, request: UploadRequest): Prom
   });
 }
 
-async function describeSource(connection: Executor, request: UploadRequest): Promise<BlockSource> {
+async function describeSource(connection: CommandExecutor, request: UploadRequest): Promise<CompressionSource> {
   const { localPath } = request;
   try {
     const totalBytes = (await stat(localPath)).size;
@@ -124,10 +124,10 @@ export async function sha256OfFile(path: string): Promise<string> {
 }
 
 async function probe(
-  connection: Executor,
-  file: BlockSource,
+  connection: CommandExecutor,
+  file: CompressionSource,
   request: UploadRequest,
-): Promise<{ placed: boolean; partBytes: number; codec: Codec | null }> {
+): Promise<{ placed: boolean; partBytes: number; codec: CompressionCodec | null }> {
   const path = request.remotePath;
   const part = partOf(request);
   const also = request.alsoAt ?? '';
@@ -139,12 +139,12 @@ elif own_file ${part}; then wc -c < ${part}
 elif [ -n ${also} ] && [ -r ${also} ] && [ "$(wc -c < ${also})" -eq ${file.totalBytes} ]; then
   rm -f -- ${part}; cp -- ${also} ${part} && wc -c < ${part}
 else echo 0; fi
-for codec in ${CODECS}; do ! command -v $codec > /dev/null || echo $codec; done`;
+for codec in ${COMPRESSION_CODECS}; do ! command -v $codec > /dev/null || echo $codec; done`;
   const { stdout } = await withDiskFull(connection, request, () =>
     connection.exec(command, { signal: request.signal, shownAs: `upload ${path}` }),
   );
   const [answer = '', ...programs] = stdout.trim().split('\n');
-  const codec = CODECS.find((each) => programs.includes(each)) ?? null;
+  const codec = COMPRESSION_CODECS.find((each) => programs.includes(each)) ?? null;
   if (answer === 'placed') return { placed: true, partBytes: 0, codec };
   const partBytes = Number.parseInt(answer, 10);
   // If the temporary file is longer than the source, it has different content.
@@ -153,15 +153,15 @@ for codec in ${CODECS}; do ! command -v $codec > /dev/null || echo $codec; done`
 
 /** Returns the file's identity. null: the digest was wrong, and the temporary file is deleted. */
 async function send(
-  connection: Executor,
-  parts: { file: BlockSource; request: UploadRequest; codec: Codec | null; fromByte: number },
+  connection: CommandExecutor,
+  parts: { file: CompressionSource; request: UploadRequest; codec: CompressionCodec | null; fromByte: number },
 ): Promise<string | null> {
   const { file, request, codec, fromByte } = parts;
   const { totalBytes } = file;
   const onSent = (sentBytes: number) => request.onProgress?.({ sentBytes, totalBytes });
   onSent(fromByte);
   if (totalBytes - fromByte > LARGE_BYTES) reduceFullGcs();
-  const offsets = new BlockOffsets(fromByte);
+  const offsets = new CompressedBlockOffsets(fromByte);
   const chunks =
     codec === null ? file.read(fromByte, totalBytes) : compressedBlocks(file, codec, fromByte, offsets.add);
   const stdin = Readable.from(chunks, { objectMode: false });
@@ -175,7 +175,7 @@ async function send(
     }),
   );
   if (exitCode === PLACED) onSent(totalBytes);
-  else forgetBlocks(file.sha256);
+  else evictCompressedBlocks(file.sha256);
   return exitCode === PLACED ? stdout.trim() : null;
 }
 
@@ -185,7 +185,7 @@ async function send(
  */
 function receiveCommand(
   request: UploadRequest,
-  parts: { file: BlockSource; codec: Codec | null; fromByte: number },
+  parts: { file: CompressionSource; codec: CompressionCodec | null; fromByte: number },
 ): ShellCommand {
   const { sha256, totalBytes } = parts.file;
   const path = request.remotePath;
@@ -205,7 +205,7 @@ LC_ALL=C TZ=UTC stat -c ${STAT_IDENTITY_FORMAT} ${path} 2>/dev/null || true`;
 }
 
 /** If the disk is full, deletes the temporary file and throws `diskFull`. */
-async function withDiskFull<T>(connection: Executor, request: UploadRequest, run: () => Promise<T>): Promise<T> {
+async function withDiskFull<T>(connection: CommandExecutor, request: UploadRequest, run: () => Promise<T>): Promise<T> {
   try {
     return await run();
   } catch (error) {

@@ -27,16 +27,16 @@ interface OpenTerminal {
 }
 
 export class Terminals {
-  readonly #parts: HostContext;
+  readonly #deps: HostContext;
   readonly #open = new Map<string, OpenTerminal>();
 
-  constructor(parts: HostContext) {
-    this.#parts = parts;
+  constructor(deps: HostContext) {
+    this.#deps = deps;
   }
 
   /** The last event is always `ended`. Throws FailureError `notFound`. */
   open(request: TerminalRequest, signal = new AbortController().signal): AsyncGenerator<TerminalEvent, void, void> {
-    return this.#session(this.#parts.hosts.get(request.hostId), request, signal);
+    return this.#session(this.#deps.hosts.get(request.hostId), request, signal);
   }
 
   async *#session(
@@ -50,8 +50,8 @@ export class Terminals {
     signal.addEventListener('abort', close);
     try {
       const act = { kind: 'terminal', title: `Open a terminal on ${host.name} as ${host.user}`, host: host.name };
-      shell = await this.#parts.audit.act(act, async () => {
-        const connection = await this.#parts.hosts.connection(request.hostId, signal);
+      shell = await this.#deps.audit.act(act, async () => {
+        const connection = await this.#deps.hosts.connection(request.hostId, signal);
         return connection.shell(request, { signal });
       });
       const allowance = new OutputFlowControl(signal);

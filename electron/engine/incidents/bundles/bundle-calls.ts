@@ -6,12 +6,12 @@ import { formatBytes } from '../../../../cluster-node/shared/contract/common/wor
 import {
   type IncidentBundle,
   bundleCalls,
-  MAX_BUNDLE_MS,
-  MAX_PACKED_BYTES,
-  MAX_UNPACKED_BYTES,
+  MAX_BUNDLE_PERIOD_MS,
+  MAX_PACKED_BUNDLE_BYTES,
+  MAX_UNPACKED_BUNDLE_BYTES,
 } from '../../../contract/bundle.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { type BundleParts, gatherBundle } from './gather.ts';
+import { type BundleDeps, gatherBundle } from './gather.ts';
 
 const CHUNK_LENGTH = 64 * 1024;
 /** The nesting depth of a sample: attachments, an attachment, its content, its samples. */
@@ -19,17 +19,17 @@ const STREAMED_LEVELS = 5;
 
 const os = implement(bundleCalls);
 
-export function bundleHandlers(parts: BundleParts) {
+export function bundleHandlers(deps: BundleDeps) {
   return os.router({
     export: os.export.handler(async ({ input }) => {
-      const toUnixMs = Math.min(input.toUnixMs, parts.clock());
+      const toUnixMs = Math.min(input.toUnixMs, deps.clock());
       if (toUnixMs <= input.fromUnixMs) throw refusal('The period is in the future.', 'Choose an earlier period.');
-      if (toUnixMs - input.fromUnixMs > MAX_BUNDLE_MS) throw refusal('A bundle can cover at most 24 hours.');
-      const bundle = await gatherBundle(parts, { ...input, toUnixMs });
+      if (toUnixMs - input.fromUnixMs > MAX_BUNDLE_PERIOD_MS) throw refusal('A bundle can cover at most 24 hours.');
+      const bundle = await gatherBundle(deps, { ...input, toUnixMs });
       const packed = await packBundle(bundle);
       if (packed === null)
         throw refusal(
-          `A bundle can hold at most ${formatBytes(MAX_UNPACKED_BYTES)}, or ${formatBytes(MAX_PACKED_BYTES)} compressed. This bundle would be larger.`,
+          `A bundle can hold at most ${formatBytes(MAX_UNPACKED_BUNDLE_BYTES)}, or ${formatBytes(MAX_PACKED_BUNDLE_BYTES)} compressed. This bundle would be larger.`,
         );
       return { base64: packed.toString('base64'), missing: bundle.missing };
     }),
@@ -50,7 +50,7 @@ async function packBundle(bundle: IncidentBundle): Promise<Buffer | null> {
     let chunk = '';
     for (const part of jsonChunks(bundle, STREAMED_LEVELS)) {
       unpackedBytes += Buffer.byteLength(part);
-      if (unpackedBytes > MAX_UNPACKED_BYTES) return;
+      if (unpackedBytes > MAX_UNPACKED_BUNDLE_BYTES) return;
       chunk += part;
       if (chunk.length < CHUNK_LENGTH) continue;
       yield chunk;
@@ -60,7 +60,7 @@ async function packBundle(bundle: IncidentBundle): Promise<Buffer | null> {
   }
   const gzip = createGzip();
   const [packed] = await Promise.all([buffer(gzip), pipeline(chunks, gzip)]);
-  return unpackedBytes > MAX_UNPACKED_BYTES || packed.length > MAX_PACKED_BYTES ? null : packed;
+  return unpackedBytes > MAX_UNPACKED_BUNDLE_BYTES || packed.length > MAX_PACKED_BUNDLE_BYTES ? null : packed;
 }
 
 const isObject = (value: unknown) => typeof value === 'object' && value !== null;

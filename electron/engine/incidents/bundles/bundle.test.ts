@@ -2,7 +2,7 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { healthProblemOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
 import type { AuditEntry } from '../../../contract/audit.ts';
-import { BUNDLE_FORMAT, type IncidentBundle, MAX_PACKED_BYTES, readBundle } from '../../../contract/bundle.ts';
+import { BUNDLE_FORMAT, type IncidentBundle, MAX_PACKED_BUNDLE_BYTES, readBundle } from '../../../contract/bundle.ts';
 import { facts, node } from '../causes/records-under-test.ts';
 import { addressReplacer, machineNamesIn } from './pure/addresses.ts';
 import { withoutCertificateName, withoutClientNames } from './pure/client-names.ts';
@@ -177,7 +177,7 @@ describe('a file from a stranger', () => {
       () => packed({ attachments: [{ name: 'a', content: JSON.parse('['.repeat(99) + ']'.repeat(99)) }] }),
       /more than 64 levels deep/,
     ],
-    ['is too large', () => Buffer.alloc(MAX_PACKED_BYTES + 1), /The file exceeds/],
+    ['is too large', () => Buffer.alloc(MAX_PACKED_BUNDLE_BYTES + 1), /The file exceeds/],
     [
       'unpacks to too much',
       () => gzipSync(Buffer.alloc(129 << 20, ' '), { level: 1 }),

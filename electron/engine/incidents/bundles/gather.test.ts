@@ -1,11 +1,11 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { readAttachments } from './gather.ts';
+import { readBundleAttachments } from './gather.ts';
 
 afterEach(() => void vi.useRealTimers());
 
 test('a host that does not respond delays a bundle by at most a minute', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-  const reading = readAttachments(
+  const reading = readBundleAttachments(
     new Map<string, () => Promise<unknown>>([
       ['Plan', () => new Promise(() => {})],
       ['Versions', async () => 5],

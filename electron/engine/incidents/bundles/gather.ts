@@ -1,33 +1,38 @@
 /** Collects the contents of a bundle. A part that is unavailable is listed in `missing`, and the rest is collected. */
 import { type HistoryGapFiller } from '../../monitoring/recordings/gap-filler.ts';
 import { hostname } from 'node:os';
-import { isWildcard } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { isWildcardAddress } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { dataDirOn, hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { BUNDLE_FORMAT, type IncidentBundle, type BundleRequest, MAX_EXPLANATIONS } from '../../../contract/bundle.ts';
+import { dataDirUnder, hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import {
+  BUNDLE_FORMAT,
+  type IncidentBundle,
+  type BundleRequest,
+  MAX_BUNDLE_EXPLANATIONS,
+} from '../../../contract/bundle.ts';
 import type { IncidentFacts } from '../../../contract/causes.ts';
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
-import { networkOf } from '../../../contract/host-network.ts';
+import { hostNetworkOf } from '../../../contract/host-network.ts';
 import {
   type ClusterPeriod,
   type PeriodActivity,
-  hasCause,
+  isExplainableIncident,
   INCIDENT_MARGIN_MS,
-  periodAround,
+  periodAroundIncident,
 } from '../../../contract/incidents.ts';
 import { previewApply } from '../../changes/clusters/provisioning.ts';
 import type { ClusterContext } from '../../changes/install/host/context.ts';
 import type { HostRegistry } from '../../hosts/registry/hosts.ts';
 import type { HostPrivileges } from '../../hosts/registry/privileges.ts';
 import { sh } from '../../hosts/ssh/basics/shell-command.ts';
-import { answerHistoryQuery, type HistoryParts, historyCatalogue } from '../../monitoring/telemetry/history-answers.ts';
+import { answerHistoryQuery, type HistoryDeps, historyCatalogue } from '../../monitoring/telemetry/history-answers.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
-import { gatherFacts } from '../causes/causes.ts';
+import { gatherIncidentFacts } from '../causes/causes.ts';
 import { explainIncident } from '../causes/explain.ts';
-import { TRAILING_MARGIN_MS, BASELINE_PERIOD_MS } from '../causes/facts.ts';
-import { readPeriodActivity, MAX_SEARCHED_ACTIONS, type IncidentParts } from '../tracking/period-activity.ts';
+import { INCIDENT_TRAILING_MARGIN_MS, BASELINE_PERIOD_MS } from '../causes/facts.ts';
+import { readPeriodActivity, MAX_SEARCHED_AUDIT_ENTRIES, type IncidentDeps } from '../tracking/period-activity.ts';
 import type { IncidentMonitor } from '../tracking/incident-monitor.ts';
 import { periodJournal } from '../tracking/period-journal.ts';
 import { addressReplacer, machineNamesIn } from './pure/addresses.ts';
@@ -44,37 +49,37 @@ const SECONDS_A_QUESTION = 540;
 const MAX_DETAILED_MS = 2 * 3_600_000;
 const COARSE_ROWS = 18;
 
-export interface BundleParts extends IncidentParts, Pick<ClusterContext, 'uploader' | 'seeds'> {
+export interface BundleDeps extends IncidentDeps, Pick<ClusterContext, 'uploader' | 'seeds'> {
   readonly watch: IncidentMonitor;
   readonly gaps: Pick<HistoryGapFiller, 'fill'>;
   readonly fleet: { snapshot(): FleetSnapshot };
 }
 
 /** Throws FailureError `notFound`. */
-export async function gatherBundle(parts: BundleParts, request: BundleRequest): Promise<IncidentBundle> {
+export async function gatherBundle(deps: BundleDeps, request: BundleRequest): Promise<IncidentBundle> {
   const { clusterId, ...asked } = request;
   const { fromUnixMs, toUnixMs } = asked;
   const period = { clusterId, fromUnixMs, toUnixMs };
   // Run these steps sequentially, to limit memory use.
-  await parts.watch.catchUp(clusterId);
-  await parts.gaps.fill(clusterId, period);
-  const found = await gatherFacts(parts, period);
+  await deps.watch.catchUp(clusterId);
+  await deps.gaps.fill(clusterId, period);
+  const found = await gatherIncidentFacts(deps, period);
   const named = request.keyNames ? found : withoutKeyNames(found);
   const facts = request.replaceAddresses ? withoutClientNames(named) : named;
-  const happenings = readPeriodActivity(parts, period);
+  const happenings = readPeriodActivity(deps, period);
   const [figures, journal, state] = await Promise.all([
-    readBundleHistory(parts, happenings, period),
-    periodJournal(parts, period),
-    presentState(parts, clusterId),
+    readBundleHistory(deps, happenings, period),
+    periodJournal(deps, period),
+    presentState(deps, clusterId),
   ]);
   const incidents = request.replaceAddresses ? happenings.incidents.map(withoutCertificateName) : happenings.incidents;
   const explained = [
     period,
-    ...incidents.filter(hasCause).map((incident) => periodAround(incident, toUnixMs, incidents)),
+    ...incidents.filter(isExplainableIncident).map((incident) => periodAroundIncident(incident, toUnixMs, incidents)),
   ];
   const bundle: IncidentBundle = {
     ...BUNDLE_FORMAT,
-    madeAtUnixMs: parts.clock(),
+    madeAtUnixMs: deps.clock(),
     ...asked,
     ...happenings,
     incidents,
@@ -88,12 +93,12 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
     ],
     history: figures.history,
     faults: facts.faults,
-    marks: parts.marks
+    marks: deps.marks
       .list(clusterId)
       .filter((one) => one.fromUnixMs <= toUnixMs && (one.toUnixMs ?? toUnixMs) >= fromUnixMs),
     journal: journal.entries,
     explanations: explained
-      .slice(0, MAX_EXPLANATIONS)
+      .slice(0, MAX_BUNDLE_EXPLANATIONS)
       .map((part) =>
         explainIncident(
           narrowed({ ...facts, incidents, fromUnixMs: Math.max(fromUnixMs, part.fromUnixMs), toUnixMs: part.toUnixMs }),
@@ -105,13 +110,14 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
       ...facts.nodes.map((content) => ({ name: `Recording of ${content.name}`, content })),
     ],
   };
-  return redactBundle(bundle, request.replaceAddresses ? addressReplacer(machineNames(parts, bundle)) : (text) => text);
+  return redactBundle(bundle, request.replaceAddresses ? addressReplacer(machineNames(deps, bundle)) : (text) => text);
 }
 
 /** Drops the samples that lie outside this period and its margins. */
 function narrowed(facts: IncidentFacts): IncidentFacts {
   const isNear = ({ atUnixMs, spanMs }: { atUnixMs: number; spanMs: number }) =>
-    atUnixMs >= facts.fromUnixMs - BASELINE_PERIOD_MS && atUnixMs - spanMs <= facts.toUnixMs + TRAILING_MARGIN_MS;
+    atUnixMs >= facts.fromUnixMs - BASELINE_PERIOD_MS &&
+    atUnixMs - spanMs <= facts.toUnixMs + INCIDENT_TRAILING_MARGIN_MS;
   const nodes = facts.nodes.map((node) => ({
     ...node,
     samples: node.samples.filter(isNear),
@@ -120,20 +126,20 @@ function narrowed(facts: IncidentFacts): IncidentFacts {
   return { ...facts, nodes };
 }
 
-async function presentState(parts: BundleParts, clusterId: string) {
-  const { store, fleet } = parts;
+async function presentState(deps: BundleDeps, clusterId: string) {
+  const { store, fleet } = deps;
   const cluster = store.cluster(clusterId);
   const members = store.listMembers(clusterId);
   const wanted = new Map<string, () => Promise<unknown>>([
     ['Versions', async () => versionsIn(fleet.snapshot(), clusterId)],
     ['Cluster', async () => ({ ...cluster, members })],
-    ['Plan', () => previewApply(parts, cluster)],
+    ['Plan', () => previewApply(deps, cluster)],
   ]);
   for (const member of members) {
-    const { configuration, inspection } = nodeFiles(parts, cluster, member);
+    const { configuration, inspection } = nodeFiles(deps, cluster, member);
     wanted.set(`Configuration of ${member.name}`, configuration).set(`Data directory of ${member.name}`, inspection);
   }
-  return await readAttachments(wanted);
+  return await readBundleAttachments(wanted);
 }
 
 function versionsIn({ engineVersion, clusters, hosts }: FleetSnapshot, clusterId: string) {
@@ -152,7 +158,7 @@ function versionsIn({ engineVersion, clusters, hosts }: FleetSnapshot, clusterId
 }
 
 /** All names by which the fleet's machines and the operators' computers are or were known. */
-function machineNames({ store, audit }: BundleParts, { outline, notes }: IncidentBundle): string[] {
+function machineNames({ store, audit }: BundleDeps, { outline, notes }: IncidentBundle): string[] {
   const { clusterId } = outline;
   const proxy = store.cluster(clusterId).duties?.proxy;
   const jumpHosts = (via: string | null) =>
@@ -162,12 +168,14 @@ function machineNames({ store, audit }: BundleParts, { outline, notes }: Inciden
   return [
     hostname(),
     ...outline.members.map(({ hostName }) => hostName),
-    ...audit.list({ limit: MAX_SEARCHED_ACTIONS }).flatMap(machineNamesIn),
+    ...audit.list({ limit: MAX_SEARCHED_AUDIT_ENTRIES }).flatMap(machineNamesIn),
     ...notes.map(({ who }) => who.split('@').at(-1)),
     ...store
       .listHosts()
       .flatMap(({ name, address, alias, via, facts }) => [name, address, alias, facts?.hostname, ...jumpHosts(via)]),
-    ...store.listHosts().flatMap((host) => Object.values(networkOf(host)).filter((one) => !isWildcard(one ?? ''))),
+    ...store
+      .listHosts()
+      .flatMap((host) => Object.values(hostNetworkOf(host)).filter((one) => !isWildcardAddress(one ?? ''))),
     ...store
       .listMembers(clusterId)
       .flatMap((one) => [one.address, one.loggedAddress, one.loggedClientAddress, ...(one.formerAddresses ?? [])]),
@@ -182,7 +190,7 @@ function machineNames({ store, audit }: BundleParts, { outline, notes }: Inciden
  * Reads the attachments of a bundle. Bundles are exported during incidents, when a host may take minutes to respond.
  * An attachment that fails or takes too long is listed in `missing`.
  */
-export async function readAttachments(wanted: ReadonlyMap<string, () => Promise<unknown>>) {
+export async function readBundleAttachments(wanted: ReadonlyMap<string, () => Promise<unknown>>) {
   const late = Promise.withResolvers<never>();
   const timer = setTimeout(
     () => late.reject(new Error(`It could not be read within ${formatDuration(MAX_WAIT_MS)}.`)),
@@ -226,7 +234,7 @@ function nodeFiles(
     }
   };
   const program = [place.runtime(cluster.runtimeVersion), place.release(cluster.releaseVersion)];
-  const data = dataFolder === null ? node.dataDir : dataDirOn(dataFolder, nodeId);
+  const data = dataFolder === null ? node.dataDir : dataDirUnder(dataFolder, nodeId);
   return {
     configuration: () => run(['cat', node.config], [0]),
     inspection: () => run(['nice', ...program, 'inspect', '--data', data, '--json'], INSPECTED),
@@ -234,11 +242,11 @@ function nodeFiles(
 }
 
 /** Reads every stored figure of a cluster, its nodes, hosts and disks in a period. */
-async function readBundleHistory(parts: HistoryParts, { outline, incidents }: PeriodActivity, period: ClusterPeriod) {
+async function readBundleHistory(deps: HistoryDeps, { outline, incidents }: PeriodActivity, period: ClusterPeriod) {
   const { clusterId, members } = outline;
-  const edges = incidents.slice(0, MAX_EXPLANATIONS).flatMap((one) => [one.beganAtUnixMs, one.seenAtUnixMs]);
+  const edges = incidents.slice(0, MAX_BUNDLE_EXPLANATIONS).flatMap((one) => [one.beganAtUnixMs, one.seenAtUnixMs]);
   const ids = new Set([clusterId, ...members.flatMap(({ nodeId, hostId }) => [nodeId, hostId])]);
-  const { subjects, metrics } = await historyCatalogue(parts);
+  const { subjects, metrics } = await historyCatalogue(deps);
   const keys = subjects
     .filter(({ subject }) => ids.has(subject.split(':')[0] ?? ''))
     .flatMap(({ subject, kind }) =>
@@ -252,7 +260,7 @@ async function readBundleHistory(parts: HistoryParts, { outline, incidents }: Pe
     const isDetailed =
       period.toUnixMs - period.fromUnixMs <= MAX_DETAILED_MS ||
       edges.some((edge) => edge >= fromUnixMs - INCIDENT_MARGIN_MS && edge <= toUnixMs + INCIDENT_MARGIN_MS);
-    const batch = await answerHistoryQuery(parts, {
+    const batch = await answerHistoryQuery(deps, {
       keys,
       fromUnixMs,
       toUnixMs,

@@ -9,7 +9,7 @@ export type NodeAbsence = Pick<NodeRunEnd, 'way' | 'text' | 'exitReason' | 'syst
   Period & { readonly isOver: boolean };
 
 /** A sample reaches the disk within a second after its end. */
-export const RECORD_LAG_MS = 2000;
+export const SAMPLE_PERSIST_LAG_MS = 2000;
 /** The longest run that can count as a failed start. A longer run may have served outside the period that was read. */
 const MAX_TRY_MS = 20_000;
 
@@ -90,7 +90,7 @@ export function frozenPeriodOf(
   if (last === undefined || problem !== null || lastRun !== null || present?.isSilent === false) return null;
   const period = periodEndingAt(readAtUnixMs, readAtUnixMs - last.atUnixMs);
   const isNewRun = events.some(({ kind, atUnixMs }) => kind === 'runBegan' && atUnixMs > last.atUnixMs);
-  if (periodMs(period) < RECORD_LAG_MS || isNewRun) return null;
+  if (periodMs(period) < SAMPLE_PERSIST_LAG_MS || isNewRun) return null;
   // The process may have run for a second after its last sample.
   const since = reports.filter(
     ({ fromUnixMs, toUnixMs }) => fromUnixMs > last.atUnixMs + 1000 && toUnixMs <= readAtUnixMs,

@@ -5,11 +5,11 @@ import type { CauseDescription } from '../../../../cluster-node/shared/judgement
 import type { CauseSign } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import type { CauseEvidence, IncidentFacts } from '../../../contract/causes.ts';
 import type { FaultPeriod } from '../../../contract/history.ts';
-import type { metrics } from '../../../contract/metrics.ts';
+import type { metricDefinitions } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
 import { toPeriod } from '../../../shared/periods.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
-import type { IndexedFacts, NodeFacts } from './facts.ts';
+import type { IndexedIncidentFacts, NodeIncidentFacts } from './facts.ts';
 
 /** How much a second of an effect counts when the worst one of a period is chosen. */
 export const effectWeights = {
@@ -40,7 +40,7 @@ interface Strength {
   readonly silences?: readonly LinkSilence[];
 }
 
-export interface DetectedCause extends Period, Omit<CauseSign<NodeFacts>, 'name'> {
+export interface DetectedCause extends Period, Omit<CauseSign<NodeIncidentFacts>, 'name'> {
   /** A clause that says what happened and where, but not when. If `subject` is set, the clause omits the subject. */
   readonly text: string;
   /** The node that is the clause's subject. `plural` replaces `text` if several nodes were affected: "were frozen". */
@@ -58,7 +58,7 @@ export interface DetectedCause extends Period, Omit<CauseSign<NodeFacts>, 'name'
   /** More specific alternatives to the cause's `brief`, longest first. */
   readonly briefs?: readonly string[];
   /** The nodes that the advice is about, if they differ from those that are blamed. */
-  readonly adviceFor?: readonly NodeFacts[];
+  readonly adviceFor?: readonly NodeIncidentFacts[];
   /** If the cause explains the effect on several nodes, a single piece of advice names all of them. */
   readonly hasJointAdvice?: boolean;
   /** Replaces the catalog's advice with one that only a console can give, as in the status. */
@@ -77,13 +77,13 @@ export interface CauseRule {
   /** A short occurrence disappears in the averages of coarse samples, so these cannot rule it out. */
   readonly needsFineSamples?: true;
   /** Every occurrence in the records, also outside of the period. */
-  find(facts: IndexedFacts, name: CauseName): DetectedCause[];
+  find(facts: IndexedIncidentFacts, name: CauseName): DetectedCause[];
   /** Whether a more specific cause already reports this one. It is then neither found nor ruled out. */
-  isFoundAsAnother?(facts: IndexedFacts): boolean;
+  isFoundAsAnother?(facts: IndexedIncidentFacts): boolean;
   /** Describes evidence of the cause that was too weak for `find`. Such evidence keeps the cause from being ruled out. */
-  sign?(facts: IndexedFacts, name: CauseName): string | null;
+  sign?(facts: IndexedIncidentFacts, name: CauseName): string | null;
   /** A sentence that rules the cause out if nothing was found. null: it was not measured. */
-  against(facts: IndexedFacts): string | null;
+  against(facts: IndexedIncidentFacts): string | null;
 }
 
 export type NamedCause = DetectedCause & {
@@ -92,15 +92,17 @@ export type NamedCause = DetectedCause & {
   readonly advice: Advice;
 };
 
-export const nodeSeries = (nodes: readonly NodeFacts[], metric: keyof typeof metrics.node) =>
+export const nodeSeriesKeys = (nodes: readonly NodeIncidentFacts[], metric: keyof typeof metricDefinitions.node) =>
   nodes.map(({ nodeId }) => `${nodeId}/${metric}`);
-export const hostSeries = ({ hostId }: NodeFacts, metric: keyof typeof metrics.host) => [`${hostId}/${metric}`];
+export const hostSeriesKeys = ({ hostId }: NodeIncidentFacts, metric: keyof typeof metricDefinitions.host) => [
+  `${hostId}/${metric}`,
+];
 
 export function chartEvidence(period: Period, keys: string[], text: string): CauseEvidence {
   return { ...toPeriod(period), text, link: { kind: 'chart', keys } };
 }
 
-export function journalEvidence(period: Period, { nodeId }: NodeFacts, text: string): CauseEvidence {
+export function journalEvidence(period: Period, { nodeId }: NodeIncidentFacts, text: string): CauseEvidence {
   return { ...toPeriod(period), text, link: { kind: 'journal', nodeId } };
 }
 

@@ -1,32 +1,32 @@
 /** Gathers the facts of a period from the hosts and from this console. */
 import { capacitySettingsSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { isCommitting } from '../../../../cluster-node/shared/judgement/signs.ts';
+import { isClusterCommitting } from '../../../../cluster-node/shared/judgement/signs.ts';
 import { describeAuthor } from '../../../contract/authors.ts';
-import type { ExplainRequest, IncidentFacts, NodeRecording } from '../../../contract/causes.ts';
+import type { ExplainIncidentRequest, IncidentFacts, NodeRecording } from '../../../contract/causes.ts';
 import { clusterKeysViewSchema } from '../../../contract/certificates.ts';
 import type { Incident } from '../../../contract/incidents.ts';
 import { periodsOverlap } from '../../../shared/periods.ts';
 import { probeOutagesOf } from '../../monitoring/health/broken-paths.ts';
-import type { LiveContext } from '../../monitoring/live/context.ts';
-import { type RecordingsRequest, readRecordings } from '../../monitoring/recordings/recordings.ts';
+import type { LiveFleetContext } from '../../monitoring/live/context.ts';
+import { type ClusterFlightRecordsRequest, readClusterFlightRecords } from '../../monitoring/recordings/recordings.ts';
 import { MAX_OBSERVATION_AGE_MS } from '../../monitoring/status/observed-cluster.ts';
 import { healthVerdictOf } from '../../monitoring/status/verdict.ts';
-import { recordsOfPeriod } from '../../monitoring/telemetry/memberships.ts';
+import { flightRecordsOfPeriod } from '../../monitoring/telemetry/memberships.ts';
 import { operationEndTime } from '../../state/audit/pure/cluster-log.ts';
 import { subActionsOf } from './acts.ts';
-import { TRAILING_MARGIN_MS, BASELINE_PERIOD_MS } from './facts.ts';
+import { INCIDENT_TRAILING_MARGIN_MS, BASELINE_PERIOD_MS } from './facts.ts';
 
-export interface CausesParts extends LiveContext {
+export interface IncidentFactsDeps extends LiveFleetContext {
   readonly incidents: { list(): Incident[] };
 }
 
 /** Throws FailureError `notFound`. A record that cannot be read has a `problem`. */
-export async function gatherFacts(
-  parts: CausesParts,
-  { clusterId, fromUnixMs, toUnixMs }: Omit<ExplainRequest, 'timeZone'>,
-  reading: Pick<RecordingsRequest, 'withTraffic' | 'withFindings' | 'problems'> = { withTraffic: true },
+export async function gatherIncidentFacts(
+  deps: IncidentFactsDeps,
+  { clusterId, fromUnixMs, toUnixMs }: Omit<ExplainIncidentRequest, 'timeZone'>,
+  reading: Pick<ClusterFlightRecordsRequest, 'withTraffic' | 'withFindings' | 'problems'> = { withTraffic: true },
 ): Promise<IncidentFacts> {
-  const { store, ledger, incidents, dates } = parts;
+  const { store, ledger, incidents, dates } = deps;
   const {
     name,
     createdAtUnixMs,
@@ -35,24 +35,30 @@ export async function gatherFacts(
     settings = {},
     lastApplied,
   } = store.cluster(clusterId);
-  const wider = { clusterId, fromUnixMs: fromUnixMs - BASELINE_PERIOD_MS, toUnixMs: toUnixMs + TRAILING_MARGIN_MS };
+  const wider = {
+    clusterId,
+    fromUnixMs: fromUnixMs - BASELINE_PERIOD_MS,
+    toUnixMs: toUnixMs + INCIDENT_TRAILING_MARGIN_MS,
+  };
   const [recorded] = await Promise.all([
-    readRecordings(parts, { ...wider, ...reading }),
-    parts.audit.refresh(clusterId),
+    readClusterFlightRecords(deps, { ...wider, ...reading }),
+    deps.audit.refresh(clusterId),
   ]);
   // The search for incidents must not mistake a removed node for an unreachable one.
-  const members = reading.problems ? recorded : recordsOfPeriod(parts, { clusterId, fromUnixMs, toUnixMs }, recorded);
+  const members = reading.problems
+    ? recorded
+    : flightRecordsOfPeriod(deps, { clusterId, fromUnixMs, toUnixMs }, recorded);
   const nodes = members.map((node) => ({
     ...node,
-    present: presentState(parts, clusterId, node),
+    present: presentState(deps, clusterId, node),
     isHostReachable:
-      node.readAtUnixMs - (parts.observations.host(node.hostId)?.observedAtUnixMs ?? 0) <= MAX_OBSERVATION_AGE_MS,
+      node.readAtUnixMs - (deps.observations.host(node.hostId)?.observedAtUnixMs ?? 0) <= MAX_OBSERVATION_AGE_MS,
   }));
   // A node may have been stopped long before the period.
   const since = nodes
     .flatMap((node) => [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }])
     .reduce((first, { atUnixMs, lastRun }) => Math.min(first, atUnixMs - (lastRun?.agoMs ?? 0)), fromUnixMs);
-  const acts = operatorActionsDuring(parts, { ...wider, fromUnixMs: since - BASELINE_PERIOD_MS });
+  const acts = operatorActionsDuring(deps, { ...wider, fromUnixMs: since - BASELINE_PERIOD_MS });
   return {
     clusterId,
     clusterName: name,
@@ -74,7 +80,7 @@ export async function gatherFacts(
 
 /** undefined: the node's process does not run, or its host has not reported lately. */
 function presentState(
-  { observations, nodes }: CausesParts,
+  { observations, nodes }: IncidentFactsDeps,
   clusterId: string,
   { nodeId, hostId, readAtUnixMs }: NodeRecording,
 ): NodeRecording['present'] {
@@ -88,7 +94,7 @@ function presentState(
     alarms: seen.sample?.activeAlarms ?? [],
     writePendingMs: seen.sample?.writePendingMs ?? null,
     isCommitting: seen.sample?.writePendingMs
-      ? isCommitting(healthVerdictOf(nodes.status(clusterId)).situation)
+      ? isClusterCommitting(healthVerdictOf(nodes.status(clusterId)).situation)
       : undefined,
     isDiskReadOnly: disks.length > 0 && disks.every(({ readOnly }) => readOnly),
     certificatesExpireAtUnixMs: seen.sample?.certificates?.expireAtUnixMs ?? null,
@@ -97,8 +103,8 @@ function presentState(
 
 /** The operations of all consoles that touched the cluster's nodes. */
 export function operatorActionsDuring(
-  { store, audit, clock }: CausesParts,
-  { clusterId, ...period }: Omit<ExplainRequest, 'timeZone'>,
+  { store, audit, clock }: IncidentFactsDeps,
+  { clusterId, ...period }: Omit<ExplainIncidentRequest, 'timeZone'>,
 ): IncidentFacts['acts'] {
   const faults = store.listFaults(clusterId);
   return audit.logs

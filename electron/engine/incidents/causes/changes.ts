@@ -1,5 +1,5 @@
 /** Ranks the signals by how far they moved from their own baseline, and from the other nodes. */
-import type { SignalChange } from '../../../contract/causes.ts';
+import type { IncidentSignalChange } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import {
   episodesOf,
@@ -14,7 +14,7 @@ import {
 import { highest, median, quantile } from '../../../shared/statistics.ts';
 import type { NamedCause } from './cause.ts';
 import { clientEventsIn, dominantClient } from './experience.ts';
-import type { IndexedFacts, NodeFacts } from './facts.ts';
+import type { IndexedIncidentFacts, NodeIncidentFacts } from './facts.ts';
 import { type MetricSignal, metricSignals } from './signals.ts';
 import { nodeNamesOf } from './words.ts';
 
@@ -33,15 +33,15 @@ const MAX_CHANGES = 4;
 /** The strongest change of one signal, on the node where it was largest. */
 export interface SignalShift extends Period {
   readonly signal: MetricSignal;
-  readonly node: NodeFacts;
+  readonly node: NodeIncidentFacts;
   /** The other nodes on which the signal moved about as much. */
-  readonly alike?: readonly NodeFacts[];
+  readonly alike?: readonly NodeIncidentFacts[];
   readonly baseline: Period;
   readonly before: number;
   readonly score: number;
 }
 
-function meanIn({ samples }: NodeFacts, { read }: MetricSignal, period: Period): number | null {
+function meanIn({ samples }: NodeIncidentFacts, { read }: MetricSignal, period: Period): number | null {
   let [sum, ms] = [0, 0];
   for (const sample of itemsDuring(samples, period)) {
     const value = read(sample);
@@ -72,7 +72,7 @@ function baselineSteps<Step extends Period>(earlier: Step[], steps: Step[], effe
 
 /** Finds the run of steps that lies furthest outside the middle half of the baseline. */
 function shiftOf(
-  node: NodeFacts,
+  node: NodeIncidentFacts,
   signal: MetricSignal,
   { period, effect = null }: { readonly period: Period; readonly effect?: Period | null },
 ): SignalShift | null {
@@ -101,7 +101,7 @@ function shiftOf(
 }
 
 /** Returns the most significant shifts first. If the effect began before the period, the search starts with the effect. */
-export function findSignalShifts(facts: IndexedFacts, effect: Period | null): SignalShift[] {
+export function findSignalShifts(facts: IndexedIncidentFacts, effect: Period | null): SignalShift[] {
   const { fromUnixMs, toUnixMs } = facts.asked;
   const period = {
     fromUnixMs: Math.min(fromUnixMs, effect?.fromUnixMs ?? fromUnixMs),
@@ -128,7 +128,7 @@ const isStrongShift = ({ score }: Pick<SignalShift, 'score'>) => score >= STRONG
  * Whether the signal shifted strongly during `event`. A `source` signal is more specific than a symptom, so a shorter
  * shift is enough.
  */
-export function hasStrongShift({ nodes }: IndexedFacts, signal: MetricSignal, event: Period): boolean {
+export function hasStrongShift({ nodes }: IndexedIncidentFacts, signal: MetricSignal, event: Period): boolean {
   const sustainedMs = signal.role === 'source' ? SUSTAINED_MS / 2 : SUSTAINED_MS;
   const weight = Math.min(1, periodMs(event) / sustainedMs);
   return nodes.some((node) =>
@@ -176,7 +176,7 @@ export function unexplainedShift(
 }
 
 /** Each change carries its chart, because the history lacks many signals, and a post-mortem outlives the record. */
-export function signalChangesOf(facts: IndexedFacts, shifts: readonly SignalShift[]): SignalChange[] {
+export function signalChangesOf(facts: IndexedIncidentFacts, shifts: readonly SignalShift[]): IncidentSignalChange[] {
   const shown = shifts.slice(0, MAX_CHANGES);
   const fromUnixMs = Math.min(facts.fromUnixMs, ...shown.map((shift) => shift.fromUnixMs));
   const toUnixMs = Math.min(facts.toUnixMs, facts.nowUnixMs);

@@ -2,13 +2,13 @@
 import type { ClientConflict } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../contract/period.ts';
 import { itemsDuring, periodsOverlap, toPeriod } from '../../../shared/periods.ts';
-import type { IndexedFacts } from './facts.ts';
+import type { IndexedIncidentFacts } from './facts.ts';
 
 /** Covers a job that runs once a minute. */
-export const MAX_GAP_MS = 70_000;
+export const MAX_CONFLICT_GAP_MS = 70_000;
 
 export function clientConflictsIn(
-  { nodes }: IndexedFacts,
+  { nodes }: IndexedIncidentFacts,
   kind: ClientConflict['kind'],
   period?: Period,
 ): (ClientConflict & Period)[] {
@@ -19,7 +19,7 @@ export function clientConflictsIn(
 }
 
 /** Earlier releases record neither rate-limited calls nor conflicts. Also, the traffic lists expire before the samples. */
-export function areConflictsRecorded(facts: IndexedFacts): boolean {
+export function areClientConflictsRecorded(facts: IndexedIncidentFacts): boolean {
   return facts.nodes.every(({ samples, traffic: [oldest] }) =>
     itemsDuring(samples, facts).every(
       ({ limitedCalls, leases, okCalls, toUnixMs }) =>

@@ -4,7 +4,7 @@ import { episodesOf, uncoveredPeriods, periodMs } from '../../../shared/periods.
 import { total } from '../../../shared/statistics.ts';
 import type { NamedCause } from './cause.ts';
 import { SAMPLE_SKEW_MS } from './sentence.ts';
-import { lastedText } from './words.ts';
+import { periodDurationText } from './words.ts';
 
 /** An effect that outlasts its causes by this much has another cause. Old samples are ten seconds long. */
 const LATE_MS = 12_000;
@@ -12,7 +12,7 @@ const LATE_MS = 12_000;
  * The share of an effect that counts as full coverage. It is below 1 because probes date a cause less exactly than its
  * symptoms.
  */
-export const COVERED_RATIO = 0.8;
+export const MIN_CAUSE_COVERAGE_RATIO = 0.8;
 /** Causes that cover less of a long effect do not account for it. */
 const MINOR_RATIO = 0.25;
 /** A routine event must cover this much of even a short effect. */
@@ -52,10 +52,12 @@ export function effectCoverageOf(facts: Period, effect: Period | null, candidate
   const began = ({ name }: NamedCause) =>
     effect !== null && (byName.get(name) ?? []).some((one) => beginsWithEffect(one, effect));
   const isUnexplained = seen !== null && isMinor(shareOf(seen, candidates));
-  const hasFullCause = candidates.some((one) => share(one) >= COVERED_RATIO && !one.fault && began(one));
+  const hasFullCause = candidates.some((one) => share(one) >= MIN_CAUSE_COVERAGE_RATIO && !one.fault && began(one));
   // If a better cause exists, give routine events no recovery time. Load makes them so frequent that they would cover any
   // effect.
-  const hasBetterCause = candidates.some((one) => !one.cause.isRoutine && share(one) >= COVERED_RATIO && began(one));
+  const hasBetterCause = candidates.some(
+    (one) => !one.cause.isRoutine && share(one) >= MIN_CAUSE_COVERAGE_RATIO && began(one),
+  );
   const routineShares = hasBetterCause ? sharesWith(0) : shares;
   const isCoincidence = ({ cause, name }: NamedCause) =>
     cause.isRoutine && (routineShares.get(name) ?? 0) < ROUTINE_RATIO;
@@ -64,7 +66,8 @@ export function effectCoverageOf(facts: Period, effect: Period | null, candidate
     /** Sorts the main cause first. A cause that long predates the effect counts half, as does a fault that had no consequence. */
     mainFirst<One extends NamedCause>(reasons: readonly One[], isIdle: (one: NamedCause) => boolean): One[] {
       const isOld = (one: NamedCause) => effect !== null && one.fromUnixMs < effect.fromUnixMs && !began(one);
-      const weight = (one: NamedCause) => Math.min(COVERED_RATIO, share(one)) / (isOld(one) || isIdle(one) ? 2 : 1);
+      const weight = (one: NamedCause) =>
+        Math.min(MIN_CAUSE_COVERAGE_RATIO, share(one)) / (isOld(one) || isIdle(one) ? 2 : 1);
       const onset = (one: NamedCause) => Number(effect !== null && beginsWithEffect(one, effect));
       return reasons.toSorted((a, b) => weight(b) - weight(a) || onset(b) - onset(a));
     },
@@ -87,6 +90,6 @@ function describeUncovered(effect: Period, causes: readonly Period[]): string[] 
           : gap.toUnixMs === effect.toUnixMs
             ? 'the last'
             : 'a period of';
-      return `No cause is known for ${part} ${lastedText(gap)}.`;
+      return `No cause is known for ${part} ${periodDurationText(gap)}.`;
     });
 }

@@ -1,5 +1,8 @@
 /** Names the client, the keys and the foreign program behind a problem, as far as the nodes have recorded them. */
-import { type NeighbourProcess, describeNeighbour } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import {
+  type NeighbourProcess,
+  describeNeighbourProcess,
+} from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { clientName } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
   mergeNodesTraffic,
@@ -9,13 +12,13 @@ import {
 import type { Period } from '../../../contract/period.ts';
 import { itemsDuring, periodsOverlap, overlapMs, widenPeriod } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
-import { eventsOf, type NodeFacts } from './facts.ts';
+import { eventsOf, type NodeIncidentFacts } from './facts.ts';
 
 const ROWS = 20;
 /** A node identifies the program only after a shortage has begun, which takes up to this long. */
 const POLL_MS = 3000;
 
-export function trafficInPeriod(nodes: readonly NodeFacts[], period: Period): ClientTraffic {
+export function trafficInPeriod(nodes: readonly NodeIncidentFacts[], period: Period): ClientTraffic {
   const windows = nodes.map(({ traffic }) =>
     itemsDuring(traffic, period).filter((window) => overlapMs(window, period) > 0),
   );
@@ -33,7 +36,10 @@ function mostOf<One extends Row>(rows: readonly One[], by: (row: Row) => number,
  * Returns `who`, such as "api at 10.0.0.7", and `what`, such as ' with KV/Range under "/registry/pods/"'. Omits the
  * client, method or prefix if none has more than half of the traffic.
  */
-export function culpritOf(traffic: ClientTraffic, by: (row: Row) => number): { who: string | null; what: string } {
+export function dominantTrafficSource(
+  traffic: ClientTraffic,
+  by: (row: Row) => number,
+): { who: string | null; what: string } {
   const client = mostOf(traffic.clients, by);
   const method = mostOf(traffic.methods, by)?.method;
   // Requests without a key, such as lease renewals, are missing from the list of prefixes.
@@ -50,13 +56,13 @@ export function describeMainClient(
   traffic: ClientTraffic,
   by: (row: Row) => number,
 ): string | undefined {
-  const { what } = culpritOf(traffic, by);
+  const { what } = dominantTrafficSource(traffic, by);
   return who === null && what === '' ? undefined : `mostly${who === null ? '' : ` ${who}`}${what}`;
 }
 
 /** 'the unit "backup.service" wrote 80 MiB a second'. */
 export function describeBusyNeighbour(
-  node: NodeFacts,
+  node: NodeIncidentFacts,
   period: Period,
   resource: NeighbourProcess['resource'],
 ): string | undefined {
@@ -65,7 +71,7 @@ export function describeBusyNeighbour(
       neighbour?.resource === resource && periodsOverlap(event, widenPeriod(period, POLL_MS)) ? neighbour : [],
     )
     .sort((a, b) => b.amount - a.amount);
-  return most && describeNeighbour(most);
+  return most && describeNeighbourProcess(most);
 }
 
 /** Joins the remarks that are present into one. */

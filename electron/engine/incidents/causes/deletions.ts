@@ -1,14 +1,14 @@
 /** Finds the mass deletions of a period. Every node records each deletion, so duplicates are dropped. */
 import type { MassDeletion } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { authorName } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
-import type { IndexedFacts } from './facts.ts';
+import type { IndexedIncidentFacts } from './facts.ts';
 
 const MAX_DELETIONS = 3;
 
 type Dated = MassDeletion & { readonly atUnixMs: number };
 
 /** The largest first. */
-export function massDeletionsIn({ nodes, fromUnixMs, toUnixMs }: IndexedFacts): Dated[] {
+export function massDeletionsIn({ nodes, fromUnixMs, toUnixMs }: IndexedIncidentFacts): Dated[] {
   const recorded = nodes
     .flatMap(({ events }) => events)
     .flatMap(({ deletion, atUnixMs, ms = 0 }) =>
@@ -24,7 +24,7 @@ export function massDeletionsIn({ nodes, fromUnixMs, toUnixMs }: IndexedFacts): 
   return distinct;
 }
 
-export const deletedKeys = ({ keys, isAtLeast }: MassDeletion) =>
+export const describeDeletedKeyCount = ({ keys, isAtLeast }: MassDeletion) =>
   `${isAtLeast ? 'At least ' : ''}${keys.toLocaleString('en-US')} keys`;
 
 export function describeDeletion(deletion: MassDeletion): string {
@@ -35,5 +35,5 @@ export function describeDeletion(deletion: MassDeletion): string {
   const isSeries = stamp?.author.kind === 'expiry' && fromRevision !== toRevision;
   const by =
     stamp === null ? '; the author is not recorded' : ` by ${isSeries ? 'lease expiry' : authorName(stamp.author)}`;
-  return `${deletedKeys(deletion)}${prefix === '' ? '' : ` under ${prefix}`} were deleted in ${revisions}${by}.`;
+  return `${describeDeletedKeyCount(deletion)}${prefix === '' ? '' : ` under ${prefix}`} were deleted in ${revisions}${by}.`;
 }

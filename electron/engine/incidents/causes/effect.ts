@@ -19,12 +19,12 @@ import {
   widenPeriod,
 } from '../../../shared/periods.ts';
 import { anomalyThreshold, highest, lowerQuartile, total, type ValueGetter } from '../../../shared/statistics.ts';
-import { type DetectedCause, effectWeights, type NamedCause, nodeSeries } from './cause.ts';
-import { failedCalls, risingEpisodes, sustainedEpisodes } from './experience.ts';
+import { type DetectedCause, effectWeights, type NamedCause, nodeSeriesKeys } from './cause.ts';
+import { failedCallCount, risingEpisodes, sustainedEpisodes } from './experience.ts';
 import {
   diskHangOf,
-  type IndexedFacts,
-  type NodeFacts,
+  type IndexedIncidentFacts,
+  type NodeIncidentFacts,
   peerReportsAbout,
   samplesIn,
   type TimedSample,
@@ -32,7 +32,7 @@ import {
 import { membersDuring } from './tenure.ts';
 import { durationText, nodeNamesOf } from './words.ts';
 
-export const SLOW_COMMIT_MS = { atLeast: 50, atMost: 250 };
+export const SLOW_COMMIT_THRESHOLD_MS = { atLeast: 50, atMost: 250 };
 const MIN_STOP_MS = 1000;
 /** Clients commonly give up on a write after this long. */
 const PATIENCE_MS = 3000;
@@ -40,7 +40,7 @@ const RECENT_WRITES_MS = 15_000;
 /** An effect shorter than this is ranked down if another effect lasts at least three times this long. */
 const HICCUP_MS = 5000;
 /** Duration beyond this adds no weight, so that a lasting minor problem does not hide a short outage. */
-export const WEIGHED_MS = 60_000;
+export const MAX_WEIGHTED_EFFECT_MS = 60_000;
 
 /** `text` is a clause without the time. */
 export interface ClientEffect extends CauseEvidence {
@@ -55,7 +55,7 @@ export interface ClientEffect extends CauseEvidence {
   readonly isSlowness?: true;
 }
 
-export const describeEffect = (facts: IndexedFacts, effect: ClientEffect) =>
+export const describeEffect = (facts: IndexedIncidentFacts, effect: ClientEffect) =>
   `${effect.text} ${facts.when(effect)}${effect.again ? ` (${effect.again})` : ''}`;
 
 /** Whether a cause that loses requests outlasted the recorded effect, so that the end of the effect is unknown. */
@@ -66,7 +66,7 @@ export const mayHaveLastedLonger = (effect: ClientEffect, reasons: readonly Name
 
 /** The effects on clients in the period or its focus, filtered by `counts`. The worst comes first. */
 export function clientEffectsOf(
-  facts: IndexedFacts,
+  facts: IndexedIncidentFacts,
   found: readonly DetectedCause[],
   counts: (effect: ClientEffect) => boolean = () => true,
 ): ClientEffect[] {
@@ -91,7 +91,10 @@ export function clientEffectsOf(
     // A short outage that begins together with a lasting problem is part of that problem, so it is not ranked down.
     const isHiccup =
       ms < HICCUP_MS && lasting.some((one) => Math.abs(one.fromUnixMs - effect.fromUnixMs) > PATIENCE_MS);
-    return Math.min(effect.weight, isHiccup ? effectWeights.slow : Infinity) * Math.min(WEIGHED_MS, Math.max(1, ms));
+    return (
+      Math.min(effect.weight, isHiccup ? effectWeights.slow : Infinity) *
+      Math.min(MAX_WEIGHTED_EFFECT_MS, Math.max(1, ms))
+    );
   };
   const [worst, ...rest] = all.sort((a, b) => score(b) - score(a) || overlapMs(b, asked) - overlapMs(a, asked));
   if (worst === undefined) return [];
@@ -100,20 +103,20 @@ export function clientEffectsOf(
   return [periodMs(impact) - periodMs(worst) > 2 * PATIENCE_MS ? { ...worst, impact } : worst, ...rest];
 }
 
-const chart = ({ nodes }: IndexedFacts, metric: Parameters<typeof nodeSeries>[1]) =>
-  ({ kind: 'chart', keys: nodeSeries(nodes, metric) }) satisfies CauseEvidence['link'];
+const chart = ({ nodes }: IndexedIncidentFacts, metric: Parameters<typeof nodeSeriesKeys>[1]) =>
+  ({ kind: 'chart', keys: nodeSeriesKeys(nodes, metric) }) satisfies CauseEvidence['link'];
 
 /** One sample without progress may be chance. */
 const isNoticeable = (stop: Period) => periodMs(stop) > 1.5 * MIN_STOP_MS;
 
-function stops(facts: IndexedFacts): ClientEffect[] {
+function stops(facts: IndexedIncidentFacts): ClientEffect[] {
   const common = { isHarm: false, link: chart(facts, 'decidedUpTo') };
   const stalls = facts.nodes.flatMap((node) =>
     episodesOf(stalledSamples(node), 100).map((stall) => ({ ...toPeriod(stall), node })),
   );
   const ofAll = stalls.filter(
     (stall) =>
-      hasMajorityRecords(facts, stall) &&
+      hasMajorityFlightRecords(facts, stall) &&
       isNoticeable(stall) &&
       decisionsIn(facts, stall).length === 0 &&
       !hadIdleMajority(facts, stall),
@@ -165,7 +168,7 @@ function stops(facts: IndexedFacts): ClientEffect[] {
 }
 
 /** If every writer waits for one follower, nothing is decided although the leader and a majority could commit. */
-function hadIdleMajority(facts: IndexedFacts, stall: Period): boolean {
+function hadIdleMajority(facts: IndexedIncidentFacts, stall: Period): boolean {
   const nodes = membersDuring(facts, stall);
   const inner = widenPeriod(stall, -MIN_STOP_MS / 2);
   const isReady = (sample: TimedSample) =>
@@ -179,23 +182,23 @@ function hadIdleMajority(facts: IndexedFacts, stall: Period): boolean {
       samples.length > 0 && uncoveredPeriods(inner, samples).every((gap) => periodMs(gap) < MIN_STOP_MS);
     return isRecorded && samples.every(isReady) && stalledSamples({ ...node, samples }).length === 0;
   });
-  const leads = ({ samples, memberSlot }: NodeFacts) =>
+  const leads = ({ samples, memberSlot }: NodeIncidentFacts) =>
     itemsDuring(samples, inner).every(({ believedLeader }) => believedLeader === memberSlot);
   return isMajority(idle.length, nodes.length) && idle.some(leads);
 }
 
 /** A frozen node cannot record the requests that wait for it. */
-const freezesOf = (node: NodeFacts) =>
+const freezesOf = (node: NodeIncidentFacts) =>
   node.samples.map(longestPauseIn).filter((pause) => periodMs(pause) >= MIN_STOP_MS && hadWriters(node, pause));
 
 /** Whether every quorum has a node whose record is known, or whose disk is known to hang. */
-export function hasMajorityRecords(facts: IndexedFacts, period: Period): boolean {
+export function hasMajorityFlightRecords(facts: IndexedIncidentFacts, period: Period): boolean {
   const nodes = membersDuring(facts, period);
   return isMajority(nodes.filter((node) => node.problem === null || diskHangOf(node) !== null).length, nodes.length);
 }
 
 /** Merges consecutive stops into one outage, even if a slot was decided between them, unless a write was acknowledged in time. */
-function untilServed({ nodes }: IndexedFacts, sorted: readonly Period[]): Period[] {
+function untilServed({ nodes }: IndexedIncidentFacts, sorted: readonly Period[]): Period[] {
   const isServed = (sample: TimedSample) => sample.writes && (sample.commitP50Ms ?? 0) < PATIENCE_MS;
   const bridges = sorted
     .map((stop, at) => ({ fromUnixMs: stop.toUnixMs, toUnixMs: sorted[at + 1]?.fromUnixMs ?? stop.toUnixMs }))
@@ -216,7 +219,7 @@ function againOf(stop: Period, all: readonly Period[]): string {
 }
 
 /** Whether the node had writes just before the period. While it is down, it cannot record its clients' attempts. */
-function hadWriters({ samples }: NodeFacts, { fromUnixMs }: Period): boolean {
+function hadWriters({ samples }: NodeIncidentFacts, { fromUnixMs }: Period): boolean {
   return itemsDuring(samples, periodEndingAt(fromUnixMs, RECENT_WRITES_MS)).some(({ writes }) => writes);
 }
 
@@ -227,7 +230,7 @@ const failedWrites = (sample: TimedSample) => (sample.isMemoryShort || sample.re
 const hasFailedWrites = (sample: TimedSample) =>
   (failedWrites(sample) ?? 0) > ((sample.callP99Ms ?? 0) < MIN_STOP_MS ? (sample.abandonedCalls ?? 0) : 0);
 
-function failures(facts: IndexedFacts): ClientEffect[] {
+function failures(facts: IndexedIncidentFacts): ClientEffect[] {
   const link = chart(facts, 'failedCallsPerSecond');
   const named = (text: string, weight: number, periods: readonly Period[]) =>
     periods.map((period) => ({ ...toPeriod(period), text, weight, isHarm: false, link }));
@@ -239,14 +242,14 @@ function failures(facts: IndexedFacts): ClientEffect[] {
       effectWeights.oneClient,
       sustainedEpisodes(facts, ({ timedOutCalls }) => timedOutCalls),
     ),
-    ...named('Some requests got no result', effectWeights.oneClient / 4, risingEpisodes(facts, failedCalls)),
+    ...named('Some requests got no result', effectWeights.oneClient / 4, risingEpisodes(facts, failedCallCount)),
   ];
 }
 
-function slowness(facts: IndexedFacts, counts: (effect: ClientEffect) => boolean): ClientEffect[] {
+function slowness(facts: IndexedIncidentFacts, counts: (effect: ClientEffect) => boolean): ClientEffect[] {
   const slow = (what: string, metric: 'commitP99Ms' | 'callP99Ms', weight: number) => {
     const tookMs = (sample: TimedSample) => sample[metric];
-    const limitMs = anomalyThreshold(typicalValueIn(facts, tookMs), SLOW_COMMIT_MS);
+    const limitMs = anomalyThreshold(typicalValueIn(facts, tookMs), SLOW_COMMIT_THRESHOLD_MS);
     return (
       episodesOf(facts.samples.filter((sample) => (tookMs(sample) ?? 0) >= limitMs))
         .filter((episode) => periodsOverlap(episode, facts.asked))
@@ -264,15 +267,15 @@ function slowness(facts: IndexedFacts, counts: (effect: ClientEffect) => boolean
   ].flat();
 }
 
-export const commitMs = (sample: TimedSample) => sample.commitP99Ms;
+export const commitP99MsOf = (sample: TimedSample) => sample.commitP99Ms;
 
-export function typicalValueIn({ nodes }: IndexedFacts, figure: ValueGetter<TimedSample>): number | null {
+export function typicalValueIn({ nodes }: IndexedIncidentFacts, figure: ValueGetter<TimedSample>): number | null {
   const recorded = nodes.flatMap(({ samples }) => samples);
   return lowerQuartile(recorded, figure);
 }
 
 /** Clients waited, and nothing was decided. */
-function stalledSamples({ samples }: NodeFacts): TimedSample[] {
+function stalledSamples({ samples }: NodeIncidentFacts): TimedSample[] {
   return samples.filter((sample, at) => {
     const before = samples[at - 1];
     const isWanted =
@@ -284,7 +287,7 @@ function stalledSamples({ samples }: NodeFacts): TimedSample[] {
   });
 }
 
-function decisionsIn(facts: IndexedFacts, period: Period): TimedSample[] {
+function decisionsIn(facts: IndexedIncidentFacts, period: Period): TimedSample[] {
   return facts.nodes.flatMap(({ samples }) =>
     itemsDuring(samples, period).filter(
       (sample, at, all) => at > 0 && periodContains(period, sample) && sample.decidedUpTo !== all[at - 1]?.decidedUpTo,
@@ -298,7 +301,7 @@ export const longestPauseIn = (sample: TimedSample) => periodEndingAt(sample.atU
 /**
  * The times without a majority, because too many nodes were down, frozen, without a working disk or cut off from a quorum.
  */
-export function periodsWithoutMajority(facts: IndexedFacts): Period[] {
+export function periodsWithoutMajority(facts: IndexedIncidentFacts): Period[] {
   const out = facts.nodes.flatMap((node) => {
     const { samples, absences, standstill } = node;
     const unable = samples.filter(({ hasQuorum, isDiskFull }) => hasQuorum === 0 || isDiskFull === 1);
@@ -315,7 +318,7 @@ export function periodsWithoutMajority(facts: IndexedFacts): Period[] {
     const gone =
       node.problem !== null
         ? peerReportsAbout(node).filter(
-            (report) => itemsDuring(heard, report).length === 0 && hasMajorityRecords(facts, report),
+            (report) => itemsDuring(heard, report).length === 0 && hasMajorityFlightRecords(facts, report),
           )
         : [];
     return episodesOf([...hangs, ...gone, ...absences, ...unable, ...pauses, ...full, ...lasting], 100);
@@ -327,7 +330,7 @@ export function periodsWithoutMajority(facts: IndexedFacts): Period[] {
 }
 
 /** The number of members changes whenever a node joins or leaves. */
-function periodsWithHalfOut(facts: IndexedFacts, out: readonly Period[]): Period[] {
+function periodsWithHalfOut(facts: IndexedIncidentFacts, out: readonly Period[]): Period[] {
   const changes = facts.nodes.flatMap(({ tenure }) => [tenure.fromUnixMs, tenure.toUnixMs]).filter(Number.isFinite);
   const starts = [-Infinity, ...changes.sort((a, b) => a - b)];
   return mergePeriods(
@@ -340,7 +343,7 @@ function periodsWithHalfOut(facts: IndexedFacts, out: readonly Period[]): Period
 }
 
 /** One late decision must not hide the long stop around it. */
-function betweenDecisions(facts: IndexedFacts, period: Period): Period[] {
+function betweenDecisions(facts: IndexedIncidentFacts, period: Period): Period[] {
   const decisions = episodesOf(decisionsIn(facts, widenPeriod(period, -MIN_STOP_MS / 2)), 0);
   if (decisions.length === 0) return [period];
   return [period.fromUnixMs, ...decisions.map(({ toUnixMs }) => toUnixMs)]
@@ -351,7 +354,7 @@ function betweenDecisions(facts: IndexedFacts, period: Period): Period[] {
 }
 
 /** The leaders during the period, in chronological order. */
-export function leadersIn(facts: IndexedFacts, period: Period): NodeFacts[] {
+export function leadersIn(facts: IndexedIncidentFacts, period: Period): NodeIncidentFacts[] {
   return samplesIn(facts, widenPeriod(period, MIN_STOP_MS))
     .sort((a, b) => (a.leaderBallot ?? 0) - (b.leaderBallot ?? 0))
     .flatMap(({ believedLeader }) => facts.nodes.find(({ memberSlot }) => memberSlot === believedLeader) ?? [])
@@ -359,7 +362,7 @@ export function leadersIn(facts: IndexedFacts, period: Period): NodeFacts[] {
 }
 
 interface Lead {
-  readonly leaders: readonly NodeFacts[];
+  readonly leaders: readonly NodeIncidentFacts[];
   /** What was wrong at that time. */
   readonly reasons: readonly DetectedCause[];
   /** The sentence has already said who the first leader was. */
@@ -367,7 +370,7 @@ interface Lead {
 }
 
 /** A clause on who led. null: there is nothing to add. */
-export function describeLeadership(facts: IndexedFacts, { leaders, reasons, isNamed }: Lead): string | null {
+export function describeLeadership(facts: IndexedIncidentFacts, { leaders, reasons, isNamed }: Lead): string | null {
   const [first, second] = leaders;
   if (first === undefined) return null;
   if (leaders.length > 2) return `the leader changed ${leaders.length - 1} times`;
@@ -375,7 +378,7 @@ export function describeLeadership(facts: IndexedFacts, { leaders, reasons, isNa
   if (isNamed) return null;
   const own = reasons.filter(({ nodes }) => nodes.length === 1);
   // Count only nodes that were in trouble at the same time. A rolling restart does not cost the majority.
-  const [troubled = new Set<NodeFacts>()] = own
+  const [troubled = new Set<NodeIncidentFacts>()] = own
     .map((one) => new Set(own.flatMap((other) => (other === one || overlapMs(one, other) > 0 ? other.nodes : []))))
     .sort((a, b) => b.size - a.size);
   const members = membersDuring(facts, own[0] ?? facts);

@@ -1,5 +1,5 @@
 /** Helpers for the causes that end a node's process, or that it raises an alarm for. */
-import type { ErrorDetails } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
+import type { NodeErrorDetails } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
 import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type CauseName,
@@ -8,21 +8,25 @@ import {
   causeOfExit,
 } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import { itemsDuring, periodEndingAt, episodesOf, toPeriod } from '../../../shared/periods.ts';
-import { adviceOnError, describeNodeError, withSystemError } from '../../monitoring/status/system-errors.ts';
+import { adviceOnNodeError, describeNodeError, withSystemError } from '../../monitoring/status/system-errors.ts';
 import type { NodeAbsence } from './absences.ts';
-import { type DetectedCause, auditEvidence, chartEvidence, journalEvidence, nodeSeries } from './cause.ts';
-import { operatorActionAt, type IndexedFacts, type NodeFacts } from './facts.ts';
-import { lastedText } from './words.ts';
+import { type DetectedCause, auditEvidence, chartEvidence, journalEvidence, nodeSeriesKeys } from './cause.ts';
+import { operatorActionAt, type IndexedIncidentFacts, type NodeIncidentFacts } from './facts.ts';
+import { periodDurationText } from './words.ts';
 
-const mendError = ({ name, hostName }: NodeFacts, erred: ErrorDetails) =>
-  adviceOnError({ node: name, host: hostName }, erred) ?? undefined;
+const mendError = ({ name, hostName }: NodeIncidentFacts, erred: NodeErrorDetails) =>
+  adviceOnNodeError({ node: name, host: hostName }, erred) ?? undefined;
 
 const exitOf = ({ exitReason = 'unknown' }: NodeAbsence) =>
   causeCatalog[causeOfExit({ exitReason })].exits?.[exitReason];
 const causeOf = (absence: NodeAbsence) => (absence.way === 'failed' ? causeOfExit(absence) : absence.way);
 
 /** `kinds`: the operations that end a node with this cause. */
-export function findExitCauses(facts: IndexedFacts, cause: CauseName, kinds: readonly string[] = []): DetectedCause[] {
+export function findExitCauses(
+  facts: IndexedIncidentFacts,
+  cause: CauseName,
+  kinds: readonly string[] = [],
+): DetectedCause[] {
   return facts.nodes.flatMap((node) =>
     node.absences
       .filter((absence) => causeOf(absence) === cause)
@@ -32,7 +36,7 @@ export function findExitCauses(facts: IndexedFacts, cause: CauseName, kinds: rea
           describeNodeError('could not', absence) ?? withSystemError(exitOf(absence) ?? absence.text, absence);
         const text = `${what}${act ? ` by ${act.who}` : ''}`;
         const isBack = itemsDuring(node.absences, periodEndingAt(absence.toUnixMs, 0)).length === 1;
-        const back = absence.isOver ? `was back after ${lastedText(absence)}` : 'has not started again';
+        const back = absence.isOver ? `was back after ${periodDurationText(absence)}` : 'has not started again';
         const unasked = kinds.length > 0 && !act ? ' This console has no record of who did it.' : '';
         return {
           ...toPeriod(absence),
@@ -52,7 +56,7 @@ export function findExitCauses(facts: IndexedFacts, cause: CauseName, kinds: rea
             ),
             chartEvidence(
               absence,
-              nodeSeries(facts.nodes, 'decidedUpTo'),
+              nodeSeriesKeys(facts.nodes, 'decidedUpTo'),
               `${node.name} has no samples for that time.`,
             ),
           ],
@@ -66,11 +70,11 @@ export function findExitCauses(facts: IndexedFacts, cause: CauseName, kinds: rea
 /** Makes a predicate plural. Only "was" is conjugated; any other verb gets "each": "node-1 and node-2 each …". */
 const pluralOf = (text: string) => (text.split(' ')[0] === 'was' ? `were${text.slice('was'.length)}` : `each ${text}`);
 
-export const alarmsFor = ({ alarms: spans }: NodeFacts, cause: CauseName) =>
+export const alarmsFor = ({ alarms: spans }: NodeIncidentFacts, cause: CauseName) =>
   spans.filter((span) => causeOfAlarm(span) === cause);
 
 /** Consecutive alarms with the same cause become one finding, with the first alarm's text. */
-export function findAlarmCauses(facts: IndexedFacts, cause: CauseName): DetectedCause[] {
+export function findAlarmCauses(facts: IndexedIncidentFacts, cause: CauseName): DetectedCause[] {
   return facts.nodes.flatMap((node) =>
     episodesOf(alarmsFor(node, cause)).map((episode) => {
       const { kind = 'unknown', systemError } = episode.parts[0] ?? {};
@@ -91,14 +95,14 @@ export function findAlarmCauses(facts: IndexedFacts, cause: CauseName): Detected
   );
 }
 
-export const exitsAndAlarms = (facts: IndexedFacts, cause: CauseName) => [
+export const findExitAndAlarmCauses = (facts: IndexedIncidentFacts, cause: CauseName) => [
   ...findExitCauses(facts, cause),
   ...findAlarmCauses(facts, cause),
 ];
 
 /** `text`, unless a run of the period ended for a reason that nobody recorded. */
-export function ifExitsAreKnown(facts: IndexedFacts, text: string): string | null {
-  const isUnexplained = (node: NodeFacts, absence: NodeAbsence) =>
+export function textIfExitsKnown(facts: IndexedIncidentFacts, text: string): string | null {
+  const isUnexplained = (node: NodeIncidentFacts, absence: NodeAbsence) =>
     absence.way === 'failed'
       ? exitOf(absence) === undefined
       : absence.isUnclean === true ||
@@ -110,5 +114,5 @@ export function ifExitsAreKnown(facts: IndexedFacts, text: string): string | nul
 }
 
 /** Whether a run of the period ended with an error, whichever cause reports it. */
-export const hasFailedRun = (facts: IndexedFacts) =>
+export const hasFailedNodeRun = (facts: IndexedIncidentFacts) =>
   facts.nodes.some((node) => itemsDuring(node.absences, facts).some(({ way }) => way === 'failed'));

@@ -1,13 +1,13 @@
 /** What clients experienced: when it lasted, and which client it happened to. */
 import {
   clientName,
-  countFailures,
+  countFailedCalls,
   isConsoleClient,
-  outcomeNames,
+  callOutcomeNames,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { ClientEvent, ClientEventKind } from '../../../../cluster-node/shared/contract/clients/client-events.ts';
 import { rankRows } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
-import type { ClientExperience } from '../../../contract/causes.ts';
+import type { IncidentClientImpact } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import {
   maxSumRun,
@@ -22,8 +22,8 @@ import { type ValueGetter, highest, median, total } from '../../../shared/statis
 import { trafficInPeriod } from './culprits.ts';
 import {
   BASELINE_PERIOD_MS,
-  type IndexedFacts,
-  CLIENT_RETRY_MS,
+  type IndexedIncidentFacts,
+  CLIENT_RETRY_GAP_MS,
   repeatedEpisodes,
   type TimedSample,
   samplesIn,
@@ -36,12 +36,12 @@ const BASELINE_MS = 15_000;
 const RISE_RATIO = 4;
 const MAX_CLIENTS = 5;
 
-const errorFigures = outcomeNames
+const errorFigures = callOutcomeNames
   .filter((name) => name !== 'ok' && name !== 'cancelled')
   .map((name) => `${name}Calls` as const);
 
 /** Requests that ended without a result, for whatever reason. An abandoned request is either timed out or cancelled. */
-export function failedCalls(sample: TimedSample): number | null {
+export function failedCallCount(sample: TimedSample): number | null {
   if (sample.okCalls === null) return null;
   const leftEarly = Math.min(
     sample.cancelledCalls ?? 0,
@@ -51,30 +51,34 @@ export function failedCalls(sample: TimedSample): number | null {
 }
 
 /** The sum over all nodes, per second. */
-export function totalRateIn({ nodes }: IndexedFacts, period: Period, figure: ValueGetter<TimedSample>): number {
+export function totalRateIn({ nodes }: IndexedIncidentFacts, period: Period, figure: ValueGetter<TimedSample>): number {
   return total(nodes, (node) => {
     const samples = itemsDuring(node.samples, period);
     return (total(samples, figure) * 1000) / Math.max(1, total(samples, periodMs));
   });
 }
 
-export const periodJustBefore = ({ fromUnixMs }: Period) => periodEndingAt(fromUnixMs - 1, BASELINE_MS);
+export const baselinePeriodBefore = ({ fromUnixMs }: Period) => periodEndingAt(fromUnixMs - 1, BASELINE_MS);
 
 /** Whether requests timed out, however few, although none did just before. */
-export function hasNewTimeouts(facts: IndexedFacts): boolean {
+export function hasNewTimeouts(facts: IndexedIncidentFacts): boolean {
   const hasAny = (period: Period) => samplesIn(facts, period).some(({ timedOutCalls }) => timedOutCalls);
-  return hasAny(facts.asked) && !hasAny(periodJustBefore(facts.asked));
+  return hasAny(facts.asked) && !hasAny(baselinePeriodBefore(facts.asked));
 }
 
 /** The episodes in which the nodes kept counting something. */
-export function sustainedEpisodes(facts: IndexedFacts, figure: ValueGetter<TimedSample>, gapMs = CLIENT_RETRY_MS) {
+export function sustainedEpisodes(
+  facts: IndexedIncidentFacts,
+  figure: ValueGetter<TimedSample>,
+  gapMs = CLIENT_RETRY_GAP_MS,
+) {
   return repeatedEpisodes(facts, figure, gapMs).filter(
     (one) => one.count >= LASTING.count && periodMs(one) >= LASTING.ms && one.parts.length >= LASTING.samples,
   );
 }
 
 /** For something that also happens in normal operation: the episodes in which it was far more frequent than before. */
-export function risingEpisodes(facts: IndexedFacts, figure: ValueGetter<TimedSample>) {
+export function risingEpisodes(facts: IndexedIncidentFacts, figure: ValueGetter<TimedSample>) {
   const firstUnixMs = Math.min(...facts.nodes.map(({ samples }) => samples[0]?.fromUnixMs ?? Infinity));
   const oldest = periodEndingAt(firstUnixMs + BASELINE_MS, BASELINE_MS);
   const above = (baseline: Period) => {
@@ -82,7 +86,7 @@ export function risingEpisodes(facts: IndexedFacts, figure: ValueGetter<TimedSam
       RISE_RATIO * (highest(facts.nodes, (node) => totalRateIn({ ...facts, nodes: [node] }, baseline, figure)) ?? 0);
     const unusual = (sample: TimedSample) =>
       ((figure(sample) ?? 0) * 1000) / sample.spanMs > limit ? figure(sample) : 0;
-    return sustainedEpisodes(facts, unusual, CLIENT_RETRY_MS / 2)
+    return sustainedEpisodes(facts, unusual, CLIENT_RETRY_GAP_MS / 2)
       .flatMap((episode) => phasesOf(facts, episode, unusual))
       .filter(
         (rise) =>
@@ -102,12 +106,12 @@ export function risingEpisodes(facts: IndexedFacts, figure: ValueGetter<TimedSam
     );
   };
   // If the period starts in the middle of the problem, only the start of the record shows what is normal.
-  const recent = above(periodJustBefore(facts));
+  const recent = above(baselinePeriodBefore(facts));
   return recent.length > 0 ? recent : above(oldest).filter(isAtypical);
 }
 
 /** Separates the core of an episode from much weaker times around it, so that noise does not prolong a problem. */
-function phasesOf(facts: IndexedFacts, episode: Period, figure: ValueGetter<TimedSample>) {
+function phasesOf(facts: IndexedIncidentFacts, episode: Period, figure: ValueGetter<TimedSample>) {
   const samples = samplesIn(facts, episode).sort((a, b) => a.toUnixMs - b.toUnixMs);
   const weakRate = total(samples, figure) / total(samples, periodMs) / RISE_RATIO;
   const core = maxSumRun(samples, (sample) => (figure(sample) ?? 0) - weakRate * sample.spanMs) ?? episode;
@@ -117,7 +121,7 @@ function phasesOf(facts: IndexedFacts, episode: Period, figure: ValueGetter<Time
 }
 
 /** Returns the client events in the period. Without `kinds`, those of every kind. */
-export function clientEventsIn({ nodes }: IndexedFacts, period: Period, ...kinds: ClientEventKind[]) {
+export function clientEventsIn({ nodes }: IndexedIncidentFacts, period: Period, ...kinds: ClientEventKind[]) {
   return nodes
     .flatMap(({ traffic }) => itemsDuring(traffic, period))
     .flatMap((window) => (window.events ?? []).map((row) => ({ ...row, ...toPeriod(window) })))
@@ -135,11 +139,14 @@ export function dominantClient(rows: readonly ClientEvent[]) {
 }
 
 /** `text`, if every node counted these events and there were none. */
-export const ifNoClientEvents = ({ samples }: IndexedFacts, kinds: readonly (keyof TimedSample)[], text: string) =>
-  samples.every((sample) => kinds.every((kind) => sample[kind] === 0)) ? text : null;
+export const textIfNoClientEvents = (
+  { samples }: IndexedIncidentFacts,
+  kinds: readonly (keyof TimedSample)[],
+  text: string,
+) => (samples.every((sample) => kinds.every((kind) => sample[kind] === 0)) ? text : null);
 
 /** The clients that fared worst over the whole period. */
-export function clientExperiencesIn(facts: IndexedFacts, period: Period): ClientExperience[] {
+export function clientExperiencesIn(facts: IndexedIncidentFacts, period: Period): IncidentClientImpact[] {
   const { clients, events = [] } = trafficInPeriod(facts.nodes, period);
   const isCounted = facts.samples.some(({ abandonedCalls }) => abandonedCalls !== null);
   const names = new Set([...clients, ...events].filter((one) => !isConsoleClient(one)).map(clientName));
@@ -152,7 +159,7 @@ export function clientExperiencesIn(facts: IndexedFacts, period: Period): Client
           )
         : null;
     const counts = {
-      failed: countFailures(calls),
+      failed: countFailedCalls(calls),
       rejected: (calls.rejected ?? 0) + (calls.limited ?? 0),
       abandoned: sum('abandonedCalls', 'abandonedLockWaits'),
       failedComparisons: sum('failedComparisons'),

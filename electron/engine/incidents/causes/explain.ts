@@ -20,19 +20,19 @@ import { advice, asNextStep, joinAdvice, remediesOf } from '../../state/failures
 import type { NamedCause } from './cause.ts';
 import { findSignalShifts, unexplainedShift } from './changes.ts';
 import { isConsequence, showsFaultEffect } from './consequences.ts';
-import { beginsWithEffect, COVERED_RATIO, effectCoverageOf } from './coverage.ts';
+import { beginsWithEffect, MIN_CAUSE_COVERAGE_RATIO, effectCoverageOf } from './coverage.ts';
 import { type ClientEffect, clientEffectsOf, describeEffect } from './effect.ts';
 import { hasNewTimeouts } from './experience.ts';
-import { type IndexedFacts, indexFacts, type NodeFacts, wasNodeDown } from './facts.ts';
+import { type IndexedIncidentFacts, indexIncidentFacts, type NodeIncidentFacts, wasNodeDown } from './facts.ts';
 import { causeDetailsOf } from './load-source.ts';
-import { mayLeadTo, notableCauses } from './notability.ts';
+import { mayCauseEffect, notableCauses } from './notability.ts';
 import type { NotableProblems } from './overview.ts';
 import { causeRules } from './registry.ts';
 import { incidentReportOf } from './report.ts';
-import { consideredCauses } from './ruled-out.ts';
-import { causeClauseOf, type ReportedCause, SAMPLE_SKEW_MS, summarySentence } from './sentence.ts';
+import { classifyUndetectedCauses } from './ruled-out.ts';
+import { causeClauseOf, type ReportedCause, SAMPLE_SKEW_MS, incidentSummarySentence } from './sentence.ts';
 import { membersDuring } from './tenure.ts';
-import { futurePeriodNotes, mayHideProblem, missingRecords, whyEmpty } from './unknowns.ts';
+import { futurePeriodNotes, mayHideProblem, describeMissingFlightRecords, whyPeriodHasNoData } from './unknowns.ts';
 
 const MAX_EVIDENCE = 12;
 const MAX_OTHER_EFFECTS = 2;
@@ -50,7 +50,7 @@ const SAME_TIME_MS = 4000;
 /** An explanation, and what is needed to sum up its period around another main problem. */
 export interface PeriodAnalysis {
   readonly explanation: IncidentExplanation;
-  readonly facts: IndexedFacts;
+  readonly facts: IndexedIncidentFacts;
   readonly notable: NotableProblems;
 }
 
@@ -68,9 +68,9 @@ export function explainIncident(
 
 /** Takes the parameters of `explainIncident`. */
 export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?: ClosedIncident): PeriodAnalysis {
-  const indexed = indexFacts(given, timeZone);
+  const indexed = indexIncidentFacts(given, timeZone);
   const asked = { clusterId: given.clusterId, ...toPeriod(given) };
-  const empty = whyEmpty(indexed);
+  const empty = whyPeriodHasNoData(indexed);
   if (empty !== null)
     return {
       explanation: {
@@ -99,7 +99,7 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
   const isOrdinary = (one: NamedCause) => !notableByName.get(one.name)?.some((other) => periodsOverlap(other, one));
   const distinct = withBurstsFolded(sources, effect);
   const matter = effect ?? facts.asked;
-  const isTimely = (one: NamedCause) => mayLeadTo(one, matter) && !isOrdinary(one);
+  const isTimely = (one: NamedCause) => mayCauseEffect(one, matter) && !isOrdinary(one);
   const suspects = suspectsOf(facts, distinct.filter(isTimely), effect);
   // If a silent node is a suspect, problems on the nodes that kept running may only be consequences.
   const isBystander = ({ nodes }: NamedCause) =>
@@ -134,16 +134,16 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
   );
   const guilty = distinct.filter((one) => one.fault && explains(one));
   const consequences = found.filter((one) => guilty.some((fault) => isConsequence(one, fault)));
-  const missing = missingRecords(facts);
+  const missing = describeMissingFlightRecords(facts);
   const isOpen =
     reasons.length === 0 && (effect !== null || hasNewTimeouts(facts) || rival !== undefined || mayHideProblem(facts));
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
-  const { ruledOut, doubts } = consideredCauses(facts, all, effect ?? troubled ?? matter);
+  const { ruledOut, doubts } = classifyUndetectedCauses(facts, all, effect ?? troubled ?? matter);
   const shown = effect && alignedEffect(effect, incident ?? openIncidentIn(facts, effect));
   const explanation: IncidentExplanation = {
     ...asked,
     verdict: isOpen ? 'unknown' : reasons.length + beside.length > 0 ? 'explained' : 'quiet',
-    sentence: `${describeUnread(suspects)}${summarySentence(facts, { effect: shown, reasons, beside, isOpen })}`,
+    sentence: `${describeUnread(suspects)}${incidentSummarySentence(facts, { effect: shown, reasons, beside, isOpen })}`,
     report: incidentReportOf(facts, {
       effect: shown,
       otherEffects: effect ? beyond(effect, lesser) : [],
@@ -185,12 +185,12 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
 }
 
 /** Many client problems open no incident. Widens the focus to the whole period if a short incident would hide such a problem. */
-function refocused(facts: IndexedFacts, found: readonly NamedCause[]): IndexedFacts {
+function refocused(facts: IndexedIncidentFacts, found: readonly NamedCause[]): IndexedIncidentFacts {
   const isHidden = (one: NamedCause) => one.harm && overlapMs(one, facts) > 2 * periodMs(facts.asked);
   return !facts.goesOn(facts.asked) && found.some(isHidden) ? { ...facts, focus: null, asked: toPeriod(facts) } : facts;
 }
 
-const ordinaryFields = (facts: IndexedFacts, one: NamedCause & ReportedCause) => ({
+const ordinaryFields = (facts: IndexedIncidentFacts, one: NamedCause & ReportedCause) => ({
   isOrdinary: true,
   text: `${causeClauseOf(facts, one)}${one.cause.isRoutine ? '' : ', which is within normal variation'}`,
 });
@@ -208,7 +208,10 @@ function beyond(main: ClientEffect, lesser: readonly ClientEffect[]): ClientEffe
 }
 
 /** The time so far of the open incident that the period was chosen for. */
-function openIncidentIn({ incidents = [], clusterId, focus }: IndexedFacts, { toUnixMs }: Period): Period | undefined {
+function openIncidentIn(
+  { incidents = [], clusterId, focus }: IndexedIncidentFacts,
+  { toUnixMs }: Period,
+): Period | undefined {
   const open = incidents.find((one) => one.clusterId === clusterId && one.endedAtUnixMs === null);
   return open && focus ? { fromUnixMs: open.beganAtUnixMs, toUnixMs } : undefined;
 }
@@ -235,7 +238,8 @@ function withFaults(all: readonly NamedCause[], matter: Period, couldExplain: (o
     biting.length > 0 ||
     all.some((one) => couldExplain(one) && (one.strength?.isDown || one.harm || one.name === 'paused'));
   const isCovered = biting.some(
-    (fault) => beginsWithEffect(fault, matter) && overlapMs(fault, matter) > periodMs(matter) * COVERED_RATIO,
+    (fault) =>
+      beginsWithEffect(fault, matter) && overlapMs(fault, matter) > periodMs(matter) * MIN_CAUSE_COVERAGE_RATIO,
   );
   const isSlight = (one: NamedCause) =>
     isCovered && !one.strength?.isDown && overlapMs(one, matter) < periodMs(matter) / 2;
@@ -256,7 +260,7 @@ const creditedTo = (fault: NamedCause | undefined, one: NamedCause & ReportedCau
   fault ? { ...one, remark: 'caused by an injected fault', advice: joinAdvice([NO_REPAIR, one.advice]) } : one;
 
 function withJointAdvice(
-  facts: IndexedFacts,
+  facts: IndexedIncidentFacts,
   reasons: readonly (NamedCause & ReportedCause)[],
 ): (NamedCause & ReportedCause)[] {
   return reasons.map((one) => {
@@ -271,7 +275,7 @@ function withJointAdvice(
 }
 
 /** Each occurrence of each cause in the period. */
-export function findAllCauses(facts: IndexedFacts): NamedCause[] {
+export function findAllCauses(facts: IndexedIncidentFacts): NamedCause[] {
   return [...causeRules].flatMap(([name, cause]) => {
     const all = cause.find(facts, name).map((one) => ({ ...one, name, cause }));
     const diagnosisOf = (one: Omit<NamedCause, 'advice'>) =>
@@ -288,7 +292,11 @@ export function findAllCauses(facts: IndexedFacts): NamedCause[] {
  * The silent nodes without a readable record that could be the cause: either their loss cost the majority, or their
  * silence began with the effect.
  */
-function suspectsOf(facts: IndexedFacts, found: readonly NamedCause[], effect: ClientEffect | null): NodeFacts[] {
+function suspectsOf(
+  facts: IndexedIncidentFacts,
+  found: readonly NamedCause[],
+  effect: ClientEffect | null,
+): NodeIncidentFacts[] {
   const all = membersDuring(facts, effect ?? facts.asked);
   const silences = found.filter(
     ({ name, nodes }) => name === 'unheard' && nodes.some(({ problem }) => problem !== null),
@@ -300,7 +308,7 @@ function suspectsOf(facts: IndexedFacts, found: readonly NamedCause[], effect: C
   );
 }
 
-function describeUnread(nodes: readonly NodeFacts[]): string {
+function describeUnread(nodes: readonly NodeIncidentFacts[]): string {
   if (nodes.length === 0) return '';
   return `The flight record${nodes.length > 1 ? 's' : ''} of ${formatList(nodes.map(({ name }) => name))} could not be read. `;
 }
@@ -314,7 +322,7 @@ function canExplain({ cause, harm, includesLoad }: NamedCause, effect: ClientEff
 export function withSymptomsFolded(all: readonly NamedCause[]): NamedCause[] {
   const byName = Map.groupBy(all, ({ name }) => name);
   const covers = (source: Period, one: Period) =>
-    periodContains(source, one) || overlapMs(source, one) > periodMs(one) * COVERED_RATIO;
+    periodContains(source, one) || overlapMs(source, one) > periodMs(one) * MIN_CAUSE_COVERAGE_RATIO;
   const symptoms = Map.groupBy(all, (one) =>
     underlyingSignOf(
       one,
@@ -332,7 +340,7 @@ export function withSymptomsFolded(all: readonly NamedCause[]): NamedCause[] {
  * repeat count covers the occurrences of equal rank, or all within `recursIn` if the effect repeats too.
  */
 function withoutRepeats(
-  facts: IndexedFacts,
+  facts: IndexedIncidentFacts,
   all: readonly NamedCause[],
   {
     rank,
@@ -366,7 +374,7 @@ function withoutRepeats(
   });
 }
 
-function findingOf(facts: IndexedFacts, one: NamedCause & ReportedCause, explains: boolean): CauseFinding {
+function findingOf(facts: IndexedIncidentFacts, one: NamedCause & ReportedCause, explains: boolean): CauseFinding {
   const { nextStep, remedies } = asNextStep(one.advice);
   return {
     cause: one.name,

@@ -16,7 +16,7 @@ import {
   widenPeriod,
 } from '../../../shared/periods.ts';
 import { highest, lowest, median, total, type ValueGetter } from '../../../shared/statistics.ts';
-import { frozenPeriodOf, type NodeAbsence, nodeAbsencesOf, RECORD_LAG_MS } from './absences.ts';
+import { frozenPeriodOf, type NodeAbsence, nodeAbsencesOf, SAMPLE_PERSIST_LAG_MS } from './absences.ts';
 import { tenureOf } from './tenure.ts';
 import { createTimeFormatter, type TimeFormatter } from './words.ts';
 
@@ -27,7 +27,7 @@ export type TimedSample = RecordedSample & Period;
 /** What one node measured of another in one sample. */
 export type PeerReport = RecordedSample['peers'][number] & Period & { readonly by: string };
 
-export interface NodeFacts extends Omit<NodeRecording, 'samples' | 'traffic'> {
+export interface NodeIncidentFacts extends Omit<NodeRecording, 'samples' | 'traffic'> {
   readonly traffic: readonly (ClientTraffic & Period)[];
   readonly samples: readonly TimedSample[];
   /** When the node was a member. */
@@ -40,8 +40,8 @@ export interface NodeFacts extends Omit<NodeRecording, 'samples' | 'traffic'> {
   readonly alarms: readonly AlarmPeriod[];
 }
 
-export interface IndexedFacts extends Omit<IncidentFacts, 'nodes'>, TimeFormatter {
-  readonly nodes: readonly NodeFacts[];
+export interface IndexedIncidentFacts extends Omit<IncidentFacts, 'nodes'>, TimeFormatter {
+  readonly nodes: readonly NodeIncidentFacts[];
   /** The samples of all nodes within the period. They are not in time order, so `itemsDuring` cannot search them. */
   readonly samples: readonly TimedSample[];
   /** The period of the incidents that this period was chosen for. null: it was not chosen for an incident. */
@@ -58,7 +58,7 @@ export const BASELINE_PERIOD_MS = 5 * 60_000;
  * How far to read past the period's end. Snapshots are recorded when they finish, and a short period may show too
  * little of a problem.
  */
-export const TRAILING_MARGIN_MS = 30_000;
+export const INCIDENT_TRAILING_MARGIN_MS = 30_000;
 /** A running node's last sample is younger than this. */
 const RECENT_MS = 2500;
 
@@ -72,13 +72,16 @@ const STANDS_OUT_RATIO = 4;
 /** Nodes record the lists of their clients this often. */
 export const TRAFFIC_WINDOW_MS = 5000;
 /** Clients back off between attempts, and so does TCP. */
-export const CLIENT_RETRY_MS = 10_000;
+export const CLIENT_RETRY_GAP_MS = 10_000;
 /** Fewer failures are a one-off mistake, such as a mistyped password. */
 const MIN_REPEATS = 3;
 
-export function indexFacts(facts: IncidentFacts, timeZone: string | undefined): IndexedFacts {
-  const read = { fromUnixMs: facts.fromUnixMs - BASELINE_PERIOD_MS, toUnixMs: facts.toUnixMs + TRAILING_MARGIN_MS };
-  const nodes = facts.nodes.map((node): NodeFacts => {
+export function indexIncidentFacts(facts: IncidentFacts, timeZone: string | undefined): IndexedIncidentFacts {
+  const read = {
+    fromUnixMs: facts.fromUnixMs - BASELINE_PERIOD_MS,
+    toUnixMs: facts.toUnixMs + INCIDENT_TRAILING_MARGIN_MS,
+  };
+  const nodes = facts.nodes.map((node): NodeIncidentFacts => {
     const samples = node.samples.map((sample) => ({ ...sample, ...periodEndingAt(sample.atUnixMs, sample.spanMs) }));
     const ofSlot = facts.nodes.flatMap((other) => reportsOf(other, node.memberSlot));
     const tenure = tenureOf(node, ofSlot, facts.nodes);
@@ -132,46 +135,49 @@ function reportsOf({ nodeId, samples }: NodeRecording, about: number): PeerRepor
   });
 }
 
-export const isRecordUnread = ({ problem, samples }: NodeFacts) => problem !== null && samples.length === 0;
+export const isFlightRecordUnread = ({ problem, samples }: NodeIncidentFacts) =>
+  problem !== null && samples.length === 0;
 
 /** Whether the node was down at that time, or only just back. */
-export function wasNodeDown(node: NodeFacts, period: Period): boolean {
+export function wasNodeDown(node: NodeIncidentFacts, period: Period): boolean {
   return (
     itemsDuring(node.absences, { fromUnixMs: period.fromUnixMs - WARM_UP_MS, toUnixMs: period.toUnixMs }).length > 0
   );
 }
 
 /** What the node's peers measured while the node has no record of its own. */
-export function peerReportsAbout(node: NodeFacts): PeerReport[] {
+export function peerReportsAbout(node: NodeIncidentFacts): PeerReport[] {
   return node.reports.filter((report) => itemsDuring(node.samples, report).length === 0 && !wasNodeDown(node, report));
 }
 
 /** The write to its log that the node is still waiting for. null: its disk does not hang now. */
-export function diskHangOf({ present, readAtUnixMs }: NodeFacts): Period | null {
+export function diskHangOf({ present, readAtUnixMs }: NodeIncidentFacts): Period | null {
   const pendingMs = present?.writePendingMs ?? 0;
   return pendingMs >= DISK_HANGS_AFTER_MS ? periodEndingAt(readAtUnixMs, pendingMs) : null;
 }
 
 /** False if a node ran an earlier release, which measures less. */
-export const hasCurrentMetrics = ({ samples }: IndexedFacts) => samples.every(({ okCalls }) => okCalls !== null);
+export const hasCurrentReleaseMetrics = ({ samples }: IndexedIncidentFacts) =>
+  samples.every(({ okCalls }) => okCalls !== null);
 
 /** `text`, if every node has counted its calls. Those of earlier releases do not. */
-export const ifCallsCounted = (facts: IndexedFacts, text: string) => (hasCurrentMetrics(facts) ? text : null);
+export const textIfCallsCounted = (facts: IndexedIncidentFacts, text: string) =>
+  hasCurrentReleaseMetrics(facts) ? text : null;
 
 /** The samples of all nodes, not in time order. */
-export const samplesIn = ({ nodes }: Pick<IndexedFacts, 'nodes'>, period: Period) =>
+export const samplesIn = ({ nodes }: Pick<IndexedIncidentFacts, 'nodes'>, period: Period) =>
   nodes.flatMap(({ samples }) => itemsDuring(samples, period));
 
 /** Extends the period of something that may have lasted longer than the records show. */
 export function extendPeriod(
-  { nowUnixMs }: IndexedFacts,
+  { nowUnixMs }: IndexedIncidentFacts,
   { fromUnixMs, toUnixMs }: Period,
   ms = TRAFFIC_WINDOW_MS,
 ): Period {
   return { fromUnixMs, toUnixMs: Math.min(toUnixMs + ms, nowUnixMs) };
 }
 
-export function longestPauseMs(node: NodeFacts, period: Period): number {
+export function longestPauseMs(node: NodeIncidentFacts, period: Period): number {
   return itemsDuring(node.samples, period).reduce(
     (longest, sample) => Math.max(longest, sample.longestPauseMs ?? 0),
     0,
@@ -179,8 +185,8 @@ export function longestPauseMs(node: NodeFacts, period: Period): number {
 }
 
 /** Whether another node did far better at the same time. */
-export function isOutlier(
-  indexed: IndexedFacts,
+export function isNodeOutlier(
+  indexed: IndexedIncidentFacts,
   episode: Period & { parts: readonly TimedSample[] },
   figure: ValueGetter<TimedSample>,
 ): boolean {
@@ -190,7 +196,7 @@ export function isOutlier(
 
 /** The worst value in the period as a sentence; null: a node that ran has not recorded the figure. */
 export function describeWorstValue(
-  indexed: IndexedFacts,
+  indexed: IndexedIncidentFacts,
   figure: ValueGetter<TimedSample>,
   say: (value: number) => string,
 ): string | null {
@@ -203,7 +209,7 @@ export function describeWorstValue(
 }
 
 /** The node's events of one kind, each with the time that it took. */
-export function eventsOf(node: NodeFacts, kind: string) {
+export function eventsOf(node: NodeIncidentFacts, kind: string) {
   return node.events
     .filter((event) => event.kind === kind)
     .map((event) => ({ ...event, ...periodEndingAt(event.atUnixMs, event.ms ?? 0) }));
@@ -215,7 +221,7 @@ const ACT_DOUBT_MS = 1500;
 /** The operator's action of one of these kinds that was running at that time, on this node or the whole cluster. */
 export function operatorActionAt(
   indexed: Pick<IncidentFacts, 'acts'>,
-  { kinds, node, atUnixMs }: { kinds: readonly string[]; node: Pick<NodeFacts, 'nodeId'>; atUnixMs: number },
+  { kinds, node, atUnixMs }: { kinds: readonly string[]; node: Pick<NodeIncidentFacts, 'nodeId'>; atUnixMs: number },
 ) {
   const instant = widenPeriod(periodEndingAt(atUnixMs, 0), ACT_DOUBT_MS);
   return indexed.acts.find(
@@ -224,7 +230,11 @@ export function operatorActionAt(
 }
 
 /** The episodes in which the nodes counted something repeatedly. */
-export function repeatedEpisodes({ nodes }: IndexedFacts, figure: ValueGetter<TimedSample>, gapMs = CLIENT_RETRY_MS) {
+export function repeatedEpisodes(
+  { nodes }: IndexedIncidentFacts,
+  figure: ValueGetter<TimedSample>,
+  gapMs = CLIENT_RETRY_GAP_MS,
+) {
   const counting = nodes.flatMap(({ samples }) => samples.filter(figure));
   return episodesOf(counting, gapMs)
     .map((episode) => ({ ...episode, count: total(episode.parts, figure) }))
@@ -259,7 +269,7 @@ function alarmPeriodsOf(node: NodeRecording, absences: readonly NodeAbsence[], r
     spans.push({ kind, memberSlot, text, systemError, fromUnixMs: isOld ? startOfRun(atUnixMs) : atUnixMs, toUnixMs });
   }
   const last = node.samples.at(-1);
-  const isWritten = last !== undefined && node.readAtUnixMs - last.atUnixMs < RECORD_LAG_MS;
+  const isWritten = last !== undefined && node.readAtUnixMs - last.atUnixMs < SAMPLE_PERSIST_LAG_MS;
   // Add current alarms only if the record may lack them: it is no longer written, or an earlier release raised them long
   // ago.
   if (node.readAtUnixMs > read.toUnixMs || (isWritten && last.okCalls !== null)) return spans;

@@ -3,12 +3,15 @@
  * while the records show that both ends were running.
  */
 import {
-  isRefusal,
+  isLinkRefusal,
   LINK_PROBLEM_REPEAT_MS,
   type LinkProblem,
 } from '../../../../cluster-node/shared/contract/cluster/link-problems.ts';
-import { LONG_PAUSE_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
-import { COMMON_NODE_RATIO, commonLinkNodes } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import { LONG_EVENT_LOOP_PAUSE_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
+import {
+  NODE_AT_FAULT_LINK_RATIO,
+  nodesCommonToBadLinks,
+} from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import type { Period } from '../../../contract/period.ts';
 import {
   periodContains,
@@ -25,10 +28,10 @@ import { highest, total } from '../../../shared/statistics.ts';
 import { alarmsFor } from './endings.ts';
 import {
   eventsOf,
-  type IndexedFacts,
-  hasCurrentMetrics,
+  type IndexedIncidentFacts,
+  hasCurrentReleaseMetrics,
   longestPauseMs,
-  type NodeFacts,
+  type NodeIncidentFacts,
   type PeerReport,
   wasNodeDown,
 } from './facts.ts';
@@ -51,13 +54,15 @@ const FILLING_RATIO = 1.2;
 export type LinkReading = PeerReport & { readonly pauseMs: number };
 
 interface Link {
-  readonly sender: NodeFacts;
-  readonly receiver: NodeFacts;
+  readonly sender: NodeIncidentFacts;
+  readonly receiver: NodeIncidentFacts;
 }
 export type LinkEpisode = Link & Episode<LinkReading>;
 
 /** Each direction counts as a separate link. */
-export function directedLinksOf({ nodes }: IndexedFacts): (Link & { readonly reports: readonly PeerReport[] })[] {
+export function directedLinksOf({
+  nodes,
+}: IndexedIncidentFacts): (Link & { readonly reports: readonly PeerReport[] })[] {
   return nodes.flatMap((sender) =>
     nodes
       .filter((receiver) => receiver !== sender)
@@ -66,7 +71,7 @@ export function directedLinksOf({ nodes }: IndexedFacts): (Link & { readonly rep
 }
 
 /** The times at which `isBad` holds even after the pauses of both ends are allowed for. */
-export function badEpisodes(
+export function badLinkEpisodes(
   { sender, receiver, reports }: ReturnType<typeof directedLinksOf>[number],
   isBad: (report: PeerReport, pauseMs: number) => boolean,
 ): LinkEpisode[] {
@@ -80,7 +85,7 @@ export function badEpisodes(
       if (!ranThrough || wasNodeDown(sender, period) || wasNodeDown(receiver, period)) return [];
       const pauseMs = longestPauseMs(sender, period) + longestPauseMs(receiver, period);
       // After a long pause of either end, queues drain and say nothing about the link.
-      const isTelling = pauseMs < Math.max(LONG_PAUSE_MS, (report.silentMs ?? 0) / 3);
+      const isTelling = pauseMs < Math.max(LONG_EVENT_LOOP_PAUSE_MS, (report.silentMs ?? 0) / 3);
       return isTelling && isBad(report, pauseMs) ? { ...report, pauseMs } : [];
     });
   // The newest report may end after the sender's record does. Such a report can extend an episode, but cannot begin one.
@@ -103,7 +108,7 @@ export const longestSilenceMs = ({ parts }: LinkEpisode) => highest(parts, ({ si
 /** What `receiver` recorded about why it has no connection with `sender`. */
 export type LinkProblemPeriod = Link & Period & { readonly flaw: LinkProblem; readonly text: string };
 
-export function linkProblemsOf({ nodes }: IndexedFacts): LinkProblemPeriod[] {
+export function linkProblemsOf({ nodes }: IndexedIncidentFacts): LinkProblemPeriod[] {
   return nodes.flatMap((receiver) =>
     [
       ...eventsOf(receiver, 'linkFlawed'),
@@ -121,9 +126,9 @@ export const isSameLink = (a: Link, b: Link) =>
 
 /** The times in which a link carried nothing because one end refused the other. */
 export function linkRefusalsOf(
-  facts: IndexedFacts,
+  facts: IndexedIncidentFacts,
 ): (LinkEpisode & { readonly flaws: readonly LinkProblemPeriod[] })[] {
-  const all = linkProblemsOf(facts).filter(({ flaw }) => isRefusal(flaw));
+  const all = linkProblemsOf(facts).filter(({ flaw }) => isLinkRefusal(flaw));
   return directedLinksOf(facts).flatMap(({ reports, ...link }) => {
     const known = all.filter((flaw) => isSameLink(flaw, link));
     const suspect = episodesOf(known.map((flaw) => widenPeriod(flaw, LINK_PROBLEM_REPEAT_MS)));
@@ -156,7 +161,7 @@ function isCongested(group: Episode<LinkEpisode>): boolean {
   const inner = trips.flatMap((ms) => ms.slice(1, -1));
   return (
     trips.some((ms) => ms.some((_, at) => rises(ms, at) && rises(ms, at + 1))) &&
-    inner.filter((ms) => ms >= SLOW_ROUND_TRIP_MS).length >= inner.length * COMMON_NODE_RATIO
+    inner.filter((ms) => ms >= SLOW_ROUND_TRIP_MS).length >= inner.length * NODE_AT_FAULT_LINK_RATIO
   );
 }
 
@@ -164,18 +169,19 @@ function isCongested(group: Episode<LinkEpisode>): boolean {
  * Periods with missing heartbeats that no refusal, name problem or congestion explains, each with all affected links.
  * `cut`: the links that carried nothing. `stuck`: evidence that only large packets were lost.
  */
-export function linkInterruptions(facts: IndexedFacts) {
+export function linkInterruptions(facts: IndexedIncidentFacts) {
   const found = knownInterruptions.get(facts) ?? findInterruptions(facts);
   knownInterruptions.set(facts, found);
   return found;
 }
 
-const knownInterruptions = new WeakMap<IndexedFacts, ReturnType<typeof findInterruptions>>();
+const knownInterruptions = new WeakMap<IndexedIncidentFacts, ReturnType<typeof findInterruptions>>();
 
 /** After a silence of this length, a heartbeat is late. */
-export const heartbeatLateAfterMs = ({ heartbeatMs }: IndexedFacts) => heartbeatMs + Math.max(heartbeatMs, RESEND_MS);
+export const heartbeatLateAfterMs = ({ heartbeatMs }: IndexedIncidentFacts) =>
+  heartbeatMs + Math.max(heartbeatMs, RESEND_MS);
 
-function findInterruptions(facts: IndexedFacts) {
+function findInterruptions(facts: IndexedIncidentFacts) {
   const limitMs = heartbeatLateAfterMs(facts);
   const isBad = (report: PeerReport, pauseMs: number) =>
     (report.silentMs ?? 0) - pauseMs >= limitMs || (report.lostHeartbeats ?? 0) > 0;
@@ -201,7 +207,7 @@ function findInterruptions(facts: IndexedFacts) {
   const large = linkProblemsOf(facts).filter(({ flaw }) => flaw === 'largePackets');
   return episodesOf(
     directedLinksOf(facts).flatMap((link) =>
-      badEpisodes(link, isBad)
+      badLinkEpisodes(link, isBad)
         .flatMap(apart)
         .filter((episode) => !isRefused(episode) && !isUnresolved(episode)),
     ),
@@ -211,29 +217,29 @@ function findInterruptions(facts: IndexedFacts) {
     // Random loss also stalls a handshake, but its links keep recovering. With a wrong MTU, they stay silent.
     const silent = group.parts.filter((link) => isCut(link) || longestSilenceMs(link) >= periodMs(link) * STUCK_RATIO);
     const stuck = large.filter((flaw) => silent.some((link) => isSameLink(flaw, link) && periodsOverlap(flaw, link)));
-    if (weight(cut) >= weight(group.parts) * COMMON_NODE_RATIO) return { ...group, stuck, cut };
+    if (weight(cut) >= weight(group.parts) * NODE_AT_FAULT_LINK_RATIO) return { ...group, stuck, cut };
     return isCongested(group) ? [] : { ...group, stuck, cut: [] };
   });
 }
 
-export const locateLinkEpisodes = (episodes: readonly (Link & Period)[]) =>
-  commonLinkNodes(episodes.map((link) => ({ ends: [link.sender, link.receiver], weight: periodMs(link) })));
+export const commonNodesOfLinkEpisodes = (episodes: readonly (Link & Period)[]) =>
+  nodesCommonToBadLinks(episodes.map((link) => ({ ends: [link.sender, link.receiver], weight: periodMs(link) })));
 
-export const hasLinkCuts = (facts: IndexedFacts) =>
+export const hasLinkCuts = (facts: IndexedIncidentFacts) =>
   linkInterruptions(facts).some((group) => group.cut.length > 0 && periodsOverlap(group, facts));
 
-export const hasLinkProblems = (facts: IndexedFacts) =>
+export const hasLinkProblems = (facts: IndexedIncidentFacts) =>
   [...linkProblemsOf(facts), ...facts.nodes.flatMap((node) => alarmsFor(node, 'nameUnresolved'))].some((flaw) =>
     periodsOverlap(flaw, facts),
   );
 
 /** `text`, unless a link was silent and its nodes are of an earlier release, which does not record why. */
-export function ifLinksAreKnown(facts: IndexedFacts, text: string): string | null {
-  return hasCurrentMetrics(facts) || peerReportsIn(facts).every(({ heartbeats }) => heartbeats) ? text : null;
+export function textIfLinksKnown(facts: IndexedIncidentFacts, text: string): string | null {
+  return hasCurrentReleaseMetrics(facts) || peerReportsIn(facts).every(({ heartbeats }) => heartbeats) ? text : null;
 }
 
 /** The longest time in the period without a heartbeat between two running nodes, if heartbeats were late or lost. */
-export function signOfInterruption(facts: IndexedFacts): string | null {
+export function signOfLinkInterruption(facts: IndexedIncidentFacts): string | null {
   const [worst] = linkInterruptions(facts)
     .flatMap(({ parts }) => parts)
     .filter((link) => periodsOverlap(link, facts))
@@ -243,7 +249,7 @@ export function signOfInterruption(facts: IndexedFacts): string | null {
     : null;
 }
 
-export function signOfLinkProblem(facts: IndexedFacts, isMeant: (flaw: LinkProblem) => boolean): string | null {
+export function signOfLinkProblem(facts: IndexedIncidentFacts, isMeant: (flaw: LinkProblem) => boolean): string | null {
   const found = linkProblemsOf(facts).find(
     (one) => isMeant(one.flaw) && periodsOverlap(widenPeriod(one, LINK_PROBLEM_REPEAT_MS), facts),
   );
@@ -251,4 +257,4 @@ export function signOfLinkProblem(facts: IndexedFacts, isMeant: (flaw: LinkProbl
 }
 
 /** What all nodes measured of each other within the period. */
-export const peerReportsIn = (facts: IndexedFacts) => facts.samples.flatMap(({ peers }) => peers);
+export const peerReportsIn = (facts: IndexedIncidentFacts) => facts.samples.flatMap(({ peers }) => peers);

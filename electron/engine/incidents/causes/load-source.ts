@@ -9,7 +9,7 @@ import {
   type ApiUsage,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
-  OTHER_ADDRESSES,
+  OTHER_CLIENTS_ADDRESS,
   trafficRankings,
   type ClientTraffic,
 } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
@@ -19,7 +19,13 @@ import { periodEndingAt, periodMs } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import type { DetectedCause } from './cause.ts';
 import { trafficInPeriod } from './culprits.ts';
-import { type IndexedFacts, type NodeFacts, repeatedEpisodes, type TimedSample, TRAFFIC_WINDOW_MS } from './facts.ts';
+import {
+  type IndexedIncidentFacts,
+  type NodeIncidentFacts,
+  repeatedEpisodes,
+  type TimedSample,
+  TRAFFIC_WINDOW_MS,
+} from './facts.ts';
 
 /** What a client sent in this time before a load is its usual traffic. */
 const BASELINE_MS = 60_000;
@@ -27,7 +33,7 @@ const BASELINE_MS = 60_000;
 const MIN_RISE_RATIO = 0.1;
 const MAX_ADVISED_RATE = 100;
 /** A client that transfers this much may overload a node with few requests. */
-export const HEAVY_BYTES_PER_SECOND = 2e6;
+export const HEAVY_CLIENT_BYTES_PER_SECOND = 2e6;
 
 type Row = ClientTraffic['clients'][number];
 
@@ -49,15 +55,15 @@ export function mainLoadSource<One extends Client>(
   const named = rows.filter(({ address }) => address !== '');
   for (const [application, same] of Map.groupBy(named, clientIdentityOf)) {
     if (total(same, by) <= Math.max(whole, total(rows, by)) / 2) continue;
-    const main = same.find((row) => row.address !== OTHER_ADDRESSES && by(row) >= 0.8 * total(same, by));
+    const main = same.find((row) => row.address !== OTHER_CLIENTS_ADDRESS && by(row) >= 0.8 * total(same, by));
     return main ? { name: clientName(main), rows: [main] } : { name: application, rows: same };
   }
   return null;
 }
 
 /** Compares each client's increase, so that a client that has always been busy is not blamed. */
-export function sourceOfRise(
-  nodes: readonly NodeFacts[],
+export function loadSourceOfRise(
+  nodes: readonly NodeIncidentFacts[],
   period: Period,
   by: (row: ApiUsage) => number,
   minRiseRatio = MIN_RISE_RATIO,
@@ -105,7 +111,7 @@ export const bytesReceived = ({ receivedBytes }: { readonly receivedBytes: numbe
 /** Requests that a limit refuses are not load. */
 export const admittedCalls = (row: ApiUsage) => trafficRankings.calls(row) - (row.calls.limited ?? 0);
 
-export function sourceOfClient(client: Client, { clients }: ClientTraffic): LoadSource {
+export function loadSourceOfClient(client: Client, { clients }: ClientTraffic): LoadSource {
   return { name: clientName(client), rows: clients.filter((row) => clientKey(row) === clientKey(client)) };
 }
 
@@ -118,7 +124,7 @@ const METHOD_FIXES = new Map([
 ]);
 
 /** What to change in a client, if most of the traffic uses a method to which the general advice does not apply. */
-export function fixForMethod({ methods }: ClientTraffic, by: (row: ApiUsage) => number): string | undefined {
+export function adviceForDominantMethod({ methods }: ClientTraffic, by: (row: ApiUsage) => number): string | undefined {
   const main = methods.find((row) => by(row) > total(methods, by) / 2);
   const fix = main && METHOD_FIXES.get(main.method);
   const hasWrongPassword =
@@ -127,7 +133,7 @@ export function fixForMethod({ methods }: ClientTraffic, by: (row: ApiUsage) => 
 }
 
 /** The times in which an operator's limit delayed or refused requests, and whose. */
-export function rateLimitedPeriods(facts: IndexedFacts) {
+export function rateLimitedPeriods(facts: IndexedIncidentFacts) {
   const countIn = (sample: TimedSample) => (sample.limitedCalls ?? 0) + (sample.delayedCalls ?? 0);
   return repeatedEpisodes(facts, countIn).map((episode) => {
     const { clients, events = [] } = trafficInPeriod(facts.nodes, episode);
@@ -139,7 +145,7 @@ export function rateLimitedPeriods(facts: IndexedFacts) {
 }
 
 /** Adds what the records know about the cluster and its clients. */
-export function causeDetailsOf(facts: IndexedFacts, found: DetectedCause): DetectedCause['details'] {
+export function causeDetailsOf(facts: IndexedIncidentFacts, found: DetectedCause): DetectedCause['details'] {
   const { details } = found;
   if (!details?.demand) return details;
   const holdings = facts.nodes.flatMap(({ traffic }) => traffic.flatMap((window) => window.holdings ?? []));

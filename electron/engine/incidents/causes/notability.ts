@@ -9,7 +9,7 @@ import { highest, median } from '../../../shared/statistics.ts';
 import type { NamedCause } from './cause.ts';
 import { isChronicCause, hasStrongShift, causeScoreOf } from './changes.ts';
 import { type ClientEffect, clientEffectsOf } from './effect.ts';
-import { TRAILING_MARGIN_MS, type IndexedFacts, type TimedSample, samplesIn } from './facts.ts';
+import { INCIDENT_TRAILING_MARGIN_MS, type IndexedIncidentFacts, type TimedSample, samplesIn } from './facts.ts';
 import { SAMPLE_SKEW_MS } from './sentence.ts';
 import { metricSignals } from './signals.ts';
 
@@ -25,11 +25,11 @@ const longestWaitMs = (sample: TimedSample) =>
   Math.max(sample.commitP99Ms ?? 0, sample.callP99Ms ?? 0, sample.longestPauseMs ?? 0, sample.longestSyncMs ?? 0);
 
 /** An effect outlasts its cause, but never comes before it. */
-export const mayLeadTo = ({ fromUnixMs, toUnixMs }: Period, effect: Period) =>
+export const mayCauseEffect = ({ fromUnixMs, toUnixMs }: Period, effect: Period) =>
   periodsOverlap({ fromUnixMs, toUnixMs: toUnixMs + SAMPLE_SKEW_MS }, effect);
 
 /** The effects and findings that are not normal variation. */
-export function notableCauses(facts: IndexedFacts, found: readonly NamedCause[]) {
+export function notableCauses(facts: IndexedIncidentFacts, found: readonly NamedCause[]) {
   const plain = found.filter((one) => isPlain(facts, one) || isFelt(facts, one));
   const isBrief = (effect: ClientEffect) => effect.isSlowness || (!effect.isHarm && periodMs(effect) < SAMPLE_SKEW_MS);
   const effects = clientEffectsOf(
@@ -42,11 +42,11 @@ export function notableCauses(facts: IndexedFacts, found: readonly NamedCause[])
   );
   return {
     effects,
-    findings: found.filter((one) => plain.includes(one) || effects.some((effect) => mayLeadTo(one, effect))),
+    findings: found.filter((one) => plain.includes(one) || effects.some((effect) => mayCauseEffect(one, effect))),
   };
 }
 
-function isPlain(facts: IndexedFacts, one: NamedCause): boolean {
+function isPlain(facts: IndexedIncidentFacts, one: NamedCause): boolean {
   const slowestMs = highest(samplesIn(facts, one), longestWaitMs) ?? 0;
   if (one.cause.isRoutine) return slowestMs >= NOTICEABLE_MS / 4;
   if (one.name === 'clientsLoad') return periodMs(one) >= LASTING_MS && slowestMs >= NOTICEABLE_MS / 10;
@@ -58,7 +58,7 @@ function isPlain(facts: IndexedFacts, one: NamedCause): boolean {
   );
 }
 
-function isFelt(facts: IndexedFacts, period: Period): boolean {
+function isFelt(facts: IndexedIncidentFacts, period: Period): boolean {
   const samples = samplesIn(facts, period);
   // A wait is recorded when it ends.
   const wasWaiting = (sample: TimedSample) =>
@@ -67,16 +67,16 @@ function isFelt(facts: IndexedFacts, period: Period): boolean {
   return (
     isInIncident(facts, period) ||
     samples.some((sample) => sample.failedWrites) ||
-    samplesIn(facts, { ...period, toUnixMs: period.toUnixMs + TRAILING_MARGIN_MS }).some(wasWaiting) ||
+    samplesIn(facts, { ...period, toUnixMs: period.toUnixMs + INCIDENT_TRAILING_MARGIN_MS }).some(wasWaiting) ||
     (periodMs(period) >= LASTING_MS && (median(samples, ({ callP50Ms }) => callP50Ms) ?? 0) >= NOTICEABLE_MS / 4) ||
     clientSignals.some((signal) => hasStrongShift(facts, signal, period))
   );
 }
 
 /** Only the start of an incident counts, because a warning can stay open for weeks. */
-function isInIncident({ incidents = [], clusterId }: IndexedFacts, period: Period): boolean {
+function isInIncident({ incidents = [], clusterId }: IndexedIncidentFacts, period: Period): boolean {
   return incidents.some(({ clusterId: ownId, beganAtUnixMs: fromUnixMs, endedAtUnixMs }) => {
     const toUnixMs = Math.min(endedAtUnixMs ?? Infinity, fromUnixMs + INCIDENT_MARGIN_MS);
-    return ownId === clusterId && mayLeadTo(period, widenPeriod({ fromUnixMs, toUnixMs }, SAMPLE_SKEW_MS));
+    return ownId === clusterId && mayCauseEffect(period, widenPeriod({ fromUnixMs, toUnixMs }, SAMPLE_SKEW_MS));
   });
 }

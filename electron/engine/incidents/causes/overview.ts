@@ -6,9 +6,9 @@ import { total } from '../../../shared/statistics.ts';
 import type { NamedCause } from './cause.ts';
 import { isChronicCause } from './changes.ts';
 import type { ClientEffect } from './effect.ts';
-import type { IndexedFacts } from './facts.ts';
+import type { IndexedIncidentFacts } from './facts.ts';
 import { SAMPLE_SKEW_MS } from './sentence.ts';
-import { lastedText, nodeNamesOf } from './words.ts';
+import { periodDurationText, nodeNamesOf } from './words.ts';
 
 /** Events that are closer than this are one problem. */
 const SAME_PROBLEM_MS = 5000;
@@ -31,7 +31,7 @@ export interface IncidentOverview {
 
 /** null: the main problem is the only one. */
 export function incidentOverviewOf(
-  facts: IndexedFacts,
+  facts: IndexedIncidentFacts,
   main: Period,
   notable: NotableProblems,
 ): IncidentOverview | null {
@@ -59,7 +59,7 @@ export const totalDurationFigure = ({
   count,
 }: IncidentOverview): IncidentReport['figures'][number] => ({
   label: 'Problems lasted',
-  value: lastedText(periodEndingAt(0, totalMs)),
+  value: periodDurationText(periodEndingAt(0, totalMs)),
   note: ongoing ? `so far; ${ongoing}` : `in total, on ${count} occasions`,
 });
 

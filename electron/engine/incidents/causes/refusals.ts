@@ -7,38 +7,41 @@ import {
   type HandshakeRefusal,
   handshakeRefusals,
   isConsoleClient,
-  totalOf,
+  sumCounts,
   type ApiUsage,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { PATH_BROKEN_AFTER_MS, type ProbePathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
-import { pathStateOf } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import {
+  PROBE_PATH_BROKEN_AFTER_MS,
+  type ProbePathState,
+} from '../../../../cluster-node/shared/contract/clients/probes.ts';
+import { probePathStateOf } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { trafficRankings, type ClientTraffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import {
-  type RefusalDescription,
-  type RefusalKind,
-  refusalDescriptions,
+  type RequestRefusalDescription,
+  type RequestRefusalKind,
+  requestRefusalDescriptions,
   harmlessHandshakeNote,
 } from '../../../../cluster-node/shared/judgement/causes/refusals.ts';
 import type { Period } from '../../../contract/period.ts';
 import { itemsDuring, periodMs, toPeriod, widenPeriod } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
-import { isBacklog } from './backlog.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries, effectWeights } from './cause.ts';
-import { culpritOf, trafficInPeriod } from './culprits.ts';
-import { type IndexedFacts, type NodeFacts, repeatedEpisodes, type TimedSample } from './facts.ts';
+import { isTrafficFromBacklog } from './backlog.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys, effectWeights } from './cause.ts';
+import { dominantTrafficSource, trafficInPeriod } from './culprits.ts';
+import { type IndexedIncidentFacts, type NodeIncidentFacts, repeatedEpisodes, type TimedSample } from './facts.ts';
 import {
   admittedCalls,
   clientDemandOf,
-  fixForMethod,
-  HEAVY_BYTES_PER_SECOND,
+  adviceForDominantMethod,
+  HEAVY_CLIENT_BYTES_PER_SECOND,
   mainLoadSource,
   requestRate,
   type LoadSource,
-  sourceOfRise,
+  loadSourceOfRise,
   withUnlistedClients,
 } from './load-source.ts';
-import { timesText } from './words.ts';
+import { occurrenceCountText } from './words.ts';
 
 /** A refused client that sends fewer requests per second may be the victim of another. */
 const FLOOD_RATE = 50;
@@ -46,14 +49,14 @@ const COMMON = { refusals: 8, ms: 8000 };
 /** If a node served clients in at most this share of its samples, it counts as having refused all clients. */
 const SERVED_RATIO = 0.25;
 
-const isHandshake = (kind: RefusalKind): kind is HandshakeRefusal => kind in handshakeRefusals;
+const isHandshake = (kind: RequestRefusalKind): kind is HandshakeRefusal => kind in handshakeRefusals;
 
 function refusalsFor(cause: CauseName) {
-  const all = Object.entries(refusalDescriptions) as [RefusalKind, RefusalDescription][];
+  const all = Object.entries(requestRefusalDescriptions) as [RequestRefusalKind, RequestRefusalDescription][];
   return all.filter(([, refusal]) => refusal.cause === cause);
 }
 
-function refusedIn(sample: TimedSample, kind: RefusalKind): number | null {
+function refusedIn(sample: TimedSample, kind: RequestRefusalKind): number | null {
   if (kind === 'oversizedTransaction') return sample.oversizedTransactions;
   if (kind === 'rejected') return (sample.rejectedCalls ?? 0) - (sample.oversizedTransactions ?? 0);
   return isHandshake(kind) ? sample[`${kind}Handshakes`] : sample[`${kind}Calls`];
@@ -63,14 +66,18 @@ export const findRefusedClients: CauseRule['find'] = (facts, cause) =>
   refusalsFor(cause).flatMap(([kind, refusal]) => findRefusals(facts, kind, refusal));
 
 /** `what` names what was refused. */
-export function signOfRefusals({ samples }: IndexedFacts, cause: CauseName, what: string): string | null {
+export function signOfRefusals({ samples }: IndexedIncidentFacts, cause: CauseName, what: string): string | null {
   const count = total(refusalsFor(cause), ([kind, { isCommon }]) =>
     isCommon ? 0 : total(samples, (sample) => refusedIn(sample, kind)),
   );
-  return count > 0 ? `the nodes refused ${what} ${timesText(count)}` : null;
+  return count > 0 ? `the nodes refused ${what} ${occurrenceCountText(count)}` : null;
 }
 
-function findRefusals(facts: IndexedFacts, kind: RefusalKind, refusal: RefusalDescription): DetectedCause[] {
+function findRefusals(
+  facts: IndexedIncidentFacts,
+  kind: RequestRefusalKind,
+  refusal: RequestRefusalDescription,
+): DetectedCause[] {
   const { why, demand, step, flood, isCommon, symptomOf } = refusal;
   const outcome = kind === 'oversizedTransaction' ? 'rejected' : kind;
   const isCall = !isHandshake(outcome);
@@ -80,8 +87,8 @@ function findRefusals(facts: IndexedFacts, kind: RefusalKind, refusal: RefusalDe
     (isCall ? row.calls[outcome] : row.refusedHandshakes?.[outcome]) ?? 0;
   return repeatedEpisodes(facts, countIn).flatMap(({ count, ...episode }) => {
     const traffic = trafficInPeriod(facts.nodes, episode);
-    const { who: mostRefused, what } = culpritOf(traffic, countOf);
-    const isVictim = kind === 'overloaded' && isBacklog(facts, episode);
+    const { who: mostRefused, what } = dominantTrafficSource(traffic, countOf);
+    const isVictim = kind === 'overloaded' && isTrafficFromBacklog(facts, episode);
     const flooder = isCall && !isVictim ? refusedFlooder(facts, episode, outcome) : null;
     const who = flooder?.name ?? mostRefused;
     const isLasting =
@@ -90,18 +97,20 @@ function findRefusals(facts: IndexedFacts, kind: RefusalKind, refusal: RefusalDe
     const isEveryone = !wereOthersServed(facts, episode);
     const isSpare =
       kind === 'aborted' && !isEveryone && traffic.clients.filter(countOf).every((one) => gotThrough(one, traffic));
-    const fix = fixForMethod(traffic, countOf) ?? flood?.fix;
+    const fix = adviceForDominantMethod(traffic, countOf) ?? flood?.fix;
     const evidence = facts.nodes.flatMap((node) => {
       const own = total(itemsDuring(node.samples, episode), countIn);
-      const series = nodeSeries([node], isCall ? 'failedCallsPerSecond' : 'refusedHandshakesPerSecond');
-      return own === 0 ? [] : chartEvidence(episode, series, `${node.name} counted "${counted}" ${timesText(own)}.`);
+      const series = nodeSeriesKeys([node], isCall ? 'failedCallsPerSecond' : 'refusedHandshakesPerSecond');
+      return own === 0
+        ? []
+        : chartEvidence(episode, series, `${node.name} counted "${counted}" ${occurrenceCountText(own)}.`);
     });
     const found = { ...toPeriod(episode), nodes: [], evidence, symptomOf };
     if (isSpare)
-      return { ...found, ...harmlessHandshakeNote, text: `${who} aborted its handshake ${timesText(count)}` };
+      return { ...found, ...harmlessHandshakeNote, text: `${who} aborted its handshake ${occurrenceCountText(count)}` };
     return {
       ...found,
-      text: `${who ?? 'clients'} ${who === null ? 'were' : 'was'} refused ${timesText(count)}${what}`,
+      text: `${who ?? 'clients'} ${who === null ? 'were' : 'was'} refused ${occurrenceCountText(count)}${what}`,
       remark: why,
       harm: isEveryone
         ? { text: 'No client was served', weight: effectWeights.allClients }
@@ -112,26 +121,27 @@ function findRefusals(facts: IndexedFacts, kind: RefusalKind, refusal: RefusalDe
 }
 
 /** The application that was refused most, if its own flood of requests caused the refusals. */
-function refusedFlooder({ nodes }: IndexedFacts, period: Period, outcome: CallOutcome): LoadSource | null {
+function refusedFlooder({ nodes }: IndexedIncidentFacts, period: Period, outcome: CallOutcome): LoadSource | null {
   const { clients, methods } = withUnlistedClients(trafficInPeriod(nodes, period));
   const refused = ({ calls }: Client) => calls[outcome] ?? 0;
   const rate = (rows: readonly Client[], by: (row: Client) => number) => (total(rows, by) * 1000) / periodMs(period);
   const busiest = mainLoadSource(clients, admittedCalls, total(methods, admittedCalls));
   if (busiest === null || requestRate(busiest, period) < FLOOD_RATE) return null;
   if (total(busiest.rows, refused) <= total(clients, refused) / 2) return null;
-  const hasRisen = sourceOfRise(nodes, period, admittedCalls)?.name === busiest.name;
+  const hasRisen = loadSourceOfRise(nodes, period, admittedCalls)?.name === busiest.name;
   if (outcome !== 'overloaded') return hasRisen || rate(busiest.rows, refused) >= FLOOD_RATE ? busiest : null;
   const ownBytes = rate(busiest.rows, trafficRankings.bytes);
-  const areOthersHeavier = rate(clients, trafficRankings.bytes) - ownBytes > Math.max(ownBytes, HEAVY_BYTES_PER_SECOND);
+  const areOthersHeavier =
+    rate(clients, trafficRankings.bytes) - ownBytes > Math.max(ownBytes, HEAVY_CLIENT_BYTES_PER_SECOND);
   return hasRisen && !areOthersHeavier ? busiest : null;
 }
 
 type Client = ClientTraffic['clients'][number];
 
 const gotThrough = ({ address }: Client, { clients }: ClientTraffic) =>
-  clients.some((one) => one.address === address && !isConsoleClient(one) && totalOf(one.calls) > 0);
+  clients.some((one) => one.address === address && !isConsoleClient(one) && sumCounts(one.calls) > 0);
 
-function wereOthersServed({ nodes }: IndexedFacts, period: Period): boolean {
+function wereOthersServed({ nodes }: IndexedIncidentFacts, period: Period): boolean {
   // The first and the last second have calls from before and after.
   const inner = widenPeriod(period, -1000);
   return (
@@ -150,18 +160,18 @@ export const cannotConnectHarm = (isAll: boolean): NonNullable<DetectedCause['ha
     : { text: 'Some clients could not connect', weight: effectWeights.oneNode };
 
 /** What one node's probes said of a client port in one sample. */
-export type ProbePeriod = Period & { readonly state: ProbePathState; readonly by: NodeFacts };
+export type ClientPortProbePeriod = Period & { readonly state: ProbePathState; readonly by: NodeIncidentFacts };
 
-export function probesOf({ nodes }: IndexedFacts, node: NodeFacts): ProbePeriod[] {
+export function clientPortProbesOf({ nodes }: IndexedIncidentFacts, node: NodeIncidentFacts): ClientPortProbePeriod[] {
   const own = node.samples.map((sample) => ({ ...toPeriod(sample), probe: sample.ownProbe, by: node.nodeId }));
   return [...node.reports, ...own].flatMap(({ probe, by: nodeId, fromUnixMs, toUnixMs }) => {
     const by = nodes.find((one) => one.nodeId === nodeId);
-    return probe && by ? { fromUnixMs, toUnixMs, state: pathStateOf(probe), by } : [];
+    return probe && by ? { fromUnixMs, toUnixMs, state: probePathStateOf(probe), by } : [];
   });
 }
 
 /** A path counts as broken only after it has failed for a while. */
-export const sinceFirstFailure = (period: Period): Period => ({
-  fromUnixMs: period.fromUnixMs - PATH_BROKEN_AFTER_MS,
+export const extendToFirstProbeFailure = (period: Period): Period => ({
+  fromUnixMs: period.fromUnixMs - PROBE_PATH_BROKEN_AFTER_MS,
   toUnixMs: period.toUnixMs,
 });

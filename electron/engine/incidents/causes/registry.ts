@@ -9,7 +9,7 @@ import { catchUpRule } from './rules/catch-up.ts';
 import { certificatesExpiredRule } from './rules/certificates-expired.ts';
 import { clientHoardingRule } from './rules/client-hoarding.ts';
 import { clientPortBlockedRule } from './rules/client-port-blocked.ts';
-import { clientRules } from './rules/client-trouble.ts';
+import { clientCauseRules } from './rules/client-trouble.ts';
 import { clientsLoadRule } from './rules/clients-load.ts';
 import { clientsUnauthorizedRule } from './rules/clients-unauthorized.ts';
 import { clockSteppedRule } from './rules/clock-stepped.ts';
@@ -28,23 +28,23 @@ import { lockHeldRule } from './rules/lock-held.ts';
 import { majorityGoneRule } from './rules/majority-gone.ts';
 import { memoryPressureRule } from './rules/memory-pressure.ts';
 import { packetsCorruptedRule } from './rules/packets-corrupted.ts';
-import { pausedRule } from './rules/paused.ts';
+import { processPausedRule } from './rules/paused.ts';
 import { peerRefusedRule } from './rules/peer-refused.ts';
 import { quotaReachedRule } from './rules/quota-reached.ts';
-import { addressRules, alarmRaisedRule, exitRules } from './rules/reported.ts';
+import { addressCauseRules, alarmRaisedRule, exitCauseRules } from './rules/reported.ts';
 import { requestRefusedRule } from './rules/request-refused.ts';
 import { slowDiskRule } from './rules/slow-disk.ts';
-import { snapshotRule } from './rules/snapshot.ts';
+import { snapshotCauseRule } from './rules/snapshot.ts';
 import { unheardNodeRule } from './rules/unheard.ts';
 
 const rules: Readonly<Record<CauseName, CauseRule>> = {
   faultInjected: faultInjectedRule,
-  ...exitRules,
+  ...exitCauseRules,
   diskFull: diskFullRule,
   memoryPressure: memoryPressureRule,
-  paused: pausedRule,
+  paused: processPausedRule,
   slowDisk: slowDiskRule,
-  ...addressRules,
+  ...addressCauseRules,
   peerRefused: peerRefusedRule,
   packetsCorrupted: packetsCorruptedRule,
   largePacketsLost: largePacketsLostRule,
@@ -54,7 +54,7 @@ const rules: Readonly<Record<CauseName, CauseRule>> = {
   connectionStorm: connectionStormRule,
   cpuStarved: cpuStarvedRule,
   clientsLoad: clientsLoadRule,
-  snapshot: snapshotRule,
+  snapshot: snapshotCauseRule,
   catchUp: catchUpRule,
   failover: failoverRule,
   quotaReached: quotaReachedRule,
@@ -62,7 +62,7 @@ const rules: Readonly<Record<CauseName, CauseRule>> = {
   historyCompacted: historyCompactedRule,
   leasesRevoked: leasesRevokedRule,
   lockHeld: lockHeldRule,
-  ...clientRules,
+  ...clientCauseRules,
   alarmActivated: alarmActivatedRule,
   certificatesExpired: certificatesExpiredRule,
   clientPortBlocked: clientPortBlockedRule,

@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { FaultPeriod } from '../../../contract/history.ts';
-import { findingsIn, postMortemMarkdown, reportIn } from '../../../shared/post-mortem.ts';
-import { readTime } from '../../../shared/times.ts';
+import { incidentFindingsByRole, postMortemMarkdown, incidentReportIn } from '../../../shared/post-mortem.ts';
+import { parseTimeInput } from '../../../shared/times.ts';
 import { explainIncident } from './explain.ts';
 import { at, calmDown, end, facts, hear, node, nothing, slots, suffer } from './records-under-test.ts';
 import { causeRules } from './registry.ts';
@@ -24,7 +24,7 @@ function freeze(slot: number): void {
 }
 
 const named = (part: 'reasons' | 'consequences' | 'others') =>
-  findingsIn(explainIncident(facts))[part].map(({ cause }) => cause);
+  incidentFindingsByRole(explainIncident(facts))[part].map(({ cause }) => cause);
 
 it('tells a partition in figures, from its first sign to the recovery', () => {
   inject({ kind: 'partition' });
@@ -102,7 +102,7 @@ it.each<[string, Partial<FaultPeriod>]>([
 it('has in its title what began with the effect, and not a fault that had long been there', () => {
   inject({ kind: 'slowLinks', fromUnixMs: at(1) });
   end(2, 'killed');
-  const { title, timeline } = reportIn(explainIncident(facts));
+  const { title, timeline } = incidentReportIn(explainIncident(facts));
   expect(title).toBe('Writes through node-2 stopped: node-2 killed');
   expect(timeline.length).toBeGreaterThanOrEqual(5);
 });
@@ -111,19 +111,19 @@ it('names the one of two faults that did something', () => {
   inject({ kind: 'slowClients', title: 'other', faultId: 'f-00000002', fromUnixMs: at(17), toUnixMs: at(35) });
   inject({ kind: 'slowDisk' });
   suffer(slots, { fsyncP50Ms: 300, longestSyncMs: 320, commitP99Ms: 600 });
-  expect(reportIn(explainIncident(facts)).cause).toBe('Injected slow disk');
+  expect(incidentReportIn(explainIncident(facts)).cause).toBe('Injected slow disk');
 });
 
 it('does not put a full disk down to a slow one', () => {
   inject({ kind: 'slowDisk', fromUnixMs: at(2) });
   suffer(slots, { isDiskFull: 1, failedWrites: 3 });
-  expect(reportIn(explainIncident(facts)).cause).toBe('Full disk on 3 nodes');
+  expect(incidentReportIn(explainIncident(facts)).cause).toBe('Full disk on 3 nodes');
 });
 
 it('blames frozen nodes, and not the slight delay that was injected just before', () => {
   inject({ kind: 'slowLinks', fromUnixMs: at(12), toUnixMs: at(50) });
   for (const slot of [2, 3]) freeze(slot);
-  expect(reportIn(explainIncident(facts)).title).toMatch(/^Writes stopped: node-2 and node-3 /);
+  expect(incidentReportIn(explainIncident(facts)).title).toMatch(/^Writes stopped: node-2 and node-3 /);
   expect(named('consequences')).toEqual([]);
 });
 
@@ -136,16 +136,16 @@ it('does not make a freeze its own baseline when the record is only seconds olde
   }
   for (const slot of slots) node(slot).samples = node(slot).samples.filter(({ atUnixMs }) => atUnixMs > at(17));
   const explanation = explainIncident({ ...facts, fromUnixMs: at(18), toUnixMs: at(40) });
-  expect(reportIn(explanation).changes?.[0]).toMatchObject({ signal: 'longestPauseMs' });
+  expect(incidentReportIn(explanation).changes?.[0]).toMatchObject({ signal: 'longestPauseMs' });
 });
 
 it('names two frozen nodes in one step and in one line of the timeline', () => {
   for (const slot of [2, 3]) freeze(slot);
   const explanation = explainIncident(facts);
-  expect(findingsIn(explanation).todo).toMatchObject([
+  expect(incidentFindingsByRole(explanation).todo).toMatchObject([
     { nextStep: expect.stringContaining('on db2 and db3:'), remedies: [{ node: 'node-2' }, { node: 'node-3' }] },
   ]);
-  expect(reportIn(explanation).timeline.filter(({ kind }) => kind === 'cause')).toMatchObject([
+  expect(incidentReportIn(explanation).timeline.filter(({ kind }) => kind === 'cause')).toMatchObject([
     { text: 'node-2 and node-3 were frozen.' },
   ]);
 });
@@ -155,7 +155,10 @@ it('takes the pauses of one order as one fault', () => {
     inject({ kind: 'pause', faultId: `f-0000000${slot}`, nodeIds: [node(slot).nodeId] });
     freeze(slot);
   }
-  expect([reportIn(explainIncident(facts)).title, named('others')]).toEqual(['Writes stopped: injected pause', []]);
+  expect([incidentReportIn(explainIncident(facts)).title, named('others')]).toEqual([
+    'Writes stopped: injected pause',
+    [],
+  ]);
 });
 
 it('says first that an earlier fault, and not the host, made a disk slow', () => {
@@ -171,7 +174,7 @@ it('says first that an earlier fault, and not the host, made a disk slow', () =>
 it('does not know how many requests failed while all nodes were dead', () => {
   for (const slot of slots) end(slot, 'killed');
   expect(
-    reportIn(explainIncident(facts))
+    incidentReportIn(explainIncident(facts))
       .figures.slice(1, 3)
       .map(({ value }) => value),
   ).toEqual(['unknown', 'none recorded']);
@@ -179,7 +182,7 @@ it('does not know how many requests failed while all nodes were dead', () => {
 
 it('proves a slow disk by its syncs, then by what clients met', () => {
   suffer(slots, { fsyncP50Ms: 300, longestSyncMs: 320, commitP99Ms: 600 });
-  const { title, series } = reportIn(explainIncident(facts));
+  const { title, series } = incidentReportIn(explainIncident(facts));
   expect(title).toBe('Commits took up to 600 ms: slow disk on 3 nodes');
   expect([...new Set(series.map((key) => key.split('/')[1]))]).toEqual([
     'fsyncP99Ms',
@@ -189,13 +192,13 @@ it('proves a slow disk by its syncs, then by what clients met', () => {
 });
 
 it('says so if it knows no cause, or found nothing', () => {
-  expect(reportIn(explainIncident(facts))).toMatchObject({
+  expect(incidentReportIn(explainIncident(facts))).toMatchObject({
     title: 'Nothing unusual was recorded',
     figures: [],
     timeline: [],
   });
   suffer(slots, { commitP99Ms: 600 });
-  expect(reportIn(explainIncident(facts)).title).toBe('Commits took up to 600 ms: cause not known');
+  expect(incidentReportIn(explainIncident(facts)).title).toBe('Commits took up to 600 ms: cause not known');
 });
 
 it('names every cause in at most six words', () => {
@@ -210,10 +213,10 @@ it.each(['UTC', 'Europe/Berlin', 'America/New_York'])('writes times in %s that m
   const explanation = { ...explainIncident(facts, timeZone), fromUnixMs: Date.parse('2025-10-26T00:30Z') };
   const text = postMortemMarkdown(explanation, { cluster: 'orders', timeZone }).join('\n');
   const times = text.match(/\d{4}-\S+ [\d:]{8}( UTC| [+-][\d:]+)?( \(\S+\))?/g) ?? [];
-  expect(times.map((time) => readTime(time, { nowUnixMs: at(60), timeZone: 'Asia/Tokyo' }))).toEqual([
+  expect(times.map((time) => parseTimeInput(time, { nowUnixMs: at(60), timeZone: 'Asia/Tokyo' }))).toEqual([
     explanation.fromUnixMs,
     explanation.toUnixMs,
-    ...reportIn(explanation).timeline.map(({ atUnixMs }) => atUnixMs),
+    ...incidentReportIn(explanation).timeline.map(({ atUnixMs }) => atUnixMs),
   ]);
 });
 
@@ -246,7 +249,7 @@ function deleteKeys(keys: number, revision: number): void {
 it('names a mass deletion once, at its own time, although the nodes were healthy', () => {
   deleteKeys(3000, 812);
   const text = '3,000 keys under config/ were deleted in revision 812 by api at 10.0.0.7.';
-  expect(reportIn(explainIncident(facts))).toMatchObject({
+  expect(incidentReportIn(explainIncident(facts))).toMatchObject({
     title: '3,000 keys were deleted',
     timeline: [{ atUnixMs: at(22), text }],
   });
@@ -254,21 +257,21 @@ it('names a mass deletion once, at its own time, although the nodes were healthy
     /^3,000 keys were deleted at [\d:]+, .* can undo the deletion from the list of changes\.$/,
   );
   facts.fromUnixMs = at(23);
-  expect(reportIn(explainIncident(facts)).timeline).toEqual([]);
+  expect(incidentReportIn(explainIncident(facts)).timeline).toEqual([]);
 });
 
 it('puts a mass deletion into the title before a fault that no client has felt', () => {
   inject({ kind: 'partition' });
-  expect(reportIn(explainIncident(facts)).title).toMatch(/partition/i);
+  expect(incidentReportIn(explainIncident(facts)).title).toMatch(/partition/i);
   deleteKeys(3000, 812);
-  expect(reportIn(explainIncident(facts)).title).toBe('3,000 keys were deleted');
+  expect(incidentReportIn(explainIncident(facts)).title).toBe('3,000 keys were deleted');
 });
 
 it('keeps the title of an outage, and adds its three largest deletions to the timeline', () => {
   inject({ kind: 'partition' });
   cutOff();
   for (const keys of [100, 200, 300, 400]) deleteKeys(keys, keys);
-  const { title, timeline } = reportIn(explainIncident(facts));
+  const { title, timeline } = incidentReportIn(explainIncident(facts));
   expect(title).toContain('partition');
   expect(timeline.flatMap(({ text }) => /^\d+(?= keys)/.exec(text) ?? [])).toEqual(['400', '300', '200']);
   expect(timeline.length).toBeLessThanOrEqual(10);

@@ -4,24 +4,24 @@ import {
   handshakeCountsIn,
   isCoarseSample,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import { countFailures, totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { countFailedCalls, sumCounts } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { IncidentReport } from '../../../contract/causes.ts';
 import { splitSeriesKey } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
 import { episodesOf, periodContains, periodEndingAt, periodMs, widenPeriod } from '../../../shared/periods.ts';
 import { capitalized } from '../../../shared/post-mortem.ts';
 import { highest, total } from '../../../shared/statistics.ts';
-import { type NamedCause, nodeSeries } from './cause.ts';
+import { type NamedCause, nodeSeriesKeys } from './cause.ts';
 import { type SignalShift, signalChangesOf } from './changes.ts';
-import { deletedKeys, describeDeletion, massDeletionsIn } from './deletions.ts';
-import { type ClientEffect, commitMs, mayHaveLastedLonger, typicalValueIn } from './effect.ts';
-import { clientExperiencesIn, failedCalls } from './experience.ts';
-import { type IndexedFacts, samplesIn, type TimedSample } from './facts.ts';
+import { describeDeletedKeyCount, describeDeletion, massDeletionsIn } from './deletions.ts';
+import { type ClientEffect, commitP99MsOf, mayHaveLastedLonger, typicalValueIn } from './effect.ts';
+import { clientExperiencesIn, failedCallCount } from './experience.ts';
+import { type IndexedIncidentFacts, samplesIn, type TimedSample } from './facts.ts';
 import { type IncidentOverview, incidentOverviewOf, type NotableProblems, totalDurationFigure } from './overview.ts';
 import { SAMPLE_SKEW_MS } from './sentence.ts';
-import { type IncidentCourse, timelineOf } from './timeline.ts';
+import { type IncidentTimelineInput, incidentTimelineOf } from './timeline.ts';
 import { isPartlyUnrecorded } from './unknowns.ts';
-import { durationText, lastedText, nodeNamesOf } from './words.ts';
+import { durationText, periodDurationText, nodeNamesOf } from './words.ts';
 
 const TITLE_WORDS = 12;
 const MAX_CHARTS = 3;
@@ -30,7 +30,7 @@ const BASELINE_MS = 10_000;
 /** These metrics have lanes on every page, and no chart. */
 const LANES = new Set(['believedLeader', 'clientService']);
 
-interface Findings extends Omit<IncidentCourse, 'period'> {
+interface Findings extends Omit<IncidentTimelineInput, 'period'> {
   /** The records are inconclusive. */
   readonly isOpen: boolean;
   readonly notable: NotableProblems;
@@ -38,7 +38,7 @@ interface Findings extends Omit<IncidentCourse, 'period'> {
   readonly incident?: Period | undefined;
 }
 
-export function incidentReportOf(facts: IndexedFacts, findings: Findings): IncidentReport {
+export function incidentReportOf(facts: IndexedIncidentFacts, findings: Findings): IncidentReport {
   const { effect, reasons, isOpen } = findings;
   const same = reasons.filter(({ name }) => name === reasons[0]?.name);
   const [period = null] = effect
@@ -48,7 +48,7 @@ export function incidentReportOf(facts: IndexedFacts, findings: Findings): Incid
   const isUnrecorded = facts.samples.length === 0;
   const deletions = massDeletionsIn(facts);
   const otherwise = isOpen ? 'What happened is not fully known' : 'Nothing unusual was recorded';
-  const course = period === null ? [] : timelineOf(facts, { ...findings, period }, deletions.length);
+  const course = period === null ? [] : incidentTimelineOf(facts, { ...findings, period }, deletions.length);
   const deleted = deletions.map(
     (one) => ({ kind: 'cause', atUnixMs: one.atUnixMs, text: describeDeletion(one) }) as const,
   );
@@ -59,7 +59,7 @@ export function incidentReportOf(facts: IndexedFacts, findings: Findings): Incid
   const overview = period && !findings.incident ? incidentOverviewOf(facts, period, findings.notable) : null;
   const titles =
     largest && !effect
-      ? [`${deletedKeys(largest)} were deleted`]
+      ? [`${describeDeletedKeyCount(largest)} were deleted`]
       : titlesOf(effect, causes, isPartlyUnrecorded(facts, period ?? facts));
   const figures =
     period === null || isUnrecorded ? [] : figuresOf(facts, period, findings).slice(hasOwnDuration ? 0 : 1);
@@ -124,7 +124,7 @@ function withTotal([main, ...rest]: IncidentReport['figures'], overview: Inciden
 const count = (value: number) => value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });
 
 function figuresOf(
-  facts: IndexedFacts,
+  facts: IndexedIncidentFacts,
   period: Period,
   { effect, otherEffects, reasons, shifts, incident }: Findings,
 ): IncidentReport['figures'] {
@@ -133,28 +133,33 @@ function figuresOf(
   const samples = samplesIn(facts, wide);
   const before = writesPerSecond(facts, periodEndingAt(wide.fromUnixMs, BASELINE_MS));
   const meanwhile = writesPerSecond(facts, period);
-  const slowestMs = highest(samples, commitMs);
-  const usualMs = shifts.find(({ signal }) => signal.name === 'commitP99Ms')?.before ?? typicalValueIn(facts, commitMs);
+  const slowestMs = highest(samples, commitP99MsOf);
+  const usualMs =
+    shifts.find(({ signal }) => signal.name === 'commitP99Ms')?.before ?? typicalValueIn(facts, commitP99MsOf);
   const isPartial = isPartlyUnrecorded(facts, period);
   const hasLostRequests = effect !== null && mayHaveLastedLonger(effect, reasons);
   const caveat = isPartial ? 'records are incomplete' : hasLostRequests ? 'lost requests are not recorded' : '';
   const lasting = (label: string, one: Period, note = '') => ({
     label,
-    value: `${facts.isCut(one) ? 'over ' : caveat && 'at least '}${lastedText(one)}`,
+    value: `${facts.isCut(one) ? 'over ' : caveat && 'at least '}${periodDurationText(one)}`,
     note: [facts.goesOn(one) ? 'so far' : note, caveat].filter(Boolean).join('; '),
   });
   const outage = effect?.again ? lasting('Longest outage', effect, effect.again) : null;
   const [whole = period] = episodesOf([period, facts.asked], Infinity);
   const counted = samplesIn(facts, whole);
   const isAffected = (one: TimedSample) =>
-    failedCalls(one) || one.failedWrites || totalOf({ ...handshakeCountsIn(one), aborted: 0 });
+    failedCallCount(one) || one.failedWrites || sumCounts({ ...handshakeCountsIn(one), aborted: 0 });
   const subject = otherEffects.length > 0 ? 'Main effect' : 'Effect';
   const label = samples.some(isAffected) ? 'Clients affected for' : `${subject} lasted`;
   const figures = [
     outage && !effect?.impact
       ? outage
       : lasting(effect ? label : 'Duration', period, incident && describeExcess(period, incident)),
-    ...failuresOf([...new Set([...samples, ...counted])], samplesWithin(facts, period), total(samples, failedCalls)),
+    ...failuresOf(
+      [...new Set([...samples, ...counted])],
+      samplesWithin(facts, period),
+      total(samples, failedCallCount),
+    ),
     {
       label: 'Writes per second',
       value:
@@ -184,12 +189,12 @@ function describeExcess(effect: Period, incident: Period): string {
   const sides = Object.entries({
     before: Math.min(incident.fromUnixMs, effect.toUnixMs) - effect.fromUnixMs,
     after: effect.toUnixMs - Math.max(incident.toUnixMs, effect.fromUnixMs),
-  }).flatMap(([side, ms]) => (ms > 0 ? `${lastedText(periodEndingAt(0, ms))} ${side}` : []));
+  }).flatMap(([side, ms]) => (ms > 0 ? `${periodDurationText(periodEndingAt(0, ms))} ${side}` : []));
   return sides.length > 0 ? `including ${sides.join(' and ')} the incident` : '';
 }
 
 /** Omits the samples at the period's edges, which include healthy time, unless the period is too short to have others. */
-function samplesWithin({ nodes }: IndexedFacts, period: Period): TimedSample[] {
+function samplesWithin({ nodes }: IndexedIncidentFacts, period: Period): TimedSample[] {
   const touching = samplesIn({ nodes }, period);
   const inside = touching.filter((sample) => periodContains(widenPeriod(period, -EDGE_MS), sample));
   const isShort = periodMs(period) <= 2 * ((highest(touching, periodMs) ?? 0) + EDGE_MS);
@@ -197,7 +202,7 @@ function samplesWithin({ nodes }: IndexedFacts, period: Period): TimedSample[] {
 }
 
 /** null: nothing was recorded. */
-function writesPerSecond(facts: IndexedFacts, period: Period): number | null {
+function writesPerSecond(facts: IndexedIncidentFacts, period: Period): number | null {
   const samples = samplesWithin(facts, period);
   const counted = new Set(samples);
   const spanMs = highest(facts.nodes, (node) =>
@@ -217,8 +222,8 @@ function failuresOf(
   if (within.length === 0)
     return [{ label: 'Failed requests', value: 'unknown', note: 'no node recorded this period' }];
   const calls = samples.flatMap((sample) => callCountsIn(sample) ?? []);
-  const refused = total(samples, (sample) => totalOf(handshakeCountsIn(sample) ?? {}));
-  const failed = total(samples, failedCalls);
+  const refused = total(samples, (sample) => sumCounts(handshakeCountsIn(sample) ?? {}));
+  const failed = total(samples, failedCallCount);
   const elsewhere = failed > 2 * failedInEffect ? `; ${count(failed - failedInEffect)} failed at other times` : '';
   const answered = total(samples, ({ okCalls }) => okCalls);
   const comparisons = total(samples, ({ failedComparisons }) => failedComparisons);
@@ -237,7 +242,7 @@ function failuresOf(
 }
 
 /** The series of one chart of the cause, then those of the effect. */
-function proofOf({ nodes }: IndexedFacts, { effect, reasons, consequences }: Findings): string[] {
+function proofOf({ nodes }: IndexedIncidentFacts, { effect, reasons, consequences }: Findings): string[] {
   const keysOf = (links: readonly ClientEffect['link'][]) =>
     links.flatMap((link) => (link.kind === 'chart' ? [link.keys] : []));
   const metricOf = ([key = '']: readonly string[]) => splitSeriesKey(key).metric;
@@ -246,9 +251,9 @@ function proofOf({ nodes }: IndexedFacts, { effect, reasons, consequences }: Fin
   );
   const ofCause = keysOf(causes.flatMap(({ evidence }) => evidence.map(({ link }) => link)));
   const hasFailures =
-    effect !== null && samplesIn({ nodes }, effect).some((one) => countFailures(callCountsIn(one) ?? {}));
+    effect !== null && samplesIn({ nodes }, effect).some((one) => countFailedCalls(callCountsIn(one) ?? {}));
   const usual = (['writesPerSecond', hasFailures ? 'failedCallsPerSecond' : 'commitP99Ms', 'decidedUpTo'] as const).map(
-    (metric) => nodeSeries(nodes, metric),
+    (metric) => nodeSeriesKeys(nodes, metric),
   );
   const charts = [...ofCause.slice(0, 1), ...keysOf(effect ? [effect.link] : []), ...usual].filter(
     (keys) => !LANES.has(metricOf(keys)),

@@ -5,7 +5,7 @@ import type { IncidentExplanation } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { periodsOverlap } from '../../../shared/periods.ts';
 import type { NamedCause } from './cause.ts';
-import { eventsOf, type IndexedFacts } from './facts.ts';
+import { eventsOf, type IndexedIncidentFacts } from './facts.ts';
 import { causeRules } from './registry.ts';
 import { isPartlyUnrecorded } from './unknowns.ts';
 
@@ -13,7 +13,7 @@ import { isPartlyUnrecorded } from './unknowns.ts';
  * Sorts the causes that were not found into those that a measurement rules out, and those that remain possible.
  * `period`: the time that matters.
  */
-export function consideredCauses(facts: IndexedFacts, found: readonly NamedCause[], period: Period) {
+export function classifyUndetectedCauses(facts: IndexedIncidentFacts, found: readonly NamedCause[], period: Period) {
   const hasLostLines = facts.nodes.some((node) =>
     eventsOf(node, 'recordLost').some((one) => one.atUnixMs >= period.fromUnixMs),
   );

@@ -2,10 +2,10 @@
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { DetectedCause } from './cause.ts';
-import { deletedKeys, massDeletionsIn } from './deletions.ts';
+import { describeDeletedKeyCount, massDeletionsIn } from './deletions.ts';
 import { type ClientEffect, describeEffect, describeLeadership, leadersIn } from './effect.ts';
 import { hasNewTimeouts } from './experience.ts';
-import type { IndexedFacts, NodeFacts } from './facts.ts';
+import type { IndexedIncidentFacts, NodeIncidentFacts } from './facts.ts';
 
 /** Samples of different nodes do not end at the same time, and an effect outlasts its cause. */
 export const SAMPLE_SKEW_MS = 2000;
@@ -14,7 +14,7 @@ const CAUSES_IN_SENTENCE = 3;
 /** `repeats`: the number of further occurrences that this one represents. */
 export type ReportedCause = DetectedCause & { readonly repeats: number };
 
-export interface IncidentStory {
+export interface IncidentSummaryInput {
   readonly effect: ClientEffect | null;
   /** What accounts for the effect. */
   readonly reasons: readonly ReportedCause[];
@@ -24,7 +24,10 @@ export interface IncidentStory {
   readonly isOpen: boolean;
 }
 
-export function summarySentence(facts: IndexedFacts, { effect, reasons, beside, isOpen }: IncidentStory): string {
+export function incidentSummarySentence(
+  facts: IndexedIncidentFacts,
+  { effect, reasons, beside, isOpen }: IncidentSummaryInput,
+): string {
   if (effect === null) return withoutEffect(facts, [...reasons, ...beside], isOpen);
   const what = describeEffect(facts, effect);
   const leaders = effect.isHarm ? [] : leadersIn(facts, effect);
@@ -44,7 +47,7 @@ export function summarySentence(facts: IndexedFacts, { effect, reasons, beside, 
   return `${what}: ${clauses.flat().join('; ')}.`;
 }
 
-function withoutEffect(facts: IndexedFacts, found: readonly ReportedCause[], isOpen: boolean): string {
+function withoutEffect(facts: IndexedIncidentFacts, found: readonly ReportedCause[], isOpen: boolean): string {
   const seen = clauseWriter(facts, null)(found);
   const when = facts.between(facts.asked);
   const isUnrecorded = facts.samples.length === 0;
@@ -55,13 +58,13 @@ function withoutEffect(facts: IndexedFacts, found: readonly ReportedCause[], isO
     return `What happened ${when} is only partly known; the records ${seen ? `show only that ${seen}` : 'that exist show nothing unusual'}.`;
   const [deletion] = massDeletionsIn(facts);
   if (seen === '' && deletion)
-    return `${deletedKeys(deletion)} were deleted ${facts.at(deletion.atUnixMs)}, while the nodes were healthy. You can undo the deletion from the list of changes.`;
+    return `${describeDeletedKeyCount(deletion)} were deleted ${facts.at(deletion.atUnixMs)}, while the nodes were healthy. You can undo the deletion from the list of changes.`;
   if (seen === '') return `The records show nothing unusual ${when}.`;
   return `${isUnrecorded ? 'It is unknown whether writes were affected' : 'No node recorded slow or failed writes'}, but ${seen}.`;
 }
 
 /** The whole clause, with its time. */
-export function causeClauseOf(facts: IndexedFacts, one: ReportedCause): string {
+export function causeClauseOf(facts: IndexedIncidentFacts, one: ReportedCause): string {
   return [one.subject?.name, one.text, one.time ?? facts.when(one), ...asides(one)].filter(Boolean).join(' ');
 }
 
@@ -71,7 +74,7 @@ const asides = ({ remark, repeats }: ReportedCause) => [
 ];
 
 /** The returned function leaves out a time that the sentence has already said, beginning with that of `effect`. */
-function clauseWriter(facts: IndexedFacts, effect: Period | null, leader?: NodeFacts) {
+function clauseWriter(facts: IndexedIncidentFacts, effect: Period | null, leader?: NodeIncidentFacts) {
   const said: Period[] = effect === null ? [] : [effect];
   const nameOf = ({ subject, nodes }: ReportedCause) =>
     subject && `${subject.name}${nodes[0] === leader ? ' (the leader)' : ''}`;

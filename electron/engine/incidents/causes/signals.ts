@@ -3,14 +3,14 @@ import {
   handshakeCountsIn,
   type nodeMetricAggregations,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import { totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { sumCounts } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
-import type { SignalChange } from '../../../contract/causes.ts';
+import type { IncidentSignalChange } from '../../../contract/causes.ts';
 import { type ValueGetter, highest } from '../../../shared/statistics.ts';
-import { failedCalls } from './experience.ts';
+import { failedCallCount } from './experience.ts';
 import type { TimedSample } from './facts.ts';
 
-export interface MetricSignal extends Pick<SignalChange, 'label' | 'unit'> {
+export interface MetricSignal extends Pick<IncidentSignalChange, 'label' | 'unit'> {
   readonly name: string;
   readonly read: ValueGetter<TimedSample>;
   /** A difference of this size is ordinary. It is added to both sides of a comparison, so that a rise from zero is finite. */
@@ -27,12 +27,18 @@ const derived = {
   peerSilenceMs: ofPeers('silentMs'),
   peerRoundTripMs: ofPeers('roundTripMs'),
   cpuWaitRatio: ({ cpuWaitMs, spanMs }) => cpuWaitMs && cpuWaitMs / spanMs,
-  refusedHandshakes: (sample) => (sample.okCalls === null ? null : totalOf(handshakeCountsIn(sample) ?? {})),
-  failedCalls,
+  refusedHandshakes: (sample) => (sample.okCalls === null ? null : sumCounts(handshakeCountsIn(sample) ?? {})),
+  failedCalls: failedCallCount,
 } satisfies Record<string, ValueGetter<TimedSample>>;
 
 type Name = keyof typeof nodeMetricAggregations | keyof typeof derived;
-type Row = readonly [name: Name, label: string, unit: SignalChange['unit'], noise: number, ...causes: CauseName[]];
+type Row = readonly [
+  name: Name,
+  label: string,
+  unit: IncidentSignalChange['unit'],
+  noise: number,
+  ...causes: CauseName[],
+];
 const isDerived = (name: Name): name is keyof typeof derived => name in derived;
 
 const withRole = (role: MetricSignal['role'], rows: readonly Row[]) =>

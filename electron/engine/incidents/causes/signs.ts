@@ -3,11 +3,11 @@ import { formatList } from '../../../../cluster-node/shared/contract/common/word
 import type { HostFinding } from '../../../../cluster-node/shared/contract/host/host-report.ts';
 import { itemsDuring } from '../../../shared/periods.ts';
 import { type ValueGetter, highest } from '../../../shared/statistics.ts';
-import type { IndexedFacts, TimedSample } from './facts.ts';
+import type { IndexedIncidentFacts, TimedSample } from './facts.ts';
 
 /** Names the node with the highest value in the period, if that reaches the limit. `say` follows the name. */
 export function signAboveThreshold(
-  facts: IndexedFacts,
+  facts: IndexedIncidentFacts,
   figure: ValueGetter<TimedSample>,
   { limit, say }: { readonly limit: number; readonly say: (value: number) => string },
 ): string | null {
@@ -18,7 +18,7 @@ export function signAboveThreshold(
 }
 
 /** A problem that a node had found in these parts of its host. */
-export function signOnHost(facts: IndexedFacts, parts: readonly HostFinding['part'][]): string | null {
+export function signOfHostProblem(facts: IndexedIncidentFacts, parts: readonly HostFinding['part'][]): string | null {
   for (const { events, hostName } of facts.nodes) {
     const standing = new Set<string>();
     for (const { kind, finding, atUnixMs } of events) {

@@ -12,13 +12,19 @@ import {
 import { capitalized } from '../../../shared/post-mortem.ts';
 import { highest } from '../../../shared/statistics.ts';
 import type { NamedCause } from './cause.ts';
-import { type ClientEffect, commitMs, mayHaveLastedLonger } from './effect.ts';
-import { type IndexedFacts, isRecordUnread, type NodeFacts, samplesIn, type TimedSample } from './facts.ts';
+import { type ClientEffect, commitP99MsOf, mayHaveLastedLonger } from './effect.ts';
+import {
+  type IndexedIncidentFacts,
+  isFlightRecordUnread,
+  type NodeIncidentFacts,
+  samplesIn,
+  type TimedSample,
+} from './facts.ts';
 import { SAMPLE_SKEW_MS } from './sentence.ts';
 import { membersDuring } from './tenure.ts';
-import { durationText, lastedText, nodeNamesOf } from './words.ts';
+import { durationText, periodDurationText, nodeNamesOf } from './words.ts';
 
-export const MAX_TIMELINE_LINES = 10;
+export const MAX_INCIDENT_TIMELINE_LINES = 10;
 const MAX_REASONS = 3;
 /** Lesser facts are added up to this many lines. */
 const FILLED_LINES = 7;
@@ -32,7 +38,7 @@ const line = (kind: Line['kind'], atUnixMs: number, text: string): Line => ({
   text: `${capitalized(text)}.`,
 });
 
-export interface IncidentCourse {
+export interface IncidentTimelineInput {
   readonly effect: ClientEffect | null;
   /** What clients noticed at other times. */
   readonly otherEffects: readonly ClientEffect[];
@@ -47,7 +53,11 @@ export interface IncidentCourse {
 }
 
 /** `otherLines`: the number of lines that the caller adds. */
-export function timelineOf(facts: IndexedFacts, course: IncidentCourse, otherLines: number): Line[] {
+export function incidentTimelineOf(
+  facts: IndexedIncidentFacts,
+  course: IncidentTimelineInput,
+  otherLines: number,
+): Line[] {
   const { effect, reasons: all, consequences, exits, period } = course;
   const repeats = exits.filter((exit) => !all.some(({ fromUnixMs }) => fromUnixMs === exit.fromUnixMs));
   const reasons = mergeSimultaneous(all).slice(0, MAX_REASONS);
@@ -77,7 +87,7 @@ export function timelineOf(facts: IndexedFacts, course: IncidentCourse, otherLin
     ...(effect ? [afterCause(onsetOf(effect))] : []),
     ...limits.slice(-2).map((act) => line('event', act.fromUnixMs, `${act.who} ran "${act.title}"`)),
     ...ends.slice(0, 1),
-    ...course.otherEffects.map((one) => line('effect', one.fromUnixMs, `${one.text} for ${lastedText(one)}`)),
+    ...course.otherEffects.map((one) => line('effect', one.fromUnixMs, `${one.text} for ${periodDurationText(one)}`)),
     ...outcomeOf(
       facts,
       effect && !mayHaveLastedLonger(effect, all) && course.otherEffects.every((one) => one.toUnixMs <= period.toUnixMs)
@@ -90,7 +100,7 @@ export function timelineOf(facts: IndexedFacts, course: IncidentCourse, otherLin
       .map((one) => line('cause', one.fromUnixMs, clauseOf(one))),
     ...elections,
     ...ends.slice(1),
-  ].slice(0, MAX_TIMELINE_LINES - otherLines);
+  ].slice(0, MAX_INCIDENT_TIMELINE_LINES - otherLines);
   const lesser = [...beforeIt(facts, whole), ...signsIn(facts, whole).map(afterCause)];
   return [...needed, ...lesser.slice(0, Math.max(0, FILLED_LINES - needed.length))].sort(
     (a, b) => a.atUnixMs - b.atUnixMs,
@@ -115,26 +125,26 @@ function mergeSimultaneous(reasons: readonly NamedCause[]): NamedCause[] {
 }
 
 function onsetOf({ text, impact, again, ...period }: ClientEffect): Line {
-  const length = impact ? ` for ${lastedText(period)}` : '';
+  const length = impact ? ` for ${periodDurationText(period)}` : '';
   return line('effect', period.fromUnixMs, `${text}${length}${again ? ` (${again})` : ''}`);
 }
 
 const clauseOf = ({ subject, text, remark }: NamedCause) =>
   [subject?.name, text, remark && `(${remark})`].filter(Boolean).join(' ');
 
-const isOver = (facts: IndexedFacts, period: Period) =>
+const isOver = (facts: IndexedIncidentFacts, period: Period) =>
   !facts.goesOn(period) && !facts.isCut(periodEndingAt(period.toUnixMs, 0));
 
-function endOf(facts: IndexedFacts, one: NamedCause): Line[] {
+function endOf(facts: IndexedIncidentFacts, one: NamedCause): Line[] {
   if (!isOver(facts, one) || periodMs(one) < SAMPLE_SKEW_MS) return [];
   const what = one.fault ? 'the fault ended' : one.strength?.isDown ? `${nodeNamesOf(one.nodes)} started again` : null;
   const brief = one.cause.brief(nodeNamesOf(one.nodes) || 'the nodes');
-  if (what === null && one.nodes.some(isRecordUnread))
+  if (what === null && one.nodes.some(isFlightRecordUnread))
     return [line('event', one.toUnixMs, `the cause (${brief}) was last observed`)];
-  return [line('recovery', one.toUnixMs, `${what ?? `the cause (${brief}) ended`} after ${lastedText(one)}`)];
+  return [line('recovery', one.toUnixMs, `${what ?? `the cause (${brief}) ended`} after ${periodDurationText(one)}`)];
 }
 
-function outcomeOf(facts: IndexedFacts, effect: ClientEffect | null, whole: Period): Line[] {
+function outcomeOf(facts: IndexedIncidentFacts, effect: ClientEffect | null, whole: Period): Line[] {
   const scope = membersDuring(facts, whole).some(({ problem }) => problem !== null)
     ? ' on the nodes with a flight record'
     : '';
@@ -157,18 +167,21 @@ function outcomeOf(facts: IndexedFacts, effect: ClientEffect | null, whole: Peri
   return [...served, line('recovery', atUnixMs, 'every node was working and had caught up')];
 }
 
-function samplesInOrder({ nodes }: IndexedFacts, period: Period): (TimedSample & { readonly node: NodeFacts })[] {
+function samplesInOrder(
+  { nodes }: IndexedIncidentFacts,
+  period: Period,
+): (TimedSample & { readonly node: NodeIncidentFacts })[] {
   return nodes
     .flatMap((node) => itemsDuring(node.samples, period).map((sample) => ({ ...sample, node })))
     .sort((a, b) => a.toUnixMs - b.toUnixMs);
 }
 
-const leaderIn = ({ nodes }: IndexedFacts, sample: TimedSample) =>
+const leaderIn = ({ nodes }: IndexedIncidentFacts, sample: TimedSample) =>
   nodes.find(({ memberSlot }) => memberSlot === sample.believedLeader);
 
-function leaderChanges(facts: IndexedFacts, whole: Period): Line[] {
+function leaderChanges(facts: IndexedIncidentFacts, whole: Period): Line[] {
   const changes: Line[] = [];
-  let last: { readonly leader: NodeFacts; readonly ballot: number } | undefined;
+  let last: { readonly leader: NodeIncidentFacts; readonly ballot: number } | undefined;
   for (const sample of samplesInOrder(facts, {
     fromUnixMs: whole.fromUnixMs - SAMPLE_SKEW_MS,
     toUnixMs: whole.toUnixMs + AFTERMATH_MS,
@@ -185,7 +198,7 @@ function leaderChanges(facts: IndexedFacts, whole: Period): Line[] {
     : changes;
 }
 
-function beforeIt(facts: IndexedFacts, { fromUnixMs }: Period): Line[] {
+function beforeIt(facts: IndexedIncidentFacts, { fromUnixMs }: Period): Line[] {
   const atUnixMs = fromUnixMs - SAMPLE_SKEW_MS;
   const working = samplesInOrder(facts, periodEndingAt(atUnixMs, SAMPLE_SKEW_MS)).filter(({ hasQuorum }) => hasQuorum);
   const leader = working.map((sample) => leaderIn(facts, sample)).findLast(Boolean);
@@ -196,11 +209,11 @@ function beforeIt(facts: IndexedFacts, { fromUnixMs }: Period): Line[] {
 }
 
 /** The first and the worst signs that the nodes recorded. */
-function signsIn(facts: IndexedFacts, whole: Period): Line[] {
+function signsIn(facts: IndexedIncidentFacts, whole: Period): Line[] {
   const samples = samplesInOrder(facts, whole);
   const cutOff = samples.find(({ hasQuorum }) => hasQuorum === 0);
   const failing = samples.find(({ failedWrites }) => failedWrites);
-  const [slowest] = samples.filter(commitMs).sort((a, b) => (commitMs(b) ?? 0) - (commitMs(a) ?? 0));
+  const [slowest] = samples.filter(commitP99MsOf).sort((a, b) => (commitP99MsOf(b) ?? 0) - (commitP99MsOf(a) ?? 0));
   const unheard = facts.nodes.flatMap(({ name, reports }) => {
     const silent = reports.find((report) => report.heartbeats === 0 && periodsOverlap(report, whole));
     const listener = facts.nodes.find(({ nodeId }) => nodeId === silent?.by);
@@ -213,7 +226,7 @@ function signsIn(facts: IndexedFacts, whole: Period): Line[] {
       line(
         'event',
         slowest.toUnixMs,
-        `commits were slowest on ${slowest.node.name}, at ${durationText(commitMs(slowest))}`,
+        `commits were slowest on ${slowest.node.name}, at ${durationText(commitP99MsOf(slowest))}`,
       ),
   ].flatMap((one) => one ?? []);
 }

@@ -2,14 +2,14 @@
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../contract/period.ts';
 import { overlapMs, periodMs, periodsOverlap, toPeriod, uncoveredPeriods } from '../../../shared/periods.ts';
-import type { IndexedFacts, NodeFacts } from './facts.ts';
+import type { IndexedIncidentFacts, NodeIncidentFacts } from './facts.ts';
 import { membersDuring, SETUP_MS } from './tenure.ts';
 
 /** A record lags by a second or two, and its first sample takes as long. */
 const LAG_MS = 3000;
 
 /** The whole explanation for a period that cannot contain any data. null: the period can contain data. */
-export function whyEmpty(facts: IndexedFacts): string | null {
+export function whyPeriodHasNoData(facts: IndexedIncidentFacts): string | null {
   const { fromUnixMs, toUnixMs, nowUnixMs, createdAtUnixMs = 0 } = facts;
   if (fromUnixMs > nowUnixMs) return `The period ${facts.between(facts)} has not started yet.`;
   if (fromUnixMs === toUnixMs) return `The period is empty: it starts and ends ${facts.at(fromUnixMs)}.`;
@@ -17,7 +17,7 @@ export function whyEmpty(facts: IndexedFacts): string | null {
 }
 
 /** One sentence for each record that is missing, wholly or in part. */
-export function missingRecords(facts: IndexedFacts): string[] {
+export function describeMissingFlightRecords(facts: IndexedIncidentFacts): string[] {
   const ofMembers = membersDuring(facts, facts).flatMap((node) => {
     if (node.problem !== null) return `The flight record of ${node.name} could not be read. ${node.problem}`;
     const [longest, ...shorter] = gapsOf(facts, node).sort((a, b) => periodMs(b) - periodMs(a));
@@ -31,14 +31,14 @@ export function missingRecords(facts: IndexedFacts): string[] {
 }
 
 /** Whether too much is missing to call the period quiet. */
-export function mayHideProblem(facts: IndexedFacts): boolean {
-  const isMissed = (node: NodeFacts) =>
+export function mayHideProblem(facts: IndexedIncidentFacts): boolean {
+  const isMissed = (node: NodeIncidentFacts) =>
     node.problem === null ? gapsOf(facts, node).length > 0 : !leftInGoodHealth(facts, node);
   return facts.samples.length === 0 || departed(facts).length > 0 || membersDuring(facts, facts).some(isMissed);
 }
 
 /** A planned removal deletes the node's record. But its peers heard it until it left, and there was no incident. */
-function leftInGoodHealth(facts: IndexedFacts, { tenure, reports }: NodeFacts): boolean {
+function leftInGoodHealth(facts: IndexedIncidentFacts, { tenure, reports }: NodeIncidentFacts): boolean {
   const { clusterId, fromUnixMs, toUnixMs, createdAtUnixMs = 0, incidents = [] } = facts;
   if (tenure.toUnixMs > toUnixMs) return false;
   const past = { ...tenure, fromUnixMs: Math.max(fromUnixMs, createdAtUnixMs, tenure.fromUnixMs) };
@@ -52,7 +52,7 @@ function leftInGoodHealth(facts: IndexedFacts, { tenure, reports }: NodeFacts): 
 }
 
 /** Whether a node's record of this time is missing, so that nothing can be ruled out for it. */
-export function isPartlyUnrecorded(facts: IndexedFacts, period: Period): boolean {
+export function isPartlyUnrecorded(facts: IndexedIncidentFacts, period: Period): boolean {
   const isMissed = (gap: Period) => overlapMs(gap, period) >= Math.min(LAG_MS, periodMs(period));
   return (
     facts.samples.length === 0 ||
@@ -61,13 +61,13 @@ export function isPartlyUnrecorded(facts: IndexedFacts, period: Period): boolean
   );
 }
 
-export function futurePeriodNotes(facts: IndexedFacts): string[] {
+export function futurePeriodNotes(facts: IndexedIncidentFacts): string[] {
   if (facts.toUnixMs <= facts.nowUnixMs + LAG_MS) return [];
   return [`The period ends in the future. The records were read ${facts.at(facts.nowUnixMs)}.`];
 }
 
 /** The records of the others still name a member that was removed since. */
-function departed({ nodes, samples }: IndexedFacts): number[] {
+function departed({ nodes, samples }: IndexedIncidentFacts): number[] {
   const newestSlot = Math.max(...nodes.map(({ memberSlot }) => memberSlot));
   // They also name a new member before it first runs.
   const former = samples.flatMap(({ peers }) => peers.filter((one) => one.memberSlot < newestSlot || one.heartbeats));
@@ -76,7 +76,10 @@ function departed({ nodes, samples }: IndexedFacts): number[] {
   return [...named];
 }
 
-function gapsOf({ fromUnixMs, toUnixMs, createdAtUnixMs = 0 }: IndexedFacts, node: NodeFacts): Period[] {
+function gapsOf(
+  { fromUnixMs, toUnixMs, createdAtUnixMs = 0 }: IndexedIncidentFacts,
+  node: NodeIncidentFacts,
+): Period[] {
   const firstStart = node.events.find(
     ({ kind, lastRun, atUnixMs }) => kind === 'runBegan' && !lastRun && atUnixMs < createdAtUnixMs + SETUP_MS,
   );

@@ -19,9 +19,9 @@ export const percentText = (ratio: number | null) => (ratio === null ? 'an unkno
 export const nodeNamesOf = (nodes: readonly { readonly name: string }[]) =>
   formatList([...new Set(nodes.map(({ name }) => name))].sort());
 
-export const timesText = (count: number) => (count === 1 ? 'once' : `${count} times`);
+export const occurrenceCountText = (count: number) => (count === 1 ? 'once' : `${count} times`);
 
-export function lastedText(period: Period): string {
+export function periodDurationText(period: Period): string {
   const ms = periodMs(period);
   const stepMs = ms < TENTHS_MS ? 1 : ms < WHOLE_SECONDS_MS ? 100 : 1000;
   return formatDuration(Math.round(ms / stepMs) * stepMs);
@@ -49,10 +49,10 @@ interface Horizon {
 }
 
 /** In place of a time zone: sentences get placeholders, which `withLocalTimes` fills in for each reader. */
-export const ANY_TIME_ZONE = 'placeholders';
+export const PLACEHOLDER_TIME_ZONE = 'placeholders';
 
 function clockIn(timeZone: string | undefined): (unixMs: number, withDate: boolean) => string {
-  if (timeZone === ANY_TIME_ZONE)
+  if (timeZone === PLACEHOLDER_TIME_ZONE)
     return (unixMs, withDate) => `{{${withDate ? 'date' : 'time'}:${Math.floor(unixMs / 1000)}}}`;
   const time = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium', timeZone });
   const dated = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium', timeZone });
@@ -92,7 +92,7 @@ export function createTimeFormatter(
       const { fromUnixMs } = period;
       if (periodMs(period) <= 0) return at(fromUnixMs);
       const end = goesOn(period) ? ' until now' : '';
-      return `for ${isCut(period) ? 'at least ' : ''}${lastedText(period)} from ${clock(fromUnixMs)}${end}`;
+      return `for ${isCut(period) ? 'at least ' : ''}${periodDurationText(period)} from ${clock(fromUnixMs)}${end}`;
     },
     between: ({ fromUnixMs, toUnixMs }) =>
       clock(fromUnixMs) === clock(toUnixMs) ? at(fromUnixMs) : `from ${clock(fromUnixMs)} to ${clock(toUnixMs)}`,

@@ -3,9 +3,9 @@
  * process has changed, this reads from its flight record how the previous run ended.
  */
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
-import { readRecordings } from '../../monitoring/recordings/recordings.ts';
+import { readClusterFlightRecords } from '../../monitoring/recordings/recordings.ts';
 import { operatorActionsDuring } from '../causes/causes.ts';
-import type { IncidentParts } from './period-activity.ts';
+import type { IncidentDeps } from './period-activity.ts';
 import { crashesIn } from './pure/crashes.ts';
 
 const CHECK_MS = 2000;
@@ -15,7 +15,7 @@ const LOOKBACK_MS = 15_000;
 const MAX_UNREAD_MS = 600_000;
 
 export class CrashMonitor {
-  readonly #parts: IncidentParts;
+  readonly #deps: IncidentDeps;
   /** Keyed by node id. `run` is the start of its process, or null while it is down after an exit. */
   readonly #seen = new Map<string, { readonly run: number | null; readonly atUnixMs: number }>();
   /** Keyed by node id: the nodes whose last exit has not been read yet. */
@@ -23,9 +23,9 @@ export class CrashMonitor {
   readonly #timer = setInterval(() => this.#check(), CHECK_MS).unref();
   #isStopped = false;
 
-  constructor(parts: IncidentParts) {
-    this.#parts = parts;
-    parts.agents.listen({
+  constructor(deps: IncidentDeps) {
+    this.#deps = deps;
+    deps.agents.listen({
       onSample: (received) => this.#onSample(received),
       onNodeEvents: () => {},
       onState: () => {},
@@ -54,7 +54,7 @@ export class CrashMonitor {
   }
 
   #check(): void {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     for (const [nodeId, unread] of this.#unread) {
       if (clock() < unread.dueAtUnixMs) continue;
       unread.dueAtUnixMs = clock() + RETRY_MS;
@@ -67,17 +67,17 @@ export class CrashMonitor {
 
   /** false: the record could not be read. */
   async #read(nodeId: string, sinceUnixMs: number): Promise<boolean> {
-    const { store, incidents, clock } = this.#parts;
+    const { store, incidents, clock } = this.#deps;
     const cluster = store.getCluster(store.getMember(nodeId)?.clusterId ?? '');
     if (cluster === null || cluster.lifecycle === 'destroying') return true;
     const period = { fromUnixMs: sinceUnixMs - LOOKBACK_MS, toUnixMs: clock() };
     const asked = { clusterId: cluster.clusterId, ...period };
     const [nodes] = await Promise.all([
-      readRecordings(this.#parts, asked),
-      this.#parts.audit.refresh(cluster.clusterId),
+      readClusterFlightRecords(this.#deps, asked),
+      this.#deps.audit.refresh(cluster.clusterId),
     ]);
     if (this.#isStopped) return true;
-    const crashes = crashesIn({ nodes, acts: operatorActionsDuring(this.#parts, asked), ...period }, cluster);
+    const crashes = crashesIn({ nodes, acts: operatorActionsDuring(this.#deps, asked), ...period }, cluster);
     incidents.change((log) => log.merge(crashes, period.toUnixMs));
     return (
       nodes.some((node) => node.nodeId === nodeId && node.problem === null) || clock() - sinceUnixMs > MAX_UNREAD_MS

@@ -8,13 +8,13 @@ import type { UnsearchedPeriod } from '../../../contract/incidents.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import type { HostHealthMonitor } from '../../monitoring/health/host-health.ts';
 import type { ObservedCluster, IncidentTrends } from '../../monitoring/status/observed-cluster.ts';
-import type { IncidentParts } from './period-activity.ts';
+import type { IncidentDeps } from './period-activity.ts';
 import type { SymptomLog } from './pure/symptom-log.ts';
-import { judgedClusters, currentProblems } from './pure/troubles.ts';
-import { searchOverlapMs, RECORDER_LAG_MS, FlightRecordSearch } from './record-search.ts';
-import { isFinalGap, SearchProgress } from './search-progress.ts';
+import { clustersToCheckForIncidents, currentProblems } from './pure/troubles.ts';
+import { incidentSearchOverlapMs, FLIGHT_RECORDER_LAG_MS, FlightRecordSearch } from './record-search.ts';
+import { isFinalSearchGap, IncidentSearchProgress } from './search-progress.ts';
 
-export interface IncidentMonitorParts extends IncidentParts {
+export interface IncidentMonitorDeps extends IncidentDeps {
   readonly fleet: {
     snapshot(): FleetSnapshot;
     observed(clusterId: string): ObservedCluster;
@@ -39,7 +39,7 @@ const DUE_AFTER_MS = 10_000;
 const RETRY_AFTER_MS = 120_000;
 
 export class IncidentMonitor {
-  readonly #parts: IncidentMonitorParts;
+  readonly #deps: IncidentMonitorDeps;
   readonly #trends = new Map<string, ClusterTrend>();
   readonly #sights = new Map<string, Sight>();
   readonly #timer = setInterval(() => this.#poll(), 1000).unref();
@@ -47,8 +47,8 @@ export class IncidentMonitor {
   readonly #searches = new Map<string, { readonly done: Promise<void>; readonly atUnixMs: number }>();
   readonly #stopping = new AbortController();
 
-  constructor(parts: IncidentMonitorParts) {
-    this.#parts = parts;
+  constructor(deps: IncidentMonitorDeps) {
+    this.#deps = deps;
   }
 
   stop(): void {
@@ -58,7 +58,7 @@ export class IncidentMonitor {
 
   /** Resolves when the recordings of all unobserved periods have been searched, as far as the hosts answer. `only`: the id of one cluster. */
   async catchUp(only?: string): Promise<void> {
-    const behind = this.#parts.fleet
+    const behind = this.#deps.fleet
       .snapshot()
       .clusters.filter(({ clusterId }) => clusterId === (only ?? clusterId))
       .filter((cluster) => !this.#sights.get(cluster.clusterId)?.isCaughtUp || this.#hasGaps(cluster));
@@ -71,7 +71,7 @@ export class IncidentMonitor {
   }
 
   unsearched(): UnsearchedPeriod[] {
-    return this.#parts.store.listClusters().flatMap(({ clusterId }) =>
+    return this.#deps.store.listClusters().flatMap(({ clusterId }) =>
       this.#progress({ clusterId })
         .read()
         .gaps.map(({ fromUnixMs, toUnixMs, reason, text }) => ({ clusterId, fromUnixMs, toUnixMs, reason, text })),
@@ -79,7 +79,7 @@ export class IncidentMonitor {
   }
 
   #poll(): void {
-    const { fleet, health, incidents, log } = this.#parts;
+    const { fleet, health, incidents, log } = this.#deps;
     try {
       const { thresholds } = incidents;
       const snapshot = fleet.snapshot();
@@ -92,7 +92,7 @@ export class IncidentMonitor {
         kept.take(problems, thresholds.lastsSeconds * 1000);
         for (const cluster of snapshot.clusters) fleet.noteTrends(cluster.clusterId, this.#openTrends(cluster, kept));
       });
-      for (const cluster of judgedClusters(snapshot))
+      for (const cluster of clustersToCheckForIncidents(snapshot))
         if (cluster.quorum.tolerates !== null && cluster.lifecycle !== 'provisioning')
           this.#saw(cluster, snapshot.atUnixMs);
     } catch (error) {
@@ -116,12 +116,12 @@ export class IncidentMonitor {
     return trend;
   }
 
-  #progress({ clusterId }: Pick<ClusterView, 'clusterId'>): SearchProgress {
-    return new SearchProgress(this.#parts.store, clusterId);
+  #progress({ clusterId }: Pick<ClusterView, 'clusterId'>): IncidentSearchProgress {
+    return new IncidentSearchProgress(this.#deps.store, clusterId);
   }
 
   #hasGaps(cluster: ClusterView): boolean {
-    return !this.#progress(cluster).read().gaps.every(isFinalGap);
+    return !this.#progress(cluster).read().gaps.every(isFinalSearchGap);
   }
 
   #saw(cluster: ClusterView, nowUnixMs: number): void {
@@ -142,7 +142,7 @@ export class IncidentMonitor {
   }
 
   async #replay(cluster: ClusterView): Promise<void> {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     const { clusterId } = cluster;
     const { signal } = this.#stopping;
     const sight = this.#sights.get(clusterId);
@@ -153,7 +153,7 @@ export class IncidentMonitor {
       await earlier;
       signal.throwIfAborted();
       const observedSinceUnixMs = sight?.sinceUnixMs ?? Infinity;
-      const trend = await new FlightRecordSearch(this.#parts, { cluster, observedSinceUnixMs, signal }).run();
+      const trend = await new FlightRecordSearch(this.#deps, { cluster, observedSinceUnixMs, signal }).run();
       if (!isUpToNow || trend === null || trend.usualMs === null) return;
       this.#trends.set(clusterId, trend);
       this.#progress(cluster).update({ usualMs: trend.usualMs });
@@ -167,10 +167,13 @@ export class IncidentMonitor {
 
   /** Stores the time since the cluster was last observed as a gap to be searched. */
   #noteUnobserved(cluster: ClusterView, sight: Sight | undefined): void {
-    const { clock, incidents } = this.#parts;
+    const { clock, incidents } = this.#deps;
     const progress = this.#progress(cluster);
     const { upToUnixMs, gaps } = progress.read();
-    const period = { fromUnixMs: Math.max(upToUnixMs, cluster.createdAtUnixMs), toUnixMs: clock() - RECORDER_LAG_MS };
+    const period = {
+      fromUnixMs: Math.max(upToUnixMs, cluster.createdAtUnixMs),
+      toUnixMs: clock() - FLIGHT_RECORDER_LAG_MS,
+    };
     const gap = {
       ...period,
       reason: 'pending',
@@ -178,6 +181,6 @@ export class IncidentMonitor {
       notedAtUnixMs: clock(),
     } as const;
     if (period.fromUnixMs < period.toUnixMs) progress.update({ upToUnixMs: period.toUnixMs, gaps: [...gaps, gap] });
-    if (sight) sight.isCaughtUp = period.toUnixMs - sight.sinceUnixMs >= searchOverlapMs(incidents.thresholds);
+    if (sight) sight.isCaughtUp = period.toUnixMs - sight.sinceUnixMs >= incidentSearchOverlapMs(incidents.thresholds);
   }
 }

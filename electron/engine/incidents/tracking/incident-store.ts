@@ -1,6 +1,6 @@
 /** The incidents and their thresholds in the fleet file, and which notifications were sent. */
 import { type Incident, type IncidentThresholds, incidentThresholdsSchema } from '../../../contract/incidents.ts';
-import { latest } from '../../state/basics/latest.ts';
+import { streamLatestValues } from '../../state/basics/latest.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { IncidentLog } from './pure/incident-log.ts';
@@ -40,7 +40,7 @@ export class IncidentStore {
   }
 
   watch(signal?: AbortSignal): AsyncGenerator<Incident[], void, void> {
-    return latest({ read: () => this.list(), subscribe: this.#listeners.add, signal });
+    return streamLatestValues({ read: () => this.list(), subscribe: this.#listeners.add, signal });
   }
 
   /** Runs `work` and stores what it changed. */

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import {
   type ClusterPeriod,
-  MAX_ACTIVITY_ITEMS,
+  MAX_PERIOD_ACTIVITY_ITEMS,
   type IncidentNote,
   incidentNoteSchema,
 } from '../../../contract/incidents.ts';
@@ -12,22 +12,22 @@ import type { FleetStore } from '../../state/store/store.ts';
 const NOTE = 'note';
 
 /** Throws FailureError `notFound`. */
-export function addNote(store: FleetStore, given: Omit<IncidentNote, 'noteId' | 'who'>): IncidentNote {
+export function addIncidentNote(store: FleetStore, given: Omit<IncidentNote, 'noteId' | 'who'>): IncidentNote {
   store.cluster(given.clusterId);
   const note = { ...given, noteId: randomUUID(), who: localUserAtHost() };
   store.putDocument(NOTE, note.noteId, note);
   return note;
 }
 
-export function removeNote(store: FleetStore, noteId: string): void {
+export function removeIncidentNote(store: FleetStore, noteId: string): void {
   store.removeDocument(NOTE, noteId);
 }
 
 /** Oldest first. */
-export function notesIn(store: FleetStore, { clusterId, fromUnixMs, toUnixMs }: ClusterPeriod): IncidentNote[] {
+export function incidentNotesIn(store: FleetStore, { clusterId, fromUnixMs, toUnixMs }: ClusterPeriod): IncidentNote[] {
   const isIn = (note: IncidentNote) =>
     note.clusterId === clusterId && note.atUnixMs >= fromUnixMs && note.atUnixMs <= toUnixMs;
   return store
-    .findDocuments({ kind: NOTE, schema: incidentNoteSchema, limit: MAX_ACTIVITY_ITEMS }, isIn)
+    .findDocuments({ kind: NOTE, schema: incidentNoteSchema, limit: MAX_PERIOD_ACTIVITY_ITEMS }, isIn)
     .sort((a, b) => a.atUnixMs - b.atUnixMs);
 }

@@ -8,9 +8,9 @@ import type { Incident } from '../../../contract/incidents.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { explainIncident } from '../causes/explain.ts';
 import { at, calmDown, facts, hear, node, nothing, suffer } from '../causes/records-under-test.ts';
-import { type PostMortemParts, PostMortems } from './post-mortems.ts';
+import { type PostMortemDeps, PostMortems } from './post-mortems.ts';
 
-let parts: PostMortemParts;
+let deps: PostMortemDeps;
 let saver: PostMortems;
 let incidents: Incident[];
 let unreachable: string;
@@ -33,7 +33,7 @@ beforeEach(() => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-post-mortems-'));
   const store = new FleetStore({ path: join(folder, 'fleet.db'), clock: () => now });
   vi.spyOn(store, 'getCluster').mockReturnValue({} as ReturnType<FleetStore['cluster']>);
-  parts = {
+  deps = {
     store,
     clock: () => now,
     log: pino({ enabled: false }),
@@ -46,13 +46,13 @@ beforeEach(() => {
       ),
     }),
   };
-  saver = new PostMortems(parts);
+  saver = new PostMortems(deps);
   return () => rmSync(folder, { recursive: true });
 });
 
 afterEach(async () => {
   await saver.close();
-  parts.store.close();
+  deps.store.close();
 });
 
 const cause = async () => (await saver.get(1))?.explanation.report?.cause;
@@ -62,7 +62,7 @@ test("outlasts the records, with the incident's times in the reader's time zone,
   await saver.saveDue();
   await saver.close();
   loseRecords();
-  saver = new PostMortems(parts);
+  saver = new PostMortems(deps);
   const { explanation, history } = (await saver.get(1, 'Asia/Tokyo'))!;
   expect(explanation.sentence).toMatch(/^Commits took up to 2 s for 9 s from 23:02:21: node-2's disk/);
   expect(history.series['n-00000002/fsyncP99Ms']).toContain(1950);
@@ -88,7 +88,7 @@ test('is not replaced by one that rests on less', async () => {
 });
 
 test('is deleted with its incident', async () => {
-  const count = () => parts.store.listDocuments('postMortem', postMortemSchema, 9).length;
+  const count = () => deps.store.listDocuments('postMortem', postMortemSchema, 9).length;
   await saver.saveDue();
   expect(count()).toBe(1);
   incidents = [];

@@ -13,19 +13,19 @@ import {
 import { downsample } from '../../../contract/downsample.ts';
 import {
   type ClusterPeriod,
-  hasCause,
+  isExplainableIncident,
   INCIDENT_MARGIN_MS,
   type Incident,
-  periodAround,
+  periodAroundIncident,
 } from '../../../contract/incidents.ts';
 import { splitSeriesKey } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
 import { periodContains, periodEndingAt, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
 import { metricFramesOf } from '../../monitoring/recordings/frames.ts';
-import { rowLayoutOf } from '../../monitoring/telemetry/rings/row-layout.ts';
+import { metricRowLayoutOf } from '../../monitoring/telemetry/rings/row-layout.ts';
 import { analyzePeriod, explainIncident } from '../causes/explain.ts';
-import { ANY_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
-import type { IncidentParts } from './period-activity.ts';
+import { PLACEHOLDER_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
+import type { IncidentDeps } from './period-activity.ts';
 import { periodOfIncident, withStoredFindings } from './pure/stored-findings.ts';
 
 const POST_MORTEM = 'postMortem';
@@ -57,8 +57,8 @@ const SAME_SAMPLES_RATIO = 0.8;
  */
 const CLOSING_MS = 1500;
 
-export interface PostMortemParts extends Pick<IncidentParts, 'store' | 'clock' | 'log'> {
-  readonly incidents: Pick<IncidentParts['incidents'], 'list'>;
+export interface PostMortemDeps extends Pick<IncidentDeps, 'store' | 'clock' | 'log'> {
+  readonly incidents: Pick<IncidentDeps['incidents'], 'list'>;
   readonly gather: (period: ClusterPeriod) => Promise<IncidentFacts>;
   readonly isReachable: (hostId: string) => boolean;
   /** Incidents of other clusters are left for a later engine to store. Default: all are monitored. */
@@ -66,7 +66,7 @@ export interface PostMortemParts extends Pick<IncidentParts, 'store' | 'clock' |
 }
 
 export class PostMortems {
-  readonly #parts: PostMortemParts;
+  readonly #deps: PostMortemDeps;
   readonly #bases: Map<number, Basis>;
   readonly #closedAtStart: ReadonlySet<number>;
   readonly #retryAtUnixMs = new Map<number, number>();
@@ -76,19 +76,19 @@ export class PostMortems {
   #saving: Promise<void> | null = null;
   #isClosed = false;
 
-  constructor(parts: PostMortemParts) {
-    this.#parts = parts;
-    this.#bases = new Map(parts.store.listDocuments(BASIS, basisSchema, Infinity).map((one) => [one.incidentId, one]));
+  constructor(deps: PostMortemDeps) {
+    this.#deps = deps;
+    this.#bases = new Map(deps.store.listDocuments(BASIS, basisSchema, Infinity).map((one) => [one.incidentId, one]));
     this.#closedAtStart = new Set(this.#closedIds());
   }
 
   /** null: there is no such incident, or the flight records cannot explain it. */
   async get(incidentId: number, timeZone?: string): Promise<PostMortem | null> {
-    const incident = this.#parts.incidents.list().find((one) => one.incidentId === incidentId);
+    const incident = this.#deps.incidents.list().find((one) => one.incidentId === incidentId);
     if (incident === undefined) return null;
     const found =
       (this.#isDue(incident) ? await this.#renew(incident) : null) ??
-      this.#parts.store.getDocument(POST_MORTEM, String(incidentId), postMortemSchema);
+      this.#deps.store.getDocument(POST_MORTEM, String(incidentId), postMortemSchema);
     return found && { ...found, explanation: withLocalTimes(found.explanation, timeZone) };
   }
 
@@ -97,7 +97,7 @@ export class PostMortems {
     const analysis = analyzePeriod(facts, timeZone);
     const fresh = analysis.explanation;
     if (fresh.report === undefined) return fresh;
-    const incidents = this.#parts.incidents
+    const incidents = this.#deps.incidents
       .list()
       .filter((one) => periodsOverlap(periodOfIncident(one), facts) && this.#clusterOf(one) === facts.clusterId);
     const unexplained = fresh.verdict === 'unknown' ? fresh.effect : null;
@@ -105,7 +105,7 @@ export class PostMortems {
       const basis = this.#bases.get(incident.incidentId);
       if (basis === undefined || incident.endedAtUnixMs === null) return [];
       if (!lacksRecords(facts, basis) && !(unexplained && periodsOverlap(unexplained, basis))) return [];
-      const found = this.#parts.store.getDocument(POST_MORTEM, String(incident.incidentId), withoutHistorySchema);
+      const found = this.#deps.store.getDocument(POST_MORTEM, String(incident.incidentId), withoutHistorySchema);
       return found?.explanation.clusterId === facts.clusterId
         ? { incident, explanation: withLocalTimes(found.explanation, timeZone, facts) }
         : [];
@@ -129,11 +129,11 @@ export class PostMortems {
   }
 
   #closedIds(): number[] {
-    return this.#parts.incidents.list().flatMap((one) => (one.endedAtUnixMs === null ? [] : one.incidentId));
+    return this.#deps.incidents.list().flatMap((one) => (one.endedAtUnixMs === null ? [] : one.incidentId));
   }
 
   async #saveEach(): Promise<void> {
-    const { incidents, store, clock } = this.#parts;
+    const { incidents, store, clock } = this.#deps;
     const known = new Set(incidents.list().map(({ incidentId }) => incidentId));
     for (const id of [...this.#bases.keys()].filter((one) => !known.has(one))) {
       for (const kind of [POST_MORTEM, BASIS]) store.removeDocument(kind, String(id));
@@ -144,7 +144,7 @@ export class PostMortems {
       if (this.#isClosed) return;
       if (endedAtUnixMs === null || clock() < (this.#retryAtUnixMs.get(incidentId) ?? 0) || !this.#isDue(incident))
         continue;
-      if (this.#parts.isMonitored?.(this.#clusterOf(incident)) === false) continue;
+      if (this.#deps.isMonitored?.(this.#clusterOf(incident)) === false) continue;
       // A crash loop changes its incident every few seconds.
       if (this.#bases.has(incidentId) && clock() < endedAtUnixMs + INCIDENT_MARGIN_MS) continue;
       await this.#renew(incident).catch((err: unknown) => this.#warn(err));
@@ -153,15 +153,15 @@ export class PostMortems {
   }
 
   #clusterOf({ clusterId, hostId }: Incident): string | undefined {
-    return clusterId ?? this.#parts.store.listMembersOnHost(hostId ?? '')[0]?.clusterId;
+    return clusterId ?? this.#deps.store.listMembersOnHost(hostId ?? '')[0]?.clusterId;
   }
 
   #isDue({ incidentId, beganAtUnixMs, endedAtUnixMs }: Incident): boolean {
     const basis = this.#bases.get(incidentId);
     if (basis?.fromUnixMs !== beganAtUnixMs || basis.toUnixMs !== endedAtUnixMs) return true;
     const completeAtUnixMs = basis.toUnixMs + INCIDENT_MARGIN_MS;
-    const lacksRecovery = basis.readAtUnixMs < completeAtUnixMs && this.#parts.clock() >= completeAtUnixMs;
-    return lacksRecovery || basis.unreadHostIds.some(this.#parts.isReachable);
+    const lacksRecovery = basis.readAtUnixMs < completeAtUnixMs && this.#deps.clock() >= completeAtUnixMs;
+    return lacksRecovery || basis.unreadHostIds.some(this.#deps.isReachable);
   }
 
   /** null: there is nothing better than what is stored. */
@@ -172,17 +172,18 @@ export class PostMortems {
   }
 
   async #read(incident: Incident): Promise<PostMortem | null> {
-    const { store, incidents, gather, clock } = this.#parts;
+    const { store, incidents, gather, clock } = this.#deps;
     const { incidentId, beganAtUnixMs: fromUnixMs, endedAtUnixMs: toUnixMs } = incident;
     const clusterId = this.#clusterOf(incident);
-    if (!hasCause(incident) || clusterId === undefined || store.getCluster(clusterId) === null) return null;
+    if (!isExplainableIncident(incident) || clusterId === undefined || store.getCluster(clusterId) === null)
+      return null;
     const readAtUnixMs = clock();
-    const gathered = await gather({ clusterId, ...periodAround(incident, readAtUnixMs, incidents.list()) });
+    const gathered = await gather({ clusterId, ...periodAroundIncident(incident, readAtUnixMs, incidents.list()) });
     // Other incidents of that time have post-mortems of their own.
     const facts = { ...gathered, incidents: [incident] };
     const explanation = explainIncident(
       facts,
-      ANY_TIME_ZONE,
+      PLACEHOLDER_TIME_ZONE,
       toUnixMs === null ? undefined : { fromUnixMs, toUnixMs, crashes: incident.crashes },
     );
     const postMortem = { explanation, history: evidenceSeries(facts, explanation) };
@@ -211,7 +212,7 @@ export class PostMortems {
   }
 
   #warn(err: unknown): void {
-    if (!this.#isClosed) this.#parts.log.warn({ err }, 'a post-mortem could not be stored');
+    if (!this.#isClosed) this.#deps.log.warn({ err }, 'a post-mortem could not be stored');
   }
 }
 
@@ -268,7 +269,7 @@ function evidenceSeries(facts: IncidentFacts, { report, causes }: IncidentExplan
   for (const [at, { rows }] of frames.entries())
     for (const { subject, kind, values } of rows)
       for (const metric of wanted) {
-        const value = values[rowLayoutOf(kind).indexOf(metric)] ?? Number.NaN;
+        const value = values[metricRowLayoutOf(kind).indexOf(metric)] ?? Number.NaN;
         if (Number.isNaN(value)) continue;
         const key = `${subject}/${metric}`;
         const column = series.get(key) ?? new Float64Array(frames.length).fill(Number.NaN);

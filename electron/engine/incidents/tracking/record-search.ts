@@ -9,29 +9,30 @@ import type { ClusterView } from '../../../contract/model.ts';
 import type { Period } from '../../../contract/period.ts';
 import { clipPeriods, mergePeriods } from '../../../shared/periods.ts';
 import { median } from '../../../shared/statistics.ts';
-import { type NodeRecordSummary, summarizeFlightRecords } from '../../monitoring/recordings/surveys.ts';
+import { type NodeFlightRecordSummary, summarizeFlightRecords } from '../../monitoring/recordings/surveys.ts';
 import { operationEndTime } from '../../state/audit/pure/cluster-log.ts';
-import { gatherFacts } from '../causes/causes.ts';
-import type { IncidentParts } from './period-activity.ts';
-import { REPLAY_STEP_MS } from './pure/node-player.ts';
+import { gatherIncidentFacts } from '../causes/causes.ts';
+import type { IncidentDeps } from './period-activity.ts';
+import { FLIGHT_REPLAY_STEP_MS } from './pure/node-player.ts';
 import { graceDeadlinesOf } from './pure/planned.ts';
 import { replaySymptoms } from './pure/replay.ts';
 import {
-  searchBatchesOf,
-  CLUSTER_SETUP_MS,
+  incidentSearchBatches,
+  CLUSTER_SETUP_WINDOW_MS,
   type IncidentSearch,
   unrecordedPeriods,
-  searchWindowsOf,
+  incidentSearchWindows,
 } from './pure/search-plan.ts';
 import { SymptomLog } from './pure/symptom-log.ts';
-import { isFinalGap, type SearchGap, SearchProgress } from './search-progress.ts';
+import { isFinalSearchGap, type IncidentSearchGap, IncidentSearchProgress } from './search-progress.ts';
 
 /** The newest seconds are not recorded yet. */
-export const RECORDER_LAG_MS = 2000;
+export const FLIGHT_RECORDER_LAG_MS = 2000;
 const MIN_BASELINE_SAMPLES = 10;
 
 /** Searches overlap. Otherwise a problem on their boundary could be too short for an incident in either search. */
-export const searchOverlapMs = ({ lastsSeconds }: IncidentThresholds) => lastsSeconds * 1000 + RECORDER_LAG_MS;
+export const incidentSearchOverlapMs = ({ lastsSeconds }: IncidentThresholds) =>
+  lastsSeconds * 1000 + FLIGHT_RECORDER_LAG_MS;
 
 interface SearchOptions {
   readonly cluster: ClusterView;
@@ -42,43 +43,45 @@ interface SearchOptions {
 
 /** Use one instance for each run. */
 export class FlightRecordSearch {
-  readonly #parts: IncidentParts;
+  readonly #deps: IncidentDeps;
   readonly #options: SearchOptions;
-  readonly #progress: SearchProgress;
+  readonly #progress: IncidentSearchProgress;
   /** Why a node's record could not be read, by node id. */
   readonly #problems = new Map<string, string>();
   /** The last time at which the records name a member that has since been removed. */
   #formerMemberUnixMs = 0;
   #newestTrend: ClusterTrend | null = null;
 
-  constructor(parts: IncidentParts, options: SearchOptions) {
-    this.#parts = parts;
+  constructor(deps: IncidentDeps, options: SearchOptions) {
+    this.#deps = deps;
     this.#options = options;
-    this.#progress = new SearchProgress(parts.store, options.cluster.clusterId);
+    this.#progress = new IncidentSearchProgress(deps.store, options.cluster.clusterId);
   }
 
   /** Searches each gap that can be searched now. Returns the trend at the end of the newest gap. */
   async run(): Promise<ClusterTrend | null> {
-    const { store, agents } = this.#parts;
+    const { store, agents } = this.#deps;
     const isAway = (nodeId = '') => agents.stateOf(store.getMember(nodeId)?.hostId ?? '')?.kind === 'lost';
-    const due = this.#progress.read().gaps.filter((gap) => !isFinalGap(gap) && !isAway(gap.nodeId));
+    const due = this.#progress.read().gaps.filter((gap) => !isFinalSearchGap(gap) && !isAway(gap.nodeId));
     for (const gap of mergePeriods(due).reverse()) await this.#search(gap);
     return this.#newestTrend;
   }
 
   async #search(gap: Period): Promise<void> {
-    const { audit, incidents, clock } = this.#parts;
+    const { audit, incidents, clock } = this.#deps;
     const { cluster, observedSinceUnixMs, signal } = this.#options;
     const { clusterId, createdAtUnixMs } = cluster;
     const { thresholds } = incidents;
-    const overlapMs = 2 * searchOverlapMs(thresholds);
+    const overlapMs = 2 * incidentSearchOverlapMs(thresholds);
     const period = {
       fromUnixMs:
-        gap.fromUnixMs - overlapMs < createdAtUnixMs + CLUSTER_SETUP_MS ? createdAtUnixMs : gap.fromUnixMs - overlapMs,
-      toUnixMs: Math.min(gap.toUnixMs + overlapMs, clock() - RECORDER_LAG_MS),
+        gap.fromUnixMs - overlapMs < createdAtUnixMs + CLUSTER_SETUP_WINDOW_MS
+          ? createdAtUnixMs
+          : gap.fromUnixMs - overlapMs,
+      toUnixMs: Math.min(gap.toUnixMs + overlapMs, clock() - FLIGHT_RECORDER_LAG_MS),
     };
     const [surveys] = await Promise.all([
-      summarizeFlightRecords(this.#parts, clusterId, period),
+      summarizeFlightRecords(this.#deps, clusterId, period),
       audit.refresh(clusterId),
     ]);
     signal.throwIfAborted();
@@ -88,7 +91,7 @@ export class FlightRecordSearch {
       .flatMap((one) => graceDeadlinesOf(one.kind, operationEndTime(one, clock())));
     const search = { period, surveys, createdAtUnixMs, thresholds, deadlines };
     let { toUnixMs } = gap;
-    for (const windows of searchBatchesOf(searchWindowsOf(search), overlapMs)) {
+    for (const windows of incidentSearchBatches(incidentSearchWindows(search), overlapMs)) {
       const { symptoms } = await this.#replay(windows, period);
       incidents.change((kept) => kept.merge(symptoms, Math.min(observedSinceUnixMs, period.toUnixMs)));
       const done = { fromUnixMs: Math.max(gap.fromUnixMs, windows[0]?.fromUnixMs ?? 0), toUnixMs };
@@ -100,14 +103,18 @@ export class FlightRecordSearch {
   /** One log follows all windows, so a problem that lasts from one window to the next is one symptom. */
   async #replay(windows: readonly Period[], whole: Period): Promise<SymptomLog> {
     const { cluster, signal } = this.#options;
-    const { thresholds } = this.#parts.incidents;
+    const { thresholds } = this.#deps.incidents;
     const reading = { withTraffic: false, withFindings: true, problems: this.#problems };
     const log = new SymptomLog();
     let trend = new ClusterTrend(this.#progress.read().usualMs);
     for (const [at, window] of windows.entries()) {
       const continues = windows[at - 1]?.toUnixMs === window.fromUnixMs;
-      const fromUnixMs = window.fromUnixMs + (continues ? REPLAY_STEP_MS : 0);
-      const facts = await gatherFacts(this.#parts, { clusterId: cluster.clusterId, ...window, fromUnixMs }, reading);
+      const fromUnixMs = window.fromUnixMs + (continues ? FLIGHT_REPLAY_STEP_MS : 0);
+      const facts = await gatherIncidentFacts(
+        this.#deps,
+        { clusterId: cluster.clusterId, ...window, fromUnixMs },
+        reading,
+      );
       signal.throwIfAborted();
       if (!continues && (fromUnixMs > whole.fromUnixMs || trend.usualMs === null))
         trend = new ClusterTrend(usualBefore(facts) ?? trend.usualMs);
@@ -118,9 +125,9 @@ export class FlightRecordSearch {
     return log;
   }
 
-  #gapsIn(search: IncidentSearch, surveys: readonly NodeRecordSummary[]): SearchGap[] {
-    const gapsOf = (periods: readonly Period[], why: Pick<SearchGap, 'reason' | 'text' | 'nodeId'>) =>
-      periods.map((period) => ({ ...period, ...why, notedAtUnixMs: this.#parts.clock() }));
+  #gapsIn(search: IncidentSearch, surveys: readonly NodeFlightRecordSummary[]): IncidentSearchGap[] {
+    const gapsOf = (periods: readonly Period[], why: Pick<IncidentSearchGap, 'reason' | 'text' | 'nodeId'>) =>
+      periods.map((period) => ({ ...period, ...why, notedAtUnixMs: this.#deps.clock() }));
     const unrecorded = unrecordedPeriods(search, this.#options.cluster.quorum.size);
     return [
       ...surveys.flatMap((survey) => {
@@ -131,7 +138,7 @@ export class FlightRecordSearch {
           return gapsOf([search.period], { reason: 'unreadable', nodeId, text });
         }
         // Only a node's own record shows its short crashes.
-        const beforeJoining = this.#parts.store.getMember(nodeId)?.joined
+        const beforeJoining = this.#deps.store.getMember(nodeId)?.joined
           ? [{ fromUnixMs: 0, toUnixMs: survey.recorded[0]?.fromUnixMs ?? Infinity }]
           : [];
         const recorded = [...survey.recorded, ...unrecorded, ...beforeJoining];

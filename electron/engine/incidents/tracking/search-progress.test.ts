@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { storeWithCluster } from '../../monitoring/telemetry/store-under-test.ts';
-import { SearchProgress } from './search-progress.ts';
+import { IncidentSearchProgress } from './search-progress.ts';
 
 const DAY_MS = 86_400_000;
 
 test('the time that 0.4.0 may have skipped is pending until it has been searched', () => {
   const store = storeWithCluster(() => 0);
   const { clusterId = '', createdAtUnixMs: fromUnixMs = 0 } = store.listClusters()[0] ?? {};
-  const progress = new SearchProgress(store, clusterId);
+  const progress = new IncidentSearchProgress(store, clusterId);
   store.putDocument('incidentsSearched', clusterId, { upToUnixMs: fromUnixMs + DAY_MS, usualMs: 4 });
   expect(progress.read().gaps).toEqual([]);
   store.putDocument('incidentsSearched', clusterId, { upToUnixMs: fromUnixMs + 3 * DAY_MS, usualMs: 4 });

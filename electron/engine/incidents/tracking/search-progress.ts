@@ -12,7 +12,7 @@ const gapSchema = unsearchedPeriodSchema.omit({ clusterId: true }).extend({
   nodeId: z.string().optional(),
   notedAtUnixMs: z.number(),
 });
-export type SearchGap = z.infer<typeof gapSchema>;
+export type IncidentSearchGap = z.infer<typeof gapSchema>;
 
 const progressSchema = z.object({
   upToUnixMs: z.number(),
@@ -21,7 +21,7 @@ const progressSchema = z.object({
   /** Missing if 0.4.0 or earlier wrote the document. */
   gaps: z.array(gapSchema).optional(),
 });
-type Progress = z.infer<typeof progressSchema> & { gaps: SearchGap[] };
+type Progress = z.infer<typeof progressSchema> & { gaps: IncidentSearchGap[] };
 
 /** 0.4.0 searched only this far back, and did not store which periods it skipped. */
 const OLD_SEARCH_MS = 24 * 3_600_000;
@@ -31,9 +31,9 @@ const REPORTED_MS = 30 * 24 * 3_600_000;
 /** If there are more gaps with the same reason, the closest are joined. */
 const MAX_SIMILAR_GAPS = 5;
 
-export const isFinalGap = ({ reason }: SearchGap) => reason !== 'pending' && reason !== 'unreadable';
+export const isFinalSearchGap = ({ reason }: IncidentSearchGap) => reason !== 'pending' && reason !== 'unreadable';
 
-export class SearchProgress {
+export class IncidentSearchProgress {
   readonly #store: Pick<FleetStore, 'getDocument' | 'putDocument' | 'getCluster'>;
   readonly #clusterId: string;
 
@@ -49,7 +49,7 @@ export class SearchProgress {
     return { ...stored, gaps: stored.gaps ?? this.#possiblySkipped(stored.upToUnixMs) };
   }
 
-  #possiblySkipped(upToUnixMs: number): SearchGap[] {
+  #possiblySkipped(upToUnixMs: number): IncidentSearchGap[] {
     const fromUnixMs = this.#store.getCluster(this.#clusterId)?.createdAtUnixMs ?? upToUnixMs;
     const toUnixMs = upToUnixMs - OLD_SEARCH_MS;
     const text = 'An earlier release may have skipped parts of this period. The search has not finished yet.';
@@ -59,7 +59,7 @@ export class SearchProgress {
   update(changes: Partial<Progress>): void {
     const progress = { ...this.read(), ...changes };
     const current = progress.gaps.filter(
-      (gap) => !isFinalGap(gap) || progress.upToUnixMs - gap.notedAtUnixMs < REPORTED_MS,
+      (gap) => !isFinalSearchGap(gap) || progress.upToUnixMs - gap.notedAtUnixMs < REPORTED_MS,
     );
     const gaps = [...Map.groupBy(current, ({ reason, nodeId }) => `${reason} ${nodeId}`).values()]
       .flatMap((similar) => joined(similar))
@@ -68,12 +68,12 @@ export class SearchProgress {
   }
 
   /** Replaces the gaps within a period that has just been searched. */
-  noteSearched(period: Period, gaps: readonly SearchGap[]): void {
+  noteSearched(period: Period, gaps: readonly IncidentSearchGap[]): void {
     this.update({ gaps: [...subtractPeriod(this.read().gaps, period), ...gaps] });
   }
 }
 
-function joined(similar: readonly SearchGap[], gapMs = 1000): SearchGap[] {
+function joined(similar: readonly IncidentSearchGap[], gapMs = 1000): IncidentSearchGap[] {
   const periods = mergePeriods(similar, gapMs);
   if (periods.length > MAX_SIMILAR_GAPS) return joined(similar, 2 * gapMs);
   return periods.map((period) => ({

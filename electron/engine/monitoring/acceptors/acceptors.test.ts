@@ -6,7 +6,7 @@ import type { NodeObservation } from '../status/observed-cluster.ts';
 import { MetricHistory } from '../telemetry/history.ts';
 import { queryHistory } from '../telemetry/query.ts';
 import { MetricFrame } from '../telemetry/rings/frame.ts';
-import { type AcceptorsParts, fetchSlotRows, estimateDecisionTime } from './acceptors.ts';
+import { type AcceptorsDeps, fetchSlotRows, estimateDecisionTime } from './acceptors.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -23,7 +23,7 @@ const members = [3, 1, 2].map(
 );
 
 /** Three members have accepted slots 1 to 9. The third never answers. */
-function acceptors(silentForMs: number): AcceptorsParts {
+function acceptors(silentForMs: number): AcceptorsDeps {
   const answer = (fromSlot: number, upToSlot: number) => ({
     frontiers: {
       promised: 1025,
@@ -55,7 +55,7 @@ function acceptors(silentForMs: number): AcceptorsParts {
       ? new Promise(() => undefined)
       : Promise.resolve(answer(fromSlot ?? 10 - count, (fromSlot ?? 10 - count) + count - 1));
   return {
-    agents: { call } as unknown as AcceptorsParts['agents'],
+    agents: { call } as unknown as AcceptorsDeps['agents'],
     store: { listMembers: () => members },
     observations: { node: () => ({ sample: {}, observedAtUnixMs: 5000 - silentForMs }) as NodeObservation },
     history: { query: () => Promise.reject(new Error('not asked')) },

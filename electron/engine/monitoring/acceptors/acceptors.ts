@@ -28,7 +28,7 @@ const LOOKBACK_MS = [3600 * 1000, 14 * 24 * 3600 * 1000];
 const POINTS = 600;
 const SAMPLE_MS = 1000;
 
-export interface AcceptorsParts {
+export interface AcceptorsDeps {
   readonly agents: Pick<AgentPool, 'call'>;
   readonly store: Pick<FleetStore, 'listMembers'>;
   readonly observations: Pick<ObservationStore, 'node'>;
@@ -36,89 +36,89 @@ export interface AcceptorsParts {
   readonly clock: () => number;
 }
 
-export async function fetchSlotRows(parts: AcceptorsParts, { clusterId, ...window }: SlotQuery): Promise<SlotRows> {
-  const answers = await askAll(parts, clusterId, window);
+export async function fetchSlotRows(deps: AcceptorsDeps, { clusterId, ...window }: SlotQuery): Promise<SlotRows> {
+  const answers = await askAll(deps, clusterId, window);
   const acceptors = answers.map(({ acceptor }) => acceptor);
   // No second request is needed: members that are behind have already returned all that they hold of these slots.
-  const fromSlot = window.fromSlot ?? Math.max(1, newestSlot(parts, acceptors) - window.count + 1);
+  const fromSlot = window.fromSlot ?? Math.max(1, newestSlot(deps, acceptors) - window.count + 1);
   const rows = slotRows({ fromSlot, upToSlot: fromSlot + window.count - 1 }, answers);
-  return { atUnixMs: parts.clock(), acceptors, rows };
+  return { atUnixMs: deps.clock(), acceptors, rows };
 }
 
 /** One slot with its value and when it was decided. The value comes from the first member that has all of it. */
 export async function fetchSlotDetail(
-  parts: AcceptorsParts,
+  deps: AcceptorsDeps,
   { clusterId, slot }: { readonly clusterId: string; readonly slot: number },
 ): Promise<SlotDetail> {
-  const { atUnixMs, acceptors, rows } = await fetchSlotRows(parts, { clusterId, fromSlot: slot, count: 1 });
+  const { atUnixMs, acceptors, rows } = await fetchSlotRows(deps, { clusterId, fromSlot: slot, count: 1 });
   const row = rows[0] as SlotRow;
   const nodeIds = acceptors.map(({ nodeId }) => nodeId);
   const [value, decidedBetween] = await Promise.all([
-    valueIn(parts, clusterId, row),
+    valueIn(deps, clusterId, row),
     row.judgement.state === 'chosen'
-      ? estimateDecisionTime(parts.history, { slot, nodeIds, nowUnixMs: atUnixMs })
+      ? estimateDecisionTime(deps.history, { slot, nodeIds, nowUnixMs: atUnixMs })
       : null,
   ]);
   return { atUnixMs, acceptors, row, ...value, decidedBetween };
 }
 
 /** The highest slot that any member is known to have accepted. 1: none is known. */
-function newestSlot({ observations }: AcceptorsParts, acceptors: readonly AcceptorView[]): number {
+function newestSlot({ observations }: AcceptorsDeps, acceptors: readonly AcceptorView[]): number {
   const heads = acceptors.map(({ frontiers, nodeId }) => frontiers ?? observations.node(nodeId)?.sample);
   return Math.max(1, ...heads.map((head) => head?.acceptedUpTo ?? 0));
 }
 
 /** If the slot is undecided, returns the value with the highest ballot, which later ballots must keep. */
 async function valueIn(
-  parts: AcceptorsParts,
+  deps: AcceptorsDeps,
   clusterId: string,
   { slot, cells }: SlotRow,
 ): Promise<Pick<SlotDetail, 'value' | 'valueFrom'>> {
-  const members = membersOf(parts, clusterId);
+  const members = membersOf(deps, clusterId);
   const holders = cells
     .flatMap((cell, at) => (cell.state === 'value' ? [{ ballot: cell.ballot, member: members[at] }] : []))
     .sort((left, right) => right.ballot - left.ballot);
   for (const { member } of holders) {
-    const asked = member && (await ask(parts, member, { call: 'heldValue', params: { nodeId: member.nodeId, slot } }));
+    const asked = member && (await ask(deps, member, { call: 'heldValue', params: { nodeId: member.nodeId, slot } }));
     if (member && asked?.answer?.value) return { value: asked.answer.value, valueFrom: member.name };
   }
   return { value: null, valueFrom: null };
 }
 
-function membersOf(parts: AcceptorsParts, clusterId: string): StoredMember[] {
-  return parts.store.listMembers(clusterId).sort((left, right) => left.memberSlot - right.memberSlot);
+function membersOf(deps: AcceptorsDeps, clusterId: string): StoredMember[] {
+  return deps.store.listMembers(clusterId).sort((left, right) => left.memberSlot - right.memberSlot);
 }
 
-function askAll(parts: AcceptorsParts, clusterId: string, window: SlotWindow): Promise<AcceptorAnswer[]> {
+function askAll(deps: AcceptorsDeps, clusterId: string, window: SlotWindow): Promise<AcceptorAnswer[]> {
   return Promise.all(
-    membersOf(parts, clusterId).map(async (member) => {
+    membersOf(deps, clusterId).map(async (member) => {
       const { nodeId, name, memberSlot } = member;
-      const { answer, reason } = await ask(parts, member, { call: 'heldSlots', params: { nodeId, window } });
+      const { answer, reason } = await ask(deps, member, { call: 'heldSlots', params: { nodeId, window } });
       const acceptor: AcceptorView = {
         nodeId,
         name,
         memberSlot,
         frontiers: answer?.frontiers ?? null,
         reason,
-        heardAtUnixMs: answer === null ? heardAtUnixMs(parts, nodeId) : parts.clock(),
+        heardAtUnixMs: answer === null ? heardAtUnixMs(deps, nodeId) : deps.clock(),
       };
       return { acceptor, held: answer?.slots ?? [] };
     }),
   );
 }
 
-function heardAtUnixMs(parts: AcceptorsParts, nodeId: string): number | null {
-  const seen = parts.observations.node(nodeId);
+function heardAtUnixMs(deps: AcceptorsDeps, nodeId: string): number | null {
+  const seen = deps.observations.node(nodeId);
   return seen?.sample ? seen.observedAtUnixMs : null;
 }
 
 async function ask<C extends AgentCall>(
-  parts: AcceptorsParts,
+  deps: AcceptorsDeps,
   member: StoredMember,
   { call, params }: { readonly call: C; readonly params: AgentParams<C> },
 ): Promise<{ readonly answer: AgentResult<C> | null; readonly reason: string | null }> {
   const late = Promise.withResolvers<never>();
-  const isSilent = parts.clock() - (heardAtUnixMs(parts, member.nodeId) ?? 0) > SILENT_AFTER_MS;
+  const isSilent = deps.clock() - (heardAtUnixMs(deps, member.nodeId) ?? 0) > SILENT_AFTER_MS;
   const patienceMs = isSilent ? PATIENCE_WITH_SILENT_MS : PATIENCE_MS;
   const timer = setTimeout(
     () => late.reject(new Error(`no response within ${formatDuration(patienceMs)}`)),
@@ -126,7 +126,7 @@ async function ask<C extends AgentCall>(
   );
   try {
     return {
-      answer: await Promise.race([parts.agents.call(member.hostId, call, params), late.promise]),
+      answer: await Promise.race([deps.agents.call(member.hostId, call, params), late.promise]),
       reason: null,
     };
   } catch (error) {

@@ -7,7 +7,7 @@ import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';
 import { withoutKeyNames } from '../../incidents/bundles/pure/key-names.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
-import { type ClientListsParts, clientTraffic, prefixSizes } from './client-lists.ts';
+import { type ClientListsDeps, fetchClientTraffic, fetchPrefixSizes } from './client-lists.ts';
 
 const NOW = 1_000_000;
 const clusterId = 'c-aaaaaaaa';
@@ -48,7 +48,7 @@ function recording(at: number, traffic: ClientTraffic[], okCalls: number | null 
   return { ...member, samples: [sample], events: [], traffic, readAtUnixMs: NOW, lastRun: null, problem: null };
 }
 
-function listsOf(answer: (hostId: string) => unknown, recordings: NodeRecording[] = []): ClientListsParts {
+function listsOf(answer: (hostId: string) => unknown, recordings: NodeRecording[] = []): ClientListsDeps {
   return {
     store: {
       cluster: () => ({ name: 'orders' }) as StoredCluster,
@@ -69,7 +69,7 @@ test('the last minute adds up the nodes whatever their clocks, and names one tha
     if (hostId === 'h-00000003') throw earlierRelease();
     return trafficAt(hostId === 'h-00000001' ? 7 : 9e9);
   });
-  const report = await clientTraffic(lists, { clusterId });
+  const report = await fetchClientTraffic(lists, { clusterId });
   expect(report).toMatchObject({ fromUnixMs: NOW - 5000, toUnixMs: NOW, countedBy: ['node-1', 'node-2'] });
   expect(report.notKnown).toEqual([expect.stringContaining('node-3 runs an earlier release')]);
   expect(trafficTables(topTrafficRows(report, { by: 'errors', count: 1 }), String).clients.rows).toEqual([
@@ -79,7 +79,7 @@ test('the last minute adds up the nodes whatever their clocks, and names one tha
 
 test('the last minute names a node that has restarted within it', async () => {
   const spans = [12_000, 56_000, 65_000];
-  const report = await clientTraffic(
+  const report = await fetchClientTraffic(
     listsOf(() => ({ ...trafficAt(NOW), spanMs: spans.shift() })),
     { clusterId },
   );
@@ -92,7 +92,7 @@ test.each([
 ])('the certificate column of an address with %s', async (_, calls, refusedHandshakes, shown) => {
   const usage = { calls, refusedHandshakes, receivedBytes: 0, sentBytes: 0, lastFailure: null };
   const lists = listsOf(() => ({ ...trafficAt(NOW), clients: [{ ...client, certificate: null, ...usage }] }));
-  const { rows } = trafficTables(await clientTraffic(lists, { clusterId }), String).clients;
+  const { rows } = trafficTables(await fetchClientTraffic(lists, { clusterId }), String).clients;
   expect(rows.map((row) => row.slice(0, 2))).toEqual([['10.0.0.7', shown]]);
 });
 
@@ -105,7 +105,7 @@ test('a period takes its own lists only, dates requests, and says what the recor
       recording(2, [], null),
     ],
   );
-  const report = await clientTraffic(lists, { clusterId, period: { fromUnixMs: 400_000, toUnixMs: 600_000 } });
+  const report = await fetchClientTraffic(lists, { clusterId, period: { fromUnixMs: 400_000, toUnixMs: 600_000 } });
   expect(report.clients[0]?.calls.ok).toBe(20);
   expect(report.slowest.map(({ agoMs, tookMs }) => [report.toUnixMs - agoMs, tookMs])).toEqual([[501_000, 900]]);
   expect(report.countedBy).toEqual(['node-1']);
@@ -121,8 +121,8 @@ test('sizes come from the next node if one cannot tell, and are unknown if none 
     if (hostId !== 'h-00000002') throw earlierRelease();
     return sizes;
   });
-  expect(await prefixSizes(lists, { clusterId })).toEqual({ sizes, notKnown: [] });
-  expect(await prefixSizes(lists, { clusterId, nodeId: 'n-00000001' })).toEqual({
+  expect(await fetchPrefixSizes(lists, { clusterId })).toEqual({ sizes, notKnown: [] });
+  expect(await fetchPrefixSizes(lists, { clusterId, nodeId: 'n-00000001' })).toEqual({
     sizes: null,
     notKnown: [expect.any(String)],
   });

@@ -1,16 +1,21 @@
 /** Asks a cluster's nodes for their client lists, and merges the lists. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { callCountsIn } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import { totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { sumCounts } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
-  LISTED_TRAFFIC_ROWS,
+  MAX_LISTED_TRAFFIC_ROWS,
   mergeNodesTraffic,
   rankRows,
   type ClientTraffic,
 } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatDuration, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
-import type { PrefixSizesQuery, PrefixSizesReport, TrafficQuery, TrafficReport } from '../../../contract/clients.ts';
+import type {
+  PrefixSizesQuery,
+  PrefixSizesReport,
+  ClientTrafficQuery,
+  ClientTrafficReport,
+} from '../../../contract/clients.ts';
 import { MINUTE_MS, type Period } from '../../../contract/period.ts';
 import { mergePeriods } from '../../../shared/periods.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
@@ -18,8 +23,8 @@ import type { AgentPool } from '../../hosts/agents/agents.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import type { LiveContext } from '../live/context.ts';
-import { readRecordings } from '../recordings/recordings.ts';
+import type { LiveFleetContext } from '../live/context.ts';
+import { readClusterFlightRecords } from '../recordings/recordings.ts';
 import type { ObservationStore } from '../telemetry/observations.ts';
 
 /** A node that hangs must not hold up the lists of the others. */
@@ -31,16 +36,16 @@ const LIST_GAP_MS = 20_000;
 const LIST_STEP_MS = 5000;
 const TOO_OLD = 'runs an earlier release, which does not count requests. Apply the plan to upgrade it.';
 
-export interface ClientListsParts {
+export interface ClientListsDeps {
   readonly store: Pick<FleetStore, 'cluster' | 'listMembers'>;
   readonly agents: Pick<AgentPool, 'call'>;
-  readonly recordingsOf: (period: Parameters<typeof readRecordings>[1]) => Promise<NodeRecording[]>;
+  readonly recordingsOf: (period: Parameters<typeof readClusterFlightRecords>[1]) => Promise<NodeRecording[]>;
   readonly observations: Pick<ObservationStore, 'node'>;
   readonly clock: () => number;
 }
 
-export function clientParts(parts: LiveContext): ClientListsParts {
-  return { ...parts, recordingsOf: (period) => readRecordings(parts, period) };
+export function clientListsDependenciesOf(deps: LiveFleetContext): ClientListsDeps {
+  return { ...deps, recordingsOf: (period) => readClusterFlightRecords(deps, period) };
 }
 
 /** `traffic` null: unknown. */
@@ -51,14 +56,14 @@ interface Counted {
 }
 
 /** Throws FailureError `notFound`. */
-export async function clientTraffic(
-  parts: ClientListsParts,
-  { period, ...about }: TrafficQuery,
-): Promise<TrafficReport> {
-  const members = askedMembers(parts, about);
+export async function fetchClientTraffic(
+  deps: ClientListsDeps,
+  { period, ...about }: ClientTrafficQuery,
+): Promise<ClientTrafficReport> {
+  const members = askedMembers(deps, about);
   const counted = await (period
-    ? recorded(parts, members, { ...period, clusterId: about.clusterId })
-    : Promise.all(members.map((member) => lastMinute(parts, member))));
+    ? recorded(deps, members, { ...period, clusterId: about.clusterId })
+    : Promise.all(members.map((member) => lastMinute(deps, member))));
   const known = counted.flatMap(({ traffic }) => traffic ?? []);
   const {
     atUnixMs,
@@ -67,9 +72,9 @@ export async function clientTraffic(
     ...lists
   } = mergeNodesTraffic(
     counted.map(({ traffic }) => traffic ?? []),
-    LISTED_TRAFFIC_ROWS,
+    MAX_LISTED_TRAFFIC_ROWS,
   );
-  const nowUnixMs = parts.clock();
+  const nowUnixMs = deps.clock();
   return {
     ...(known.length > 0
       ? { fromUnixMs: atUnixMs - spanMs, toUnixMs: atUnixMs }
@@ -96,8 +101,8 @@ function recentStarts(counted: readonly Counted[], reportedMs: number): string[]
 }
 
 /** Throws FailureError `notFound`. */
-export async function prefixSizes(parts: ClientListsParts, question: PrefixSizesQuery): Promise<PrefixSizesReport> {
-  const { agents, observations } = parts;
+export async function fetchPrefixSizes(deps: ClientListsDeps, question: PrefixSizesQuery): Promise<PrefixSizesReport> {
+  const { agents, observations } = deps;
   const fitness = ({ nodeId }: StoredMember) => {
     const sample = observations.node(nodeId)?.sample;
     if (!sample) return 0;
@@ -105,7 +110,7 @@ export async function prefixSizes(parts: ClientListsParts, question: PrefixSizes
     return sample.role === 'leader' ? 2 : 3;
   };
   const notKnown: string[] = [];
-  for (const member of rankRows(askedMembers(parts, question), fitness)) {
+  for (const member of rankRows(askedMembers(deps, question), fitness)) {
     try {
       const sizes = await agents.call(member.hostId, 'prefixSizes', { nodeId: member.nodeId, timeoutMs: SCAN_MS });
       const doubt = `These sizes come from ${member.name}, which may lack the latest changes.`;
@@ -117,7 +122,7 @@ export async function prefixSizes(parts: ClientListsParts, question: PrefixSizes
   return { sizes: null, notKnown };
 }
 
-function askedMembers({ store }: ClientListsParts, { clusterId, nodeId }: PrefixSizesQuery): StoredMember[] {
+function askedMembers({ store }: ClientListsDeps, { clusterId, nodeId }: PrefixSizesQuery): StoredMember[] {
   const { name } = store.cluster(clusterId);
   const members = store.listMembers(clusterId).filter((member) => member.nodeId === (nodeId ?? member.nodeId));
   if (nodeId === undefined || members.length > 0) return members;
@@ -125,7 +130,7 @@ function askedMembers({ store }: ClientListsParts, { clusterId, nodeId }: Prefix
   throw new FailureError({ kind: 'notFound', message, nextStep: 'Choose one of its nodes.' });
 }
 
-async function lastMinute({ agents, clock }: ClientListsParts, member: StoredMember): Promise<Counted> {
+async function lastMinute({ agents, clock }: ClientListsDeps, member: StoredMember): Promise<Counted> {
   const { name, hostId, nodeId } = member;
   const late = sleep(PATIENCE_MS, null, { ref: false });
   try {
@@ -141,11 +146,11 @@ async function lastMinute({ agents, clock }: ClientListsParts, member: StoredMem
 }
 
 async function recorded(
-  parts: ClientListsParts,
+  deps: ClientListsDeps,
   members: readonly StoredMember[],
   asked: Period & { readonly clusterId: string },
 ): Promise<Counted[]> {
-  const recordings = await parts.recordingsOf({ ...asked, withTraffic: true });
+  const recordings = await deps.recordingsOf({ ...asked, withTraffic: true });
   return recordings
     .filter((recording) => members.some(({ nodeId }) => nodeId === recording.nodeId))
     .map((recording) => countedIn(recording, asked));
@@ -162,7 +167,7 @@ function countedIn({ name, problem, ...recording }: NodeRecording, { fromUnixMs,
   if (samples.length === 0) return lacking(`${name} has no flight record for this period.`);
   if (samples.some((sample) => callCountsIn(sample) === null))
     return lacking(`${name} ran an earlier release in this period, which does not count requests.`);
-  const firstCall = samples.find((sample) => totalOf(callCountsIn(sample) ?? {}) > 0);
+  const firstCall = samples.find((sample) => sumCounts(callCountsIn(sample) ?? {}) > 0);
   const listedFrom = recording.traffic?.[0]?.atUnixMs ?? recording.readAtUnixMs;
   if (firstCall !== undefined && listedFrom - firstCall.atUnixMs > LIST_GAP_MS)
     return lacking(`${name} no longer has client statistics for the start of this period.`);
@@ -175,7 +180,7 @@ function countedIn({ name, problem, ...recording }: NodeRecording, { fromUnixMs,
     listed.some((one) => one.fromUnixMs < atUnixMs + LIST_GAP_MS && one.toUnixMs > atUnixMs - spanMs - LIST_GAP_MS);
   const isDue = ({ atUnixMs }: { atUnixMs: number }) =>
     atUnixMs < Math.min(toUnixMs, recording.readAtUnixMs) - LIST_GAP_MS;
-  if (samples.some((sample) => isDue(sample) && totalOf(callCountsIn(sample) ?? {}) > 0 && !isListed(sample)))
+  if (samples.some((sample) => isDue(sample) && sumCounts(callCountsIn(sample) ?? {}) > 0 && !isListed(sample)))
     return lacking(`${name} has client statistics for only part of this period.`);
   return { name, traffic, notKnown: [] };
 }

@@ -3,26 +3,26 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { FaultView } from '../../../contract/model.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import type { ShellCommand } from '../../hosts/ssh/basics/shell-command.ts';
-import { runScript } from '../../hosts/ssh/run-script.ts';
+import { runRemoteScript } from '../../hosts/ssh/run-script.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import {
   armFaultScript,
-  type CommandLease,
+  type CommandFaultLease,
   clearFaultScript,
-  FAULTS_FOLDER,
+  COMMAND_FAULTS_FOLDER,
   type HostCommandFault,
-  healScript,
+  healFaultScript,
   faultStatusScript,
-  NOT_ARMED_EXIT_CODE,
+  FAULT_NOT_ARMED_EXIT_CODE,
   parseCommandFaults,
   listFaultsScript,
-  UNDO_TIMEOUT_SECONDS,
+  FAULT_UNDO_TIMEOUT_SECONDS,
 } from './command-holder.ts';
 import {
   withHostState,
   type CommandFaultView,
-  isOpenCommand,
+  isOpenCommandFault,
   newCommandFault,
   withFaultState,
 } from './command-view.ts';
@@ -36,7 +36,7 @@ const ANSWER_WITHIN_MS = 15_000;
 /** How long listing or healing waits for an unresponsive host that has no known faults. */
 const SEARCH_MS = 3000;
 
-interface CommandParts extends Pick<HostContext, 'store' | 'hosts' | 'clock'> {
+interface CommandDeps extends Pick<HostContext, 'store' | 'hosts' | 'clock'> {
   readonly ledger: FaultLedger;
 }
 
@@ -46,18 +46,18 @@ export interface TrackedCommandFault {
 }
 
 export class CommandFaults {
-  readonly #parts: CommandParts;
+  readonly #deps: CommandDeps;
   /** Requests about one fault are serialized, so that a late reply cannot replace a newer reply. */
   readonly #followed = new Map<string, TrackedCommandFault & { queue: Promise<void> }>();
   readonly #closed = new AbortController();
 
-  constructor(parts: CommandParts) {
-    this.#parts = parts;
+  constructor(deps: CommandDeps) {
+    this.#deps = deps;
   }
 
   /** Follows the faults that an earlier engine has left. */
   start(): void {
-    for (const { faultId } of this.#parts.store.listFaults(null).filter(isOpenCommand)) this.#follow(faultId);
+    for (const { faultId } of this.#deps.store.listFaults(null).filter(isOpenCommandFault)) this.#follow(faultId);
   }
 
   close(): void {
@@ -65,8 +65,8 @@ export class CommandFaults {
   }
 
   /** Throws if the command has certainly not run. If the host's answer is lost, the fault is `unknown` and is read back. */
-  async inject(lease: CommandLease, { hostId, run }: { hostId: string; run: string }, signal: AbortSignal) {
-    const { hosts, ledger, clock } = this.#parts;
+  async inject(lease: CommandFaultLease, { hostId, run }: { hostId: string; run: string }, signal: AbortSignal) {
+    const { hosts, ledger, clock } = this.#deps;
     await hosts.connection(hostId, signal);
     signal.throwIfAborted();
     const host = hosts.view(hostId).name;
@@ -78,7 +78,7 @@ export class CommandFaults {
       kind: 'notInjected',
       host,
       message: `The undo command could not be set up, so the command was not run. ${view.command?.failure?.message}`,
-      nextStep: `The login user needs flock, setsid and timeout, and must be able to write to ~/${FAULTS_FOLDER}.`,
+      nextStep: `The login user needs flock, setsid and timeout, and must be able to write to ~/${COMMAND_FAULTS_FOLDER}.`,
     });
   }
 
@@ -88,11 +88,11 @@ export class CommandFaults {
 
   /** Runs the undo command now, and returns the fault's resulting state. */
   async heal({ faultId, clusterId, title, command: { undo } }: CommandFaultView, signal: AbortSignal) {
-    let view = await this.#ask(faultId, healScript(faultId));
+    let view = await this.#ask(faultId, healFaultScript(faultId));
     const hasNoRecord = view?.state === 'unknown' && view.command?.failure?.kind === 'stillHeld';
     if (hasNoRecord)
       view = await this.#ask(faultId, armFaultScript({ faultId, clusterId, title, undo, ttlMs: 0 }, null));
-    const giveUpAtMs = performance.now() + UNDO_TIMEOUT_SECONDS * 1000 + ANSWER_WITHIN_MS;
+    const giveUpAtMs = performance.now() + FAULT_UNDO_TIMEOUT_SECONDS * 1000 + ANSWER_WITHIN_MS;
     const isPending = () => view?.state === 'healing' || (view?.state === 'active' && !view.command?.failure);
     while (isPending() && performance.now() < giveUpAtMs) {
       await delay(HEALING_INTERVAL_MS, undefined, { signal });
@@ -103,7 +103,7 @@ export class CommandFaults {
 
   /** Rereads the known faults, and searches for other consoles' faults on hosts where the login is likely to work. */
   async search(): Promise<void> {
-    const { store, hosts } = this.#parts;
+    const { store, hosts } = this.#deps;
     const open = store.listHosts().filter(({ hostId, facts, auth }) => {
       const { state, failure } = hosts.view(hostId).reachability;
       return state === 'reachable' || (failure === null && facts !== null && auth.kind !== 'password');
@@ -114,7 +114,7 @@ export class CommandFaults {
   }
 
   async #searchOn(hostId: string, host: string): Promise<void> {
-    const { store, ledger, clock } = this.#parts;
+    const { store, ledger, clock } = this.#deps;
     for (const held of await this.#run(hostId, listFaultsScript)) {
       if (held.undoneMsAgo !== null || ledger.get(held.faultId) || !store.getCluster(held.clusterId)) continue;
       const view = newCommandFault(held, { hostId, host, isOwn: false }, clock() + held.remainingMs - held.ttlMs);
@@ -127,7 +127,7 @@ export class CommandFaults {
     const followed = { held: null, queue: Promise.resolve() };
     this.#followed.set(faultId, followed);
     const poll = async () => {
-      for (let view = this.#parts.ledger.get(faultId); isOpenCommand(view); view = await this.poll(faultId))
+      for (let view = this.#deps.ledger.get(faultId); isOpenCommandFault(view); view = await this.poll(faultId))
         await delay(view.command.failure ? TROUBLED_INTERVAL_MS : POLL_INTERVAL_MS, undefined, {
           signal: this.#closed.signal,
         });
@@ -141,19 +141,19 @@ export class CommandFaults {
     const followed = this.#followed.get(faultId);
     const ask = () => followed && this.#askNow(faultId, script, followed);
     if (followed) await (followed.queue = followed.queue.then(ask, ask));
-    return this.#parts.ledger.get(faultId);
+    return this.#deps.ledger.get(faultId);
   }
 
   async #askNow(faultId: string, script: ShellCommand, followed: TrackedCommandFault): Promise<void> {
-    const { store, ledger, clock } = this.#parts;
+    const { store, ledger, clock } = this.#deps;
     const view = ledger.get(faultId);
-    if (!isOpenCommand(view) || this.#closed.signal.aborted) return;
+    if (!isOpenCommandFault(view) || this.#closed.signal.aborted) return;
     const { hostId, isOwn } = view.command;
     if (store.getHost(hostId) === null) return ledger.giveUp(view);
     const next = await this.#run(hostId, script).then(
       ([held = null]) => withHostState(view, (followed.held = held), clock()),
       (error: unknown) =>
-        view.state === 'injecting' && error instanceof SshError && error.exitCode === NOT_ARMED_EXIT_CODE
+        view.state === 'injecting' && error instanceof SshError && error.exitCode === FAULT_NOT_ARMED_EXIT_CODE
           ? { ...withFaultState(view, 'notInjected', failureOf(error)), endedAtUnixMs: clock() }
           : withFaultState(view, 'unknown', failureOf(error)),
     );
@@ -165,8 +165,8 @@ export class CommandFaults {
 
   async #run(hostId: string, script: ShellCommand): Promise<HostCommandFault[]> {
     const { signal } = this.#closed;
-    const connection = await this.#parts.hosts.connection(hostId, signal);
+    const connection = await this.#deps.hosts.connection(hostId, signal);
     const sent = { name: 'custom fault', effect: 'changes', shell: script } as const;
-    return parseCommandFaults(await runScript(connection, sent, { signal, patienceMs: ANSWER_WITHIN_MS }));
+    return parseCommandFaults(await runRemoteScript(connection, sent, { signal, patienceMs: ANSWER_WITHIN_MS }));
   }
 }

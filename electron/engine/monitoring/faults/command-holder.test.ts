@@ -8,10 +8,10 @@ import { until } from '../../../../test/fixtures/until.ts';
 import {
   armFaultScript,
   clearFaultScript,
-  FAULTS_FOLDER,
-  healScript,
+  COMMAND_FAULTS_FOLDER,
+  healFaultScript,
   faultStatusScript,
-  NOT_ARMED_EXIT_CODE,
+  FAULT_NOT_ARMED_EXIT_CODE,
   parseCommandFaults,
   listFaultsScript,
 } from './command-holder.ts';
@@ -49,13 +49,13 @@ describe.skipIf(process.platform !== 'linux')('the holder of a command', { timeo
     await appears('undone');
     expect(await undone()).toMatchObject({ title: lease.title, hasExpired: true });
     ask(clearFaultScript(faultId));
-    expect(existsSync(join(home, FAULTS_FOLDER))).toBe(false);
+    expect(existsSync(join(home, COMMAND_FAULTS_FOLDER))).toBe(false);
   });
 
   it('runs nothing if the undo cannot be armed', () => {
-    writeFileSync(join(home, FAULTS_FOLDER), '');
+    writeFileSync(join(home, COMMAND_FAULTS_FOLDER), '');
     expect(() => ask(armFaultScript(lease, 'touch ran'))).toThrow(
-      expect.objectContaining({ status: NOT_ARMED_EXIT_CODE }),
+      expect.objectContaining({ status: FAULT_NOT_ARMED_EXIT_CODE }),
     );
     expect(existsSync(join(home, 'ran'))).toBe(false);
   });
@@ -66,7 +66,7 @@ describe.skipIf(process.platform !== 'linux')('the holder of a command', { timeo
   });
 
   it('undoes a command that deletes the folder', async () => {
-    ask(armFaultScript(lease, `until [ -e go ]; do sleep 0.1; done; mv ${FAULTS_FOLDER} gone`));
+    ask(armFaultScript(lease, `until [ -e go ]; do sleep 0.1; done; mv ${COMMAND_FAULTS_FOLDER} gone`));
     writeFileSync(join(home, 'go'), '');
     expect(await appears('undone')).toBe(true);
   });
@@ -74,7 +74,7 @@ describe.skipIf(process.platform !== 'linux')('the holder of a command', { timeo
   it.each(['SIGTERM', 'SIGKILL'])('ends the command and undoes it after a %s to the holder', async (signal) => {
     ask(armFaultScript(lease, 'trap "" TERM; echo $$ >pid; exec sleep 200'));
     const pid = await pidIn('pid');
-    const group = await pidIn(`${FAULTS_FOLDER}/${faultId}/group`);
+    const group = await pidIn(`${COMMAND_FAULTS_FOLDER}/${faultId}/group`);
     process.kill(Number(/PPid:\s+(\d+)/.exec(readFileSync(`/proc/${group}/status`, 'utf8'))?.[1]), signal);
     if (signal === 'SIGTERM') await appears('undone');
     expect(await undone()).toMatchObject({ run: 'cut' });
@@ -83,7 +83,7 @@ describe.skipIf(process.platform !== 'linux')('the holder of a command', { timeo
 
   it('stays active while the undo fails, and takes a corrected one', async () => {
     ask(armFaultScript({ ...lease, undo: 'echo busy >&2; false' }, 'true'));
-    ask(healScript(faultId));
+    ask(healFaultScript(faultId));
     const held = await eventually(() => [ask(listFaultsScript)].find((one) => one?.failedUndo && !one.isUndoing));
     const failure = { message: expect.stringContaining('on admin with exit code 1: busy') };
     expect(withHostState(view, held ?? null, 1e9)).toMatchObject({
@@ -92,8 +92,8 @@ describe.skipIf(process.platform !== 'linux')('the holder of a command', { timeo
       command: { failure },
     });
     ask(clearFaultScript(faultId));
-    writeFileSync(join(home, FAULTS_FOLDER, faultId, 'undo'), 'true');
-    ask(healScript(faultId));
+    writeFileSync(join(home, COMMAND_FAULTS_FOLDER, faultId, 'undo'), 'true');
+    ask(healFaultScript(faultId));
     expect(withHostState(view, (await undone()) ?? null, 1e9)).toMatchObject({
       state: 'healed',
       command: { failure: null },

@@ -15,8 +15,8 @@
 import * as z from 'zod';
 import { type ShellCommand, ShellFragment, sh } from '../../hosts/ssh/basics/shell-command.ts';
 
-export const FAULTS_FOLDER = '.synod-faults';
-export const UNDO_TIMEOUT_SECONDS = 60;
+export const COMMAND_FAULTS_FOLDER = '.synod-faults';
+export const FAULT_UNDO_TIMEOUT_SECONDS = 60;
 
 const clock = new ShellFragment(
   sh`clock() { IFS='. ' read -r whole part rest </proc/uptime; now=$((whole * 1000 + 1$part * 10 - 1000)); }`,
@@ -41,7 +41,7 @@ is_asked() { [ -n "$isTold" ] || [ -e "$dir/heal" ] || [ ! -d "$dir" ]; }
 undo=$(cat "$dir/undo") || exit
 group=$(cat "$dir/group")
 if [ "$ttl" -gt 0 ]; then
-  clock; until=$((now + ttl)) life=$((ttl / 1000 + ${UNDO_TIMEOUT_SECONDS + 10})) code=
+  clock; until=$((now + ttl)) life=$((ttl / 1000 + ${FAULT_UNDO_TIMEOUT_SECONDS + 10})) code=
   setsid timeout -k 1 $life /bin/sh -c '/bin/sh "$0/run" 2>"$0/run.err"; echo $? >"$0/ran"; exec sleep $1' "$dir" $life 9>&- &
   group=$!
   echo $group >"$dir/group"; echo $until >"$dir/until"
@@ -53,7 +53,7 @@ for pause in 5 10 20 40 80 0; do
   touch "$dir/undoing"; rm -f "$dir/heal" "$dir/tired"
   newer=$(cat "$dir/undo") && undo=$newer
   errors=$dir/undo.err; echo >"$errors" || errors=/dev/null
-  printf '%s' "$undo" | timeout -k 1 ${UNDO_TIMEOUT_SECONDS} /bin/sh -c 'eval "$(cat)"' 2>"$errors" 9>&-
+  printf '%s' "$undo" | timeout -k 1 ${FAULT_UNDO_TIMEOUT_SECONDS} /bin/sh -c 'eval "$(cat)"' 2>"$errors" 9>&-
   code=$?
   clock; end_command
   [ $code != 0 ] || { echo $now >"$dir/undone"; exit; }
@@ -70,7 +70,7 @@ touch "$dir/tired"
  * another console may be deleting the folder.
  */
 const prelude = new ShellFragment(sh`cd "$HOME" || exit
-root=$HOME/${FAULTS_FOLDER}
+root=$HOME/${COMMAND_FAULTS_FOLDER}
 ${clock}
 hold() { setsid /bin/sh "$dir/hold" "$dir" "$1" </dev/null >/dev/null 2>&1 & }
 look() {
@@ -92,29 +92,29 @@ const aboutSchema = z.object({
   ttlMs: z.number(),
   undo: z.string(),
 });
-export type CommandLease = z.infer<typeof aboutSchema>;
+export type CommandFaultLease = z.infer<typeof aboutSchema>;
 
 /** The exit code of `armFaultScript` if nothing was started. */
-export const NOT_ARMED_EXIT_CODE = 3;
+export const FAULT_NOT_ARMED_EXIT_CODE = 3;
 
 /** `run` null: only the undo runs. */
-export function armFaultScript(lease: CommandLease, run: string | null): ShellCommand {
+export function armFaultScript(lease: CommandFaultLease, run: string | null): ShellCommand {
   return sh`${prelude}
 dir=$root/${lease.faultId}
-for tool in flock setsid timeout; do command -v $tool >/dev/null || { echo "$tool is not installed" >&2; exit ${NOT_ARMED_EXIT_CODE}; }; done
+for tool in flock setsid timeout; do command -v $tool >/dev/null || { echo "$tool is not installed" >&2; exit ${FAULT_NOT_ARMED_EXIT_CODE}; }; done
 put() { printf '%s\\n' "$2" >"$dir/$1"; }
 ( umask 077; mkdir -p "$dir" ) && (
   flock -n 9 && put run ${run ?? ''} && put undo ${lease.undo} && put hold ${HOLDER} && put host "$(uname -n)" &&
     put about ${JSON.stringify(lease)} || exit
   sync "$dir"/* "$dir" "$root" "$HOME" 2>/dev/null
   hold ${run === null ? 0 : lease.ttlMs}
-) 9>"$dir/lock" || { rm -rf "$dir"; rmdir "$root" 2>/dev/null; exit ${NOT_ARMED_EXIT_CODE}; }
+) 9>"$dir/lock" || { rm -rf "$dir"; rmdir "$root" 2>/dev/null; exit ${FAULT_NOT_ARMED_EXIT_CODE}; }
 look`;
 }
 
 export const faultStatusScript = (faultId: string): ShellCommand => sh`${prelude}\ndir=$root/${faultId}; look`;
 
-export const healScript = (faultId: string): ShellCommand =>
+export const healFaultScript = (faultId: string): ShellCommand =>
   sh`${prelude}\ndir=$root/${faultId}; [ ! -d "$dir" ] || touch "$dir/heal" || exit; look`;
 
 /** Hosts may share a home folder. */
@@ -125,18 +125,18 @@ export const clearFaultScript = (faultId: string): ShellCommand =>
   sh`${prelude}\ndir=$root/${faultId}; [ ! -e "$dir/undone" ] || { rm "$dir/about"; rm -r "$dir"; }; rmdir "$root" 2>/dev/null; true`;
 
 /** `code` null: the host could not record the exit code. */
-export interface CommandExit {
+export interface FaultCommandExit {
   readonly code: number | null;
   readonly said: string;
 }
 
-export interface HostCommandFault extends CommandLease {
+export interface HostCommandFault extends CommandFaultLease {
   /** Negative after the deadline. */
   readonly remainingMs: number;
   /** `cut`: the command was still running when the fault ended. */
-  readonly run: CommandExit | 'running' | 'cut';
+  readonly run: FaultCommandExit | 'running' | 'cut';
   readonly isUndoing: boolean;
-  readonly failedUndo: CommandExit | null;
+  readonly failedUndo: FaultCommandExit | null;
   /** null: no undo has succeeded. */
   readonly undoneMsAgo: number | null;
   readonly hasExpired: boolean;
@@ -165,6 +165,6 @@ function parseLine(line: string): HostCommandFault {
 }
 
 /** "exit code 1: no route to host". */
-export function describeCommandExit({ code, said }: CommandExit): string {
+export function describeFaultCommandExit({ code, said }: FaultCommandExit): string {
   return `exit code ${code ?? 'unknown'}${code === 124 ? ' (timed out)' : ''}${said && `: ${said.replace(/\.$/, '')}`}`;
 }

@@ -4,16 +4,21 @@
  */
 import type { Failure, FaultView } from '../../../contract/model.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { type CommandLease, FAULTS_FOLDER, type HostCommandFault, describeCommandExit } from './command-holder.ts';
+import {
+  type CommandFaultLease,
+  COMMAND_FAULTS_FOLDER,
+  type HostCommandFault,
+  describeFaultCommandExit,
+} from './command-holder.ts';
 import { newFault } from './pure/fault-state.ts';
 
 export type CommandFaultView = FaultView & { command: NonNullable<FaultView['command']> };
 
-export const isOpenCommand = (view: FaultView | null): view is CommandFaultView =>
+export const isOpenCommandFault = (view: FaultView | null): view is CommandFaultView =>
   view?.command !== undefined && view.endedAtUnixMs === null;
 
 export function newCommandFault(
-  lease: CommandLease,
+  lease: CommandFaultLease,
   at: Pick<CommandFaultView['command'], 'hostId' | 'host' | 'isOwn'>,
   nowUnixMs: number,
 ): CommandFaultView {
@@ -59,8 +64,8 @@ export function withHostState(
     held.failedUndo &&
     notUndone(
       view,
-      `The undo failed on ${host} with ${describeCommandExit(held.failedUndo)}.${after}`,
-      `Fix the cause, or correct ~/${FAULTS_FOLDER}/${view.faultId}/undo on ${host}. Then heal the fault again.`,
+      `The undo failed on ${host} with ${describeFaultCommandExit(held.failedUndo)}.${after}`,
+      `Fix the cause, or correct ~/${COMMAND_FAULTS_FOLDER}/${view.faultId}/undo on ${host}. Then heal the fault again.`,
     );
   const healsAtUnixMs = view.state === 'injecting' ? nowUnixMs + held.remainingMs : view.healsAtUnixMs;
   return { ...withFaultState(view, held.isUndoing ? 'healing' : 'active', failure), healsAtUnixMs };

@@ -21,7 +21,7 @@ import {
   restoredFault,
   refreshFaultState,
   withNodeReport,
-  withNodeTimes,
+  withFaultEventTimes,
 } from './pure/fault-state.ts';
 
 const SHOWN_AFTER_END_MS = 3_600_000;
@@ -37,7 +37,7 @@ const TIMED_FAULTS = 200;
  */
 const CLOCK_DOUBT_MS = 250;
 
-export interface LedgerOptions extends Pick<HostContext, 'store' | 'agents' | 'log' | 'clock'> {
+export interface FaultLedgerOptions extends Pick<HostContext, 'store' | 'agents' | 'log' | 'clock'> {
   /** Describes a fault that was found on a node. */
   readonly natureOf: (fault: Fault, at: FaultLocation) => FaultTraits;
 }
@@ -51,7 +51,7 @@ export interface FaultLocation {
 }
 
 export class FaultLedger {
-  readonly #options: LedgerOptions;
+  readonly #options: FaultLedgerOptions;
   readonly #faults = new Map<string, KnownFault>();
   readonly #busy = new Map<string, 'injecting' | 'healing'>();
   /** Keyed by fault id. Events may come before their fault is known. */
@@ -59,7 +59,7 @@ export class FaultLedger {
   /** Nodes that are being asked now, to avoid a second request. */
   readonly #asking = new Set<string>();
 
-  constructor(options: LedgerOptions) {
+  constructor(options: FaultLedgerOptions) {
     this.#options = options;
     const now = options.clock();
     for (const view of options.store.listFaults(null)) {
@@ -304,7 +304,7 @@ export class FaultLedger {
   }
 
   #put(fault: KnownFault): void {
-    const view = withNodeTimes(fault, this.#times.get(fault.view.faultId) ?? []);
+    const view = withFaultEventTimes(fault, this.#times.get(fault.view.faultId) ?? []);
     this.#faults.set(view.faultId, { ...fault, view });
     this.#options.store.putFault(view);
   }

@@ -2,15 +2,18 @@
  * The health of hosts. Only some samples contain sensor and drive readings. This class keeps the last ones and drops
  * them when they are too old. The first readings of each drive are stored in the fleet file, to detect changes.
  */
-import { DEVICES_INTERVAL_MS, type Devices } from '../../../../cluster-node/shared/contract/host/devices.ts';
+import { DEVICE_POLL_INTERVAL_MS, type HostDevices } from '../../../../cluster-node/shared/contract/host/devices.ts';
 import {
   type Drive,
   type DriveBaseline,
   type Drives,
   driveBaselineSchema,
-  type Hardware,
+  type HardwareReadings,
 } from '../../../../cluster-node/shared/contract/host/hardware.ts';
-import { DRIVES_FRESH_MS, type HostReport } from '../../../../cluster-node/shared/contract/host/host-report.ts';
+import {
+  MAX_DRIVE_READING_AGE_MS,
+  type HostReport,
+} from '../../../../cluster-node/shared/contract/host/host-report.ts';
 import type { NeighbourProcess } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import {
   driveBaselineOf,
@@ -18,20 +21,20 @@ import {
   judgeDrive,
 } from '../../../../cluster-node/shared/judgement/drive-verdict.ts';
 import type { DiskForecast, HostHealth, HostHealthSummary, HardwareMonitoring } from '../../../contract/host-health.ts';
-import { diskSubject } from '../../../contract/metrics.ts';
+import { diskMetricSubject } from '../../../contract/metrics.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { latest } from '../../state/basics/latest.ts';
-import type { LiveContext } from '../live/context.ts';
+import { streamLatestValues } from '../../state/basics/latest.ts';
+import type { LiveFleetContext } from '../live/context.ts';
 import { MAX_OBSERVATION_AGE_MS } from '../status/observed-cluster.ts';
 import { queryHistory } from '../telemetry/query.ts';
-import { forecastFull } from './pure/forecast.ts';
+import { forecastDiskFull } from './pure/forecast.ts';
 import { type HostFindings, maxTemperature, judgeHost } from './pure/host-verdict.ts';
-import { judgeSync, unknownSyncVerdict } from './pure/sync-verdict.ts';
+import { judgeDiskSync, unknownDiskSyncVerdict } from './pure/sync-verdict.ts';
 
 /** Readings are dropped after this time. That allows for three missed ones. */
 const HARDWARE_FRESH_MS = 35_000;
-const DEVICES_FRESH_MS = 4 * DEVICES_INTERVAL_MS;
+const DEVICES_FRESH_MS = 4 * DEVICE_POLL_INTERVAL_MS;
 /** A reading timestamped this soon after a node's reply may have been taken before that reply. */
 const OVERTAKEN_MS = 2000;
 const BASELINES = 'driveBaseline';
@@ -44,16 +47,16 @@ interface Dated<T> {
 }
 
 export class HostHealthMonitor {
-  readonly #options: LiveContext;
-  readonly #hardware = new Map<string, Dated<Hardware>>();
+  readonly #options: LiveFleetContext;
+  readonly #hardware = new Map<string, Dated<HardwareReadings>>();
   readonly #drives = new Map<string, Dated<Drives>>();
-  readonly #devices = new Map<string, Dated<Devices[]>>();
+  readonly #devices = new Map<string, Dated<HostDevices[]>>();
   /** What each node has answered when its drives were accepted. */
   readonly #accepted = new Map<string, Dated<HostReport>>();
   /** Cached from the fleet file. */
   readonly #baselines = new Map<string, DriveBaseline>();
 
-  constructor(options: LiveContext) {
+  constructor(options: LiveFleetContext) {
     this.#options = options;
   }
 
@@ -89,7 +92,7 @@ export class HostHealthMonitor {
 
   /** Now and after new samples, at most every two seconds. */
   watch(signal?: AbortSignal): AsyncGenerator<HostHealthSummary[], void, void> {
-    return latest({
+    return streamLatestValues({
       read: () => this.list(),
       subscribe: this.#options.history.onSecond,
       minIntervalMs: WATCH_INTERVAL_MS,
@@ -226,8 +229,8 @@ export class HostHealthMonitor {
         deviceFlushMs: disk?.flushLatencyMs ?? null,
         deviceWriteMs: disk?.writeLatencyMs ?? null,
         ...(sample === null
-          ? unknownSyncVerdict
-          : judgeSync({ nodeP99Ms, nodeP50Ms: sample.fsyncLatency.p50Ms, disk })),
+          ? unknownDiskSyncVerdict
+          : judgeDiskSync({ nodeP99Ms, nodeP50Ms: sample.fsyncLatency.p50Ms, disk })),
       };
     });
   }
@@ -235,30 +238,30 @@ export class HostHealthMonitor {
   /** Forecasts from the last day. If that shows no trend, uses the whole history, because a disk may fill slowly. */
   async #forecast(hostId: string, mountPoint: string): Promise<DiskForecast> {
     const { history, clock } = this.#options;
-    const key = `${diskSubject(hostId, mountPoint)}/usedRatio`;
+    const key = `${diskMetricSubject(hostId, mountPoint)}/usedRatio`;
     let forecast: DiskForecast = { kind: 'none', why: 'it has not been monitored for long enough' };
     for (const windowMs of FORECAST_WINDOWS_MS) {
       const now = clock();
       const question = { keys: [key], fromUnixMs: now - windowMs, toUnixMs: now, maxPoints: 600, mean: true } as const;
       const { atUnixMs, series } = await queryHistory(history, { ...question, keys: [key], source: 'own' }, now);
-      forecast = forecastFull(atUnixMs.map((at, row) => ({ atUnixMs: at, value: series[key]?.[row] ?? null })));
+      forecast = forecastDiskFull(atUnixMs.map((at, row) => ({ atUnixMs: at, value: series[key]?.[row] ?? null })));
       if (forecast.kind === 'fills') break;
     }
     return forecast;
   }
 
-  #freshHardware(hostId: string): Dated<Hardware> | null {
+  #freshHardware(hostId: string): Dated<HardwareReadings> | null {
     return this.#fresh(this.#hardware.get(hostId), HARDWARE_FRESH_MS);
   }
 
-  #freshDevices(hostId: string): Dated<Devices[]> | null {
+  #freshDevices(hostId: string): Dated<HostDevices[]> | null {
     const read = this.#fresh(this.#devices.get(hostId), DEVICES_FRESH_MS);
     const members = this.#options.store.listMembersOnHost(hostId);
     return read && members.some(({ nodeId }) => this.#acceptedSince(nodeId, read.atUnixMs)) ? null : read;
   }
 
   #freshDrives(hostId: string): Dated<Drives> | null {
-    return this.#fresh(this.#drives.get(hostId), DRIVES_FRESH_MS);
+    return this.#fresh(this.#drives.get(hostId), MAX_DRIVE_READING_AGE_MS);
   }
 
   #fresh<T>(dated: Dated<T> | undefined, forMs: number): Dated<T> | null {

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { devNull } from 'node:os';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { LiveContext } from '../live/context.ts';
+import type { LiveFleetContext } from '../live/context.ts';
 import { PortProbes } from './port-probes.ts';
 
 it.for([
@@ -29,7 +29,7 @@ it.for([
     agents: { call: () => new Promise((resolve) => setTimeout(resolve, roundTripMs)) },
   };
   vi.useFakeTimers();
-  const context = parts as unknown as LiveContext;
+  const context = parts as unknown as LiveFleetContext;
   const probes = new PortProbes(context, () => context.store.listClusters());
   onTestFinished(() => {
     probes.stop();

@@ -17,9 +17,9 @@ import {
   PROBE_SERVER_NAME,
   probeTimeoutMs,
 } from '../../../../cluster-node/shared/contract/clients/probes.ts';
-import { PROBE_CURVE, probeOverSocket } from '../../../../cluster-node/shared/formats/probe-call.ts';
+import { PROBE_TLS_CURVE, probeOverSocket } from '../../../../cluster-node/shared/formats/probe-call.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
-import type { LiveContext } from '../live/context.ts';
+import type { LiveFleetContext } from '../live/context.ts';
 import { MAX_OBSERVATION_AGE_MS } from '../status/observed-cluster.ts';
 import { recordProbeOutages } from './broken-paths.ts';
 
@@ -35,7 +35,7 @@ const RELAYED_INTERVAL_MS = 60_000;
 const RELAYED_RETRY_MS = 10_000;
 
 export class PortProbes {
-  readonly #parts: LiveContext;
+  readonly #deps: LiveFleetContext;
   readonly #monitored: () => readonly StoredCluster[];
   readonly #probers = new Map<string, Prober>();
   readonly #relayed = new Map<string, Prober>();
@@ -46,9 +46,9 @@ export class PortProbes {
   readonly #stopped = new AbortController();
   #checkedAtMs = 0;
 
-  constructor(parts: LiveContext, monitored: () => readonly StoredCluster[]) {
+  constructor(deps: LiveFleetContext, monitored: () => readonly StoredCluster[]) {
     this.#monitored = monitored;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   stop(): void {
@@ -89,7 +89,7 @@ export class PortProbes {
   }
 
   #poll(): void {
-    const { store, log } = this.#parts;
+    const { store, log } = this.#deps;
     const [beforeMs, nowMs] = [this.#checkedAtMs, performance.now()];
     this.#checkedAtMs = nowMs;
     const isNew = (intervalMs: number) => Math.floor(nowMs / intervalMs) !== Math.floor(beforeMs / intervalMs);
@@ -112,8 +112,8 @@ export class PortProbes {
 
   /** Ignores failed probes of a host that is not reporting, because the console's own network may be at fault. */
   #targetOf(member: StoredMember, prober: Prober): ProbeTarget {
-    const seen = this.#parts.observations.node(member.nodeId);
-    const isFresh = seen !== null && this.#parts.clock() - seen.observedAtUnixMs <= MAX_OBSERVATION_AGE_MS;
+    const seen = this.#deps.observations.node(member.nodeId);
+    const isFresh = seen !== null && this.#deps.clock() - seen.observedAtUnixMs <= MAX_OBSERVATION_AGE_MS;
     const target = { ...member, address: clientAddressOf(member) };
     if (isFresh && seen.sample !== null) return { ...target, counts: seen.sample.believedLeader ? 'always' : 'skip' };
     const mayRun = !isFresh || seen.service.state === 'running';
@@ -121,7 +121,7 @@ export class PortProbes {
   }
 
   #toRelay(clusterId: string, targets: readonly ProbeTarget[]): ProbeTarget[] {
-    if (this.#parts.store.getCluster(clusterId)?.lifecycle !== 'provisioned') return [];
+    if (this.#deps.store.getCluster(clusterId)?.lifecycle !== 'provisioned') return [];
     const closed = this.#proberOf(clusterId).paths.filter(({ state }) => state === 'notWatched');
     return targets.filter(
       ({ memberSlot, counts }) => counts === 'always' && closed.some((path) => path.memberSlot === memberSlot),
@@ -143,7 +143,7 @@ export class PortProbes {
   }
 
   #proberOf(clusterId: string): Prober {
-    const { store, log } = this.#parts;
+    const { store, log } = this.#deps;
     const prober =
       this.#probers.get(clusterId) ??
       new Prober({
@@ -164,7 +164,7 @@ export class PortProbes {
   }
 
   #noteBroken(clusterId: string): void {
-    const { store, clock, log } = this.#parts;
+    const { store, clock, log } = this.#deps;
     try {
       if (!this.#stopped.signal.aborted && store.getCluster(clusterId) !== null)
         recordProbeOutages(store, { clusterId, paths: this.paths(clusterId), nowUnixMs: clock() });
@@ -175,7 +175,7 @@ export class PortProbes {
 
   /** A timeout at a port that has worked counts only if SSH answers promptly. Otherwise the link or console is busy. */
   async #callDirectly(clusterId: string, target: ProbeTarget): ReturnType<typeof probeOverSocket> {
-    const { store, agents } = this.#parts;
+    const { store, agents } = this.#deps;
     const result = await this.#call(clusterId, target);
     if ((result !== 'dropped' && result !== 'unanswered') || !this.#probers.get(clusterId)?.isWatched(target))
       return result;
@@ -186,7 +186,7 @@ export class PortProbes {
 
   /** A relay that does not open may be SSH's fault, so it says nothing about the port. */
   async #callThroughSsh(clusterId: string, target: ProbeTarget): ReturnType<typeof probeOverSocket> {
-    const { store, routes } = this.#parts;
+    const { store, routes } = this.#deps;
     const cluster = store.getCluster(clusterId);
     const member = store.listMembers(clusterId).find(({ nodeId }) => nodeId === target.nodeId);
     if (cluster === null || member === undefined || this.#contextOf(clusterId) === null) return null;
@@ -201,7 +201,7 @@ export class PortProbes {
   ): ReturnType<typeof probeOverSocket> {
     const secureContext = this.#contextOf(clusterId);
     if (secureContext === null) return null;
-    const timeoutMs = probeTimeoutMs(this.#parts.store.getCluster(clusterId)?.electionTimeoutMs ?? 0);
+    const timeoutMs = probeTimeoutMs(this.#deps.store.getCluster(clusterId)?.electionTimeoutMs ?? 0);
     const socket = tls.connect({
       host: address,
       ...(through ? { socket: through } : { port: clientPort }),
@@ -218,14 +218,14 @@ export class PortProbes {
 
   /** null: this console has no certificate for clients, or the files are being replaced. */
   #contextOf(clusterId: string): tls.SecureContext | null {
-    const files = this.#parts.keysOf(clusterId).access();
+    const files = this.#deps.keysOf(clusterId).access();
     try {
       const [ca, cert, key] = [files.ca, files.cert, files.key].map((path) => readFileSync(path, 'utf8'));
       const texts = [ca, cert, key].join();
       // Parsing the certificates costs as much as the handshake.
       const known = this.#contexts.get(clusterId);
       if (known?.texts === texts) return known.context;
-      const context = tls.createSecureContext({ ca, cert, key, ecdhCurve: PROBE_CURVE });
+      const context = tls.createSecureContext({ ca, cert, key, ecdhCurve: PROBE_TLS_CURVE });
       this.#contexts.set(clusterId, { texts, context });
       return context;
     } catch {

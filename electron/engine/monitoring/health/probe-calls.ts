@@ -4,29 +4,29 @@ import { isProbeFailure } from '../../../../cluster-node/shared/contract/clients
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { proberName } from '../../../../cluster-node/shared/judgement/client-words.ts';
 import { probeCalls } from '../../../contract/probes.ts';
-import type { LiveContext } from '../live/context.ts';
+import type { LiveFleetContext } from '../live/context.ts';
 import { memberNameLookup } from '../status/cluster-status.ts';
 import type { PortProbes } from './port-probes.ts';
 
 const os = implement(probeCalls);
 
-interface ProbeCallParts extends LiveContext {
+interface ProbeCallDeps extends LiveFleetContext {
   readonly probes: PortProbes;
 }
 
-export function probeHandlers(parts: ProbeCallParts) {
+export function probeHandlers(deps: ProbeCallDeps) {
   return os.router({
-    settle: os.settle.handler(({ input }) => parts.probes.settle(input?.clusterId).then(() => ({}))),
+    settle: os.settle.handler(({ input }) => deps.probes.settle(input?.clusterId).then(() => ({}))),
     unwatch: os.unwatch.handler(async ({ input: { clusterId } }) => {
-      const { name: cluster } = parts.nodes.status(clusterId).cluster;
+      const { name: cluster } = deps.nodes.status(clusterId).cluster;
       const act = { kind: 'portsUnwatch', title: `Stop monitoring the closed client ports of ${cluster}`, cluster };
       const say = (paths: string[]) => (paths.length === 0 ? 'no path was broken' : formatList(paths));
-      return { paths: await parts.audit.act(act, () => unwatch(parts, clusterId), say) };
+      return { paths: await deps.audit.act(act, () => unwatch(deps, clusterId), say) };
     }),
   });
 }
 
-async function unwatch({ probes, agents, nodes }: ProbeCallParts, clusterId: string): Promise<string[]> {
+async function unwatch({ probes, agents, nodes }: ProbeCallDeps, clusterId: string): Promise<string[]> {
   await probes.settle(clusterId);
   const now = nodes.status(clusterId);
   const nameOf = memberNameLookup(now);

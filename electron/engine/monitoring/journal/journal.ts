@@ -10,8 +10,8 @@ import type {
   JournalWatchRequest,
 } from '../../../contract/journal.ts';
 import { abortableSleep } from '../../state/basics/pause.ts';
-import { mergeEntries } from './merge.ts';
-import { type JournalParts, type LogSource, readLogSource, type SourcePage, logSourcesOf } from './source.ts';
+import { mergeJournalEntries } from './merge.ts';
+import { type JournalDeps, type LogSource, readLogSource, type LogSourcePage, logSourcesOf } from './source.ts';
 
 /** Time between two requests to a source. */
 const INTERVAL_MS = 1000;
@@ -28,19 +28,19 @@ const LINES_A_SOURCE = 500;
  * The lines next to a position in the merged log. Every source returns that many, so that no line is missing in
  * between.
  */
-export async function journalPage(parts: JournalParts, request: JournalPageRequest): Promise<JournalBatch> {
-  return together(await readAll(parts, request), request);
+export async function journalPage(deps: JournalDeps, request: JournalPageRequest): Promise<JournalBatch> {
+  return together(await readAll(deps, request), request);
 }
 
-function readAll(parts: JournalParts, { of, ...request }: JournalPageRequest): Promise<SourcePage[]> {
-  return Promise.all(logSourcesOf(parts, of).map((source) => readLogSource(source, request, parts.clock)));
+function readAll(deps: JournalDeps, { of, ...request }: JournalPageRequest): Promise<LogSourcePage[]> {
+  return Promise.all(logSourcesOf(deps, of).map((source) => readLogSource(source, request, deps.clock)));
 }
 
 function together(
-  pages: readonly SourcePage[],
+  pages: readonly LogSourcePage[],
   { take, lines }: Pick<JournalPageRequest, 'take' | 'lines'>,
 ): JournalBatch {
-  const entries = mergeEntries(pages.map((page) => page.entries));
+  const entries = mergeJournalEntries(pages.map((page) => page.entries));
   return {
     entries: take === 'before' ? entries.slice(-lines) : entries.slice(0, lines),
     sources: pages.map((page) => page.source),
@@ -52,35 +52,38 @@ function together(
  * not take a batch.
  */
 export async function* watchJournal(
-  parts: JournalParts,
+  deps: JournalDeps,
   request: JournalWatchRequest,
   signal: AbortSignal = new AbortController().signal,
 ): AsyncGenerator<JournalBatch, void, void> {
-  const startedAtUnixMs = parts.clock();
+  const startedAtUnixMs = deps.clock();
   let place = request.after;
   if (place === null) {
     const newest = { from: { atUnixMs: null, positions: {} }, take: 'before', lines: FIRST_LINES } as const;
-    const pages = await readAll(parts, { of: request.of, ...newest });
+    const pages = await readAll(deps, { of: request.of, ...newest });
     yield together(pages, newest);
     place = { atUnixMs: startedAtUnixMs, positions: lastPositions(pages) };
   }
   const followed = new Map<string, FollowedSource>();
   while (!signal.aborted) {
-    const sources = logSourcesOf(parts, request.of);
+    const sources = logSourcesOf(deps, request.of);
     const round = sources.map((source) => {
       const known = followed.get(source.sourceId) ?? new FollowedSource(source.sourceId, place);
       followed.set(source.sourceId, known);
-      return known.ask(source, parts.clock);
+      return known.ask(source, deps.clock);
     });
     await Promise.race([Promise.all(round), abortableSleep(PATIENCE_MS, signal)]);
     const news = sources.flatMap(({ sourceId }) => followed.get(sourceId)?.news() ?? []);
     if (news.length > 0)
-      yield { entries: mergeEntries(news.map((page) => page.entries)), sources: news.map((page) => page.source) };
+      yield {
+        entries: mergeJournalEntries(news.map((page) => page.entries)),
+        sources: news.map((page) => page.source),
+      };
     await abortableSleep(INTERVAL_MS, signal);
   }
 }
 
-function lastPositions(pages: readonly SourcePage[]): Record<string, string> {
+function lastPositions(pages: readonly LogSourcePage[]): Record<string, string> {
   const last = pages.flatMap(({ entries }) => entries.at(-1) ?? []);
   return Object.fromEntries(last.map(({ sourceId, position }) => [sourceId, position]));
 }
@@ -91,7 +94,7 @@ class FollowedSource {
   readonly #sourceId: string;
   #asking: Promise<void> | null = null;
   #notBefore = 0;
-  #page: SourcePage | null = null;
+  #page: LogSourcePage | null = null;
 
   constructor(sourceId: string, place: JournalCursor) {
     this.#sourceId = sourceId;
@@ -121,7 +124,7 @@ class FollowedSource {
   }
 
   /** The page that was not sent yet. []: nothing new. */
-  news(): SourcePage | [] {
+  news(): LogSourcePage | [] {
     const page = this.#page;
     this.#page = null;
     return page ?? [];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { mergeEntries } from './merge.ts';
+import { mergeJournalEntries } from './merge.ts';
 
 const entry = (sourceId: string, atUnixMs: number, position: string) => ({
   sourceId,
@@ -13,6 +13,6 @@ const entry = (sourceId: string, atUnixMs: number, position: string) => ({
 it('goes by time, and keeps the order of a source whose clock was set back', () => {
   const steady = [entry('a', 10, 'a1'), entry('a', 20, 'a2'), entry('a', 30, 'a3')];
   const setBack = [entry('b', 25, 'b1'), entry('b', 5, 'b2'), entry('b', 40, 'b3')];
-  const merged = mergeEntries([steady, setBack, []]).map(({ position }) => position);
+  const merged = mergeJournalEntries([steady, setBack, []]).map(({ position }) => position);
   expect(merged).toEqual(['a1', 'a2', 'b1', 'b2', 'a3', 'b3']);
 });

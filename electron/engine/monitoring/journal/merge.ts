@@ -5,7 +5,7 @@ import type { JournalEntry } from '../../../contract/journal.ts';
  * Sorts by time, but keeps the order within each source, because a clock may be set back. Each list comes from one
  * source.
  */
-export function mergeEntries(lists: readonly (readonly JournalEntry[])[]): JournalEntry[] {
+export function mergeJournalEntries(lists: readonly (readonly JournalEntry[])[]): JournalEntry[] {
   const merged: JournalEntry[] = [];
   const rests = lists.map((entries) => entries.toReversed());
   const nextAt = (rest: readonly JournalEntry[]) => rest.at(-1)?.atUnixMs ?? Number.POSITIVE_INFINITY;

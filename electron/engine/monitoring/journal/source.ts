@@ -2,8 +2,12 @@
  * One source of a merged log: a node's log or a host's journal. It is read in pages, and its times are converted to the
  * engine's clock.
  */
-import type { LogEntry, LogPage, LogPageRequest } from '../../../../cluster-node/shared/contract/calls/log-page.ts';
-import { journalctlArguments, journalRecord } from '../../../../cluster-node/shared/formats/journalctl.ts';
+import type {
+  ProcessLogEntry,
+  LogPage,
+  LogPageRequest,
+} from '../../../../cluster-node/shared/contract/calls/log-page.ts';
+import { journalctlArguments, parseJournalRecord } from '../../../../cluster-node/shared/formats/journalctl.ts';
 import type { JournalCursor, JournalEntry, JournalScope, JournalSource } from '../../../contract/journal.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';
 import type { HostRegistry } from '../../hosts/registry/hosts.ts';
@@ -11,14 +15,14 @@ import { ShellFragment, sh } from '../../hosts/ssh/basics/shell-command.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import type { HostConnection } from '../../hosts/ssh/connection.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { timeoutsMs } from '../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 
 /** awk program that prints the last lines, after the number of omitted ones. */
 const KEEP_NEWEST =
   '{ kept[NR % n] = $0 } END { from = NR > n ? NR - n : 0; print from; for (i = from + 1; i <= NR; i++) print kept[i % n] }';
 
-export interface JournalParts {
+export interface JournalDeps {
   readonly store: Pick<FleetStore, 'listMembers'>;
   readonly agents: Pick<AgentPool, 'call' | 'clockOffsetMs'>;
   readonly hosts: Pick<HostRegistry, 'get' | 'connection' | 'view'>;
@@ -33,7 +37,7 @@ export interface LogSource {
 }
 
 /** The current sources. They change with the cluster's members. */
-export function logSourcesOf({ store, agents, hosts }: JournalParts, of: JournalScope): LogSource[] {
+export function logSourcesOf({ store, agents, hosts }: JournalDeps, of: JournalScope): LogSource[] {
   if (of.kind === 'cluster')
     return store.listMembers(of.clusterId).map(({ nodeId, hostId }) => ({
       sourceId: nodeId,
@@ -50,7 +54,7 @@ export function logSourcesOf({ store, agents, hosts }: JournalParts, of: Journal
   ];
 }
 
-export interface SourcePage {
+export interface LogSourcePage {
   readonly entries: readonly JournalEntry[];
   readonly source: JournalSource;
 }
@@ -60,7 +64,7 @@ export async function readLogSource(
   source: LogSource,
   request: Omit<LogPageRequest, 'from'> & { readonly from: JournalCursor },
   clock: () => number,
-): Promise<SourcePage> {
+): Promise<LogSourcePage> {
   const { sourceId } = source;
   const clockOffsetMs = source.clockOffsetMs();
   const silent = { sourceId, answeredAtUnixMs: null, problem: null, note: null, skippedLines: 0, clockOffsetMs };
@@ -100,7 +104,7 @@ function onEngineClock(
 }
 
 interface HostJournalPage extends Omit<LogPage, 'entries'> {
-  readonly entries: readonly (LogEntry & { readonly identifier?: string | null })[];
+  readonly entries: readonly (ProcessLogEntry & { readonly identifier?: string | null })[];
   readonly note?: string | null;
 }
 
@@ -115,7 +119,7 @@ export async function pageOfHostJournal(connection: HostConnection, request: Log
   const cut = take === 'newest' ? sh`awk -v ${`n=${wanted}`} ${KEEP_NEWEST}` : sh`{ echo 0; head -n ${wanted}; }`;
   const ask = async (words: readonly string[]) =>
     await connection.exec(sh`LC_ALL=C journalctl ${words} | ${new ShellFragment(cut)}`, {
-      patienceMs: timeoutsMs.doubtfulDisk,
+      patienceMs: progressTimeoutsMs.doubtfulDisk,
       maxOutputBytes: 16 << 20,
     });
   const words = journalctlArguments(request);
@@ -128,7 +132,7 @@ export async function pageOfHostJournal(connection: HostConnection, request: Log
   const records = texts
     // journalctl also prints a text if there are no entries. It reports missing rights on stderr.
     .filter((text) => text.startsWith('{'))
-    .map(journalRecord)
+    .map(parseJournalRecord)
     .filter(({ position }) => from.kind !== 'entry' || position !== from.position);
   const entries = take === 'newest' ? records.slice(-lines) : records.slice(0, lines);
   return {

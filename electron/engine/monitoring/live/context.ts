@@ -7,16 +7,16 @@ import type { MetricHistory } from '../telemetry/history.ts';
 import type { LeaderChanges } from '../telemetry/leader-changes.ts';
 import type { ChartMarkStore } from '../telemetry/marks.ts';
 import type { ObservationStore } from '../telemetry/observations.ts';
-import type { Timeline } from '../telemetry/timeline.ts';
-import type { NodePort } from './node-port.ts';
+import type { TimelineRecorder } from '../telemetry/timeline.ts';
+import type { NodeAccess } from './node-port.ts';
 
-export interface LiveContext extends HostContext {
+export interface LiveFleetContext extends HostContext {
   readonly port: HostReader;
   readonly history: MetricHistory;
   readonly observations: ObservationStore;
   readonly leaders: LeaderChanges;
-  readonly timeline: Timeline;
+  readonly timeline: TimelineRecorder;
   readonly marks: ChartMarkStore;
   readonly ledger: FaultLedger;
-  readonly nodes: NodePort;
+  readonly nodes: NodeAccess;
 }

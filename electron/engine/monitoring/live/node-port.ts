@@ -5,7 +5,7 @@ import type { LeaderChanges } from '../telemetry/leader-changes.ts';
 import type { ObservationStore } from '../telemetry/observations.ts';
 
 /** The dependencies for controlling a node's service and observing the result. */
-export interface ServicePort {
+export interface NodeServiceAccess {
   readonly agents: Pick<AgentPool, 'call'>;
   readonly observations: ObservationStore;
   readonly clock: () => number;
@@ -13,9 +13,9 @@ export interface ServicePort {
   readonly status: (clusterId: string) => ClusterStatus;
 }
 
-export interface NodePort extends ServicePort {
+export interface NodeAccess extends NodeServiceAccess {
   readonly leaders: LeaderChanges;
 }
 
 /** Can observe the nodes, but cannot call them. */
-export type NodeReader = Omit<NodePort, 'agents'>;
+export type NodeReader = Omit<NodeAccess, 'agents'>;

@@ -2,11 +2,11 @@
 import type { NodeRecording } from '../../../contract/causes.ts';
 import { HOUR_MS, type Period } from '../../../contract/period.ts';
 import { clipPeriods, splitPeriod, mergePeriods } from '../../../shared/periods.ts';
-import type { LiveContext } from '../live/context.ts';
+import type { LiveFleetContext } from '../live/context.ts';
 import { correctJoinTimes } from '../telemetry/memberships.ts';
 import { ROLLUP_TIERS, SECONDS_TIER } from '../telemetry/store/tiers.ts';
-import { type ClusterStates, metricFramesOf, mergeStates, clusterStatesIn } from './frames.ts';
-import { readRecordings } from './recordings.ts';
+import { type ClusterStateMetrics, metricFramesOf, mergeClusterStateMetrics, clusterStateMetricsIn } from './frames.ts';
+import { readClusterFlightRecords } from './recordings.ts';
 import { summarizeFlightRecords } from './surveys.ts';
 
 export interface BackfillPeriod extends Period {
@@ -31,45 +31,48 @@ export function nextBackfillPeriod(gap: Period, nowUnixMs: number): BackfillPeri
 
 interface Request extends BackfillPeriod {
   readonly clusterId: string;
-  /** See `readRecordings`. */
+  /** See `readClusterFlightRecords`. */
   readonly problems: Map<string, string>;
 }
 
-export async function backfillPeriod(parts: LiveContext, request: Request): Promise<void> {
+export async function backfillPeriod(deps: LiveFleetContext, request: Request): Promise<void> {
   const { clusterId, fromUnixMs, toUnixMs, stepMs } = request;
   const isFine = stepMs === SECONDS_TIER.stepSeconds * 1000;
-  const cluster = { clusterId, voters: parts.nodes.status(clusterId).voters };
-  const nodes = await readRecordings(parts, {
+  const cluster = { clusterId, voters: deps.nodes.status(clusterId).voters };
+  const nodes = await readClusterFlightRecords(deps, {
     ...request,
     toUnixMs: toUnixMs + STAMP_MS,
     stepMs: isFine ? undefined : stepMs,
   });
-  correctJoinTimes(parts, clusterId, nodes);
-  const detailed = isFine || !nodes.some(mayHideOutage) ? undefined : await statesByStep(parts, request);
+  correctJoinTimes(deps, clusterId, nodes);
+  const detailed = isFine || !nodes.some(mayHideOutage) ? undefined : await statesByStep(deps, request);
   function* frames() {
     for (const frame of metricFramesOf(cluster, nodes, { stepMs, detailed }))
       if (frame.atUnixMs + stepMs > fromUnixMs && frame.atUnixMs < toUnixMs) yield frame;
   }
-  await parts.history.fill(frames());
+  await deps.history.fill(frames());
 }
 
 const mayHideOutage = ({ samples }: NodeRecording) => samples.some(({ transitions }) => transitions !== 0);
 
 /** Coarse samples cannot show whether the nodes failed at the same time, so this reads the details around transitions. */
-async function statesByStep(parts: LiveContext, { stepMs, ...request }: Request): Promise<Map<number, ClusterStates>> {
+async function statesByStep(
+  deps: LiveFleetContext,
+  { stepMs, ...request }: Request,
+): Promise<Map<number, ClusterStateMetrics>> {
   const { clusterId } = request;
-  const cluster = { clusterId, voters: parts.nodes.status(clusterId).voters };
-  const transitions = (await summarizeFlightRecords(parts, clusterId, request)).flatMap((one) => one.transitions);
-  const worst = new Map<number, ClusterStates>();
+  const cluster = { clusterId, voters: deps.nodes.status(clusterId).voters };
+  const transitions = (await summarizeFlightRecords(deps, clusterId, request)).flatMap((one) => one.transitions);
+  const worst = new Map<number, ClusterStateMetrics>();
   for (const period of clipPeriods(mergePeriods(transitions, 60_000), request).flatMap((one) =>
     splitPeriod(one, HOUR_MS),
   )) {
-    const nodes = await readRecordings(parts, { ...request, ...period });
+    const nodes = await readClusterFlightRecords(deps, { ...request, ...period });
     for (const frame of metricFramesOf(cluster, nodes, { stepMs: 1000 })) {
       const { atUnixMs } = frame;
       if (atUnixMs < period.fromUnixMs || atUnixMs > period.toUnixMs) continue;
       const step = Math.floor(atUnixMs / stepMs) * stepMs;
-      worst.set(step, mergeStates(worst.get(step), clusterStatesIn(frame)));
+      worst.set(step, mergeClusterStateMetrics(worst.get(step), clusterStateMetricsIn(frame)));
     }
   }
   return worst;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { recordedSampleSchema } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
-import { rowLayoutOf } from '../telemetry/rings/row-layout.ts';
+import { metricRowLayoutOf } from '../telemetry/rings/row-layout.ts';
 import { metricFramesOf } from './frames.ts';
 
 /** Each text is a node's believed leader by the second; a dot is a second without a sample. */
@@ -30,7 +30,7 @@ function leaders(beliefs: readonly string[], events: NodeRecording['events'] = [
   const frames = metricFramesOf({ clusterId: 'c-00000001', voters: [1, 2, 3] }, nodes, { stepMs: 1000 });
   const values = Array.from(
     frames,
-    ({ rows }) => rows.find(({ kind }) => kind === 'cluster')?.values[rowLayoutOf('cluster').indexOf('leader')],
+    ({ rows }) => rows.find(({ kind }) => kind === 'cluster')?.values[metricRowLayoutOf('cluster').indexOf('leader')],
   );
   return values.map((value) => (Number.isInteger(value) ? value : '.')).join('');
 }

@@ -1,19 +1,19 @@
 /** Turns the flight records of a cluster into frames of the history. */
 
-import { clientStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import { clientServiceStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import {
   callCountsIn,
   handshakeCountsIn,
   type RecordedSample,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import { recordedClientService } from '../../../../cluster-node/shared/judgement/client-service.ts';
+import { judgeRecordedClientService } from '../../../../cluster-node/shared/judgement/client-service.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
-import { mergeValues } from '../../../contract/metrics.ts';
+import { mergeSampleValues } from '../../../contract/metrics.ts';
 import { clientRatesOf, clusterRatesOf } from '../telemetry/client-rates.ts';
 import { MetricFrame } from '../telemetry/rings/frame.ts';
-import { rowLayoutOf } from '../telemetry/rings/row-layout.ts';
-import { hostMetricSources, nodeMetricSources, readSample } from '../telemetry/rings/sources.ts';
+import { metricRowLayoutOf } from '../telemetry/rings/row-layout.ts';
+import { hostMetricSources, nodeMetricSources, readSampleMetrics } from '../telemetry/rings/sources.ts';
 
 interface Seen {
   readonly node: NodeRecording;
@@ -27,13 +27,13 @@ const STAMP_MS = 20;
 const BLIP_MS = 2000;
 const MAX_RUN_MS = 20_000;
 
-/** null: unknown. `clientService` is an index in `clientStates`. */
-export type ClusterStates = Record<'clientService' | 'leader', number | null>;
+/** null: unknown. `clientService` is an index in `clientServiceStates`. */
+export type ClusterStateMetrics = Record<'clientService' | 'leader', number | null>;
 
 interface Resolution {
   readonly stepMs: number;
   /** The states that were merged from a step's single seconds, by the start of the step. */
-  readonly detailed?: ReadonlyMap<number, ClusterStates> | undefined;
+  readonly detailed?: ReadonlyMap<number, ClusterStateMetrics> | undefined;
 }
 
 /** Oldest first: one frame for each step that has samples. */
@@ -61,14 +61,14 @@ export function* metricFramesOf(
     const frame = new MetricFrame(atUnixMs);
     for (const { node, sample } of seen) frame.put(node.nodeId, nodeFigures(sample));
     for (const [hostId, recorded] of new Map(seen.map(({ node, sample }) => [node.hostId, sample])))
-      frame.put(hostId, readSample(hostMetricSources, 'recorded', recorded));
+      frame.put(hostId, readSampleMetrics(hostMetricSources, 'recorded', recorded));
     // Do not report a brief gap as an outage: busy nodes sometimes miss a sample, and the only sample may be a partitioned
     // node's.
     const isBlip = !isMajority(seen.length, voters.length) && atUnixMs - ledAtUnixMs <= BLIP_MS;
     const figures = clusterFigures(seen, voters, isWhole && !isBlip);
     if (figures.leader) ledAtUnixMs = atUnixMs;
     isCreated ||= Boolean(figures.leader);
-    if (isCreated) frame.put(clusterId, { ...figures, ...mergeStates(detailed?.get(atUnixMs), figures) });
+    if (isCreated) frame.put(clusterId, { ...figures, ...mergeClusterStateMetrics(detailed?.get(atUnixMs), figures) });
     yield frame;
   }
 }
@@ -91,16 +91,20 @@ function coarseStatesOf({ atUnixMs, spanMs, longestPauseMs }: RecordedSample, st
   return Array.from({ length }, (_, at) => (Math.round(from) + at) * stepMs);
 }
 
-export function clusterStatesIn({ rows }: MetricFrame): ClusterStates {
-  const read = (metric: keyof ClusterStates) => {
-    const value = rows.find(({ kind }) => kind === 'cluster')?.values[rowLayoutOf('cluster').indexOf(metric)];
+export function clusterStateMetricsIn({ rows }: MetricFrame): ClusterStateMetrics {
+  const read = (metric: keyof ClusterStateMetrics) => {
+    const value = rows.find(({ kind }) => kind === 'cluster')?.values[metricRowLayoutOf('cluster').indexOf(metric)];
     return value === undefined || Number.isNaN(value) ? null : value;
   };
   return { clientService: read('clientService'), leader: read('leader') };
 }
 
-export function mergeStates(earlier: ClusterStates | undefined, later: ClusterStates): ClusterStates {
-  const merge = (metric: keyof ClusterStates) => mergeValues(metric, earlier?.[metric] ?? null, later[metric]);
+export function mergeClusterStateMetrics(
+  earlier: ClusterStateMetrics | undefined,
+  later: ClusterStateMetrics,
+): ClusterStateMetrics {
+  const merge = (metric: keyof ClusterStateMetrics) =>
+    mergeSampleValues(metric, earlier?.[metric] ?? null, later[metric]);
   return { clientService: merge('clientService'), leader: merge('leader') };
 }
 
@@ -121,7 +125,7 @@ function clientRates(sample: RecordedSample) {
 
 function nodeFigures(sample: RecordedSample) {
   return {
-    ...readSample(nodeMetricSources, 'recorded', sample),
+    ...readSampleMetrics(nodeMetricSources, 'recorded', sample),
     ...clientRates(sample),
     writesPerSecond: writesPerSecond(sample),
   };
@@ -133,7 +137,7 @@ function clusterFigures(seen: readonly Seen[], voters: readonly number[], isWhol
     .map(({ sample }) => sample)
     .filter(({ believedLeader, hasQuorum }) => believedLeader && hasQuorum)
     .sort((a, b) => (b.leaderBallot ?? 0) - (a.leaderBallot ?? 0));
-  const { state } = recordedClientService(
+  const { state } = judgeRecordedClientService(
     seen.flatMap(({ node: { memberSlot }, sample }) => (voters.includes(memberSlot) ? { memberSlot, sample } : [])),
   );
   return {
@@ -141,6 +145,6 @@ function clusterFigures(seen: readonly Seen[], voters: readonly number[], isWhol
     writesPerSecond: isWhole ? seen.reduce((sum, { sample }) => sum + writesPerSecond(sample), 0) : null,
     leader: led?.believedLeader ?? (isWhole ? 0 : null),
     ballot: led?.leaderBallot,
-    clientService: led === undefined && !isWhole ? null : clientStates.indexOf(led ? state : 'stopped'),
+    clientService: led === undefined && !isWhole ? null : clientServiceStates.indexOf(led ? state : 'stopped'),
   };
 }

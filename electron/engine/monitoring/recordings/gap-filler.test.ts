@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Period } from '../../../contract/period.ts';
-import type { LiveContext } from '../live/context.ts';
+import type { LiveFleetContext } from '../live/context.ts';
 import { NOW } from '../status/observed-under-test.ts';
 import { MetricHistory } from '../telemetry/history.ts';
 import { HistoryStore } from '../telemetry/store/history-store.ts';
@@ -38,7 +38,7 @@ test('a gap stays in the backlog until a file has it, and returns when that file
     const file = new HistoryStore({ program, path, nowUnixMs: clock(), onNotice: () => {} });
     const nodes = { status: () => ({ voters: 3 }) };
     const parts = { store, clock, log, agents, nodes, history: new MetricHistory(file) };
-    const filler = new HistoryGapFiller(parts as unknown as LiveContext);
+    const filler = new HistoryGapFiller(parts as unknown as LiveFleetContext);
     await file.facts().catch(() => {});
     await filler.fill(clusterId);
     filler.stop();

@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { nodeEventSchema } from '../../../../cluster-node/shared/contract/calls/admin.ts';
 import {
   type RecordedEvent,
-  type RecordingRequest,
+  type FlightRecordRequest,
   recordedPeriodSchema,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
@@ -13,13 +13,13 @@ import { HOUR_MS, type Period } from '../../../contract/period.ts';
 import { clipPeriods, mergePeriods, subtractPeriod } from '../../../shared/periods.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import type { LiveContext } from '../live/context.ts';
+import type { LiveFleetContext } from '../live/context.ts';
 import { MAX_SAMPLE_AGE_MS } from '../telemetry/figures.ts';
-import { HISTORY_SECONDS } from '../telemetry/history.ts';
-import { RETENTION_SECONDS } from '../telemetry/store/tiers.ts';
-import type { Timeline } from '../telemetry/timeline.ts';
+import { IN_MEMORY_HISTORY_SECONDS } from '../telemetry/history.ts';
+import { HISTORY_RETENTION_SECONDS } from '../telemetry/store/tiers.ts';
+import type { TimelineRecorder } from '../telemetry/timeline.ts';
 import { backfillPeriod, nextBackfillPeriod } from './backfill.ts';
-import { readRecordings } from './recordings.ts';
+import { readClusterFlightRecords } from './recordings.ts';
 
 /** A document for each cluster: by node id, the time up to which the timeline has no gap. */
 const COMPLETE = 'completeUpTo';
@@ -48,7 +48,7 @@ const TIDY_MS = 60_000;
 const RETRY_MS = 5 * TIDY_MS;
 
 export class HistoryGapFiller {
-  readonly #parts: LiveContext;
+  readonly #deps: LiveFleetContext;
   /** For each host id, the latest period in which its samples came without a gap. */
   readonly #watched = new Map<string, { readonly fromUnixMs: number; toUnixMs: number }>();
   readonly #due = new Map<string, { readonly timer: NodeJS.Timeout; readonly sinceMs: number }>();
@@ -57,14 +57,14 @@ export class HistoryGapFiller {
   #queue: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
-  constructor(parts: LiveContext) {
-    this.#parts = parts;
-    parts.agents.listen({
+  constructor(deps: LiveFleetContext) {
+    this.#deps = deps;
+    deps.agents.listen({
       onSample: (received) => this.#onSample(received),
       onNodeEvents: () => {},
       onState: () => {},
     });
-    parts.history.store?.onReplaced(() => this.#refill());
+    deps.history.store?.onReplaced(() => this.#refill());
   }
 
   /** Fills the gaps within the period, newest first. Returns the ids of the nodes that could not be read. Never rejects. */
@@ -81,7 +81,7 @@ export class HistoryGapFiller {
 
   /** The gaps that are being filled, or will be as soon as a host has connected. */
   loading(clusterId: string): Period[] {
-    const { store, agents } = this.#parts;
+    const { store, agents } = this.#deps;
     const awaited = store.listMembers(clusterId).filter(({ hostId }) => {
       const isReadable = (agents.stateOf(hostId)?.kind ?? 'lost') !== 'lost';
       return isReadable && (this.#due.has(clusterId) || !this.#watched.has(hostId));
@@ -103,7 +103,7 @@ export class HistoryGapFiller {
     const done = this.#queue
       .then(() => !this.#isOver(clusterId) && work())
       .catch((error: unknown) => {
-        if (!this.#isStopped) this.#parts.log.warn({ err: error, clusterId }, 'could not fill gaps in the history');
+        if (!this.#isStopped) this.#deps.log.warn({ err: error, clusterId }, 'could not fill gaps in the history');
         return false;
       });
     this.#queue = done;
@@ -111,7 +111,7 @@ export class HistoryGapFiller {
   }
 
   #isOver(clusterId: string): boolean {
-    return this.#isStopped || this.#parts.store.getCluster(clusterId) === null;
+    return this.#isStopped || this.#deps.store.getCluster(clusterId) === null;
   }
 
   stop(): void {
@@ -122,7 +122,7 @@ export class HistoryGapFiller {
   }
 
   #onSample({ hostId, atUnixMs, sample }: ReceivedSample): void {
-    const { store, clock } = this.#parts;
+    const { store, clock } = this.#deps;
     const watched = this.#watched.get(hostId);
     // A node that is too busy to answer still writes its record.
     const isWhole =
@@ -149,7 +149,7 @@ export class HistoryGapFiller {
   }
 
   #refill(): void {
-    const { store, log } = this.#parts;
+    const { store, log } = this.#deps;
     try {
       for (const { clusterId } of store.listClusters()) {
         store.removeDocument(BACKLOG, clusterId);
@@ -161,23 +161,23 @@ export class HistoryGapFiller {
   }
 
   get #isFileUnusable(): boolean {
-    return this.#parts.history.store?.status.state === 'unusable';
+    return this.#deps.history.store?.status.state === 'unusable';
   }
 
   /** Saves how far the console has watched, and tries again where a record could not be read. */
   #tidy(): void {
     if (this.#isStopped) return;
     try {
-      for (const { clusterId } of this.#parts.store.listClusters())
+      for (const { clusterId } of this.#deps.store.listClusters())
         if (this.#noteWatched(clusterId).hasGap) this.#fillSoon(clusterId);
     } catch (error) {
-      this.#parts.log.warn({ err: error }, 'could not save the monitored period');
+      this.#deps.log.warn({ err: error }, 'could not save the monitored period');
     }
   }
 
   /** `hasGap`: a node on a recently connected host has a gap. */
   #noteWatched(clusterId: string): { complete: Record<string, number>; hasGap: boolean } {
-    const { store, clock } = this.#parts;
+    const { store, clock } = this.#deps;
     const known = store.getDocument(COMPLETE, clusterId, completeSchema);
     const complete: Record<string, number> = {};
     const backlog = this.#backlog(clusterId);
@@ -199,13 +199,13 @@ export class HistoryGapFiller {
   }
 
   #oldestUnixMs(clusterId: string): number {
-    const { store, clock } = this.#parts;
-    return Math.max(store.getCluster(clusterId)?.createdAtUnixMs ?? 0, clock() - RETENTION_SECONDS * 1000);
+    const { store, clock } = this.#deps;
+    return Math.max(store.getCluster(clusterId)?.createdAtUnixMs ?? 0, clock() - HISTORY_RETENTION_SECONDS * 1000);
   }
 
   /** Without a document, any period may be missing: the file is new, or 0.4.0 wrote it and skipped long gaps. */
   #backlog(clusterId: string): Record<string, Period[]> {
-    const { store, clock } = this.#parts;
+    const { store, clock } = this.#deps;
     const whole = { fromUnixMs: this.#oldestUnixMs(clusterId), toUnixMs: clock() };
     return (
       store.getDocument(BACKLOG, clusterId, backlogSchema) ??
@@ -215,19 +215,25 @@ export class HistoryGapFiller {
 
   /** The timeline needs its events oldest first, so it gets the whole gap at once. The gap then joins the backlog. */
   async #fillTimeline(clusterId: string, problems: Map<string, string>): Promise<boolean> {
-    const { store, agents, clock } = this.#parts;
+    const { store, agents, clock } = this.#deps;
     const { complete } = this.#noteWatched(clusterId);
     const toUnixMs = clock();
     const reachable = store.listMembers(clusterId).filter(({ hostId }) => agents.stateOf(hostId)?.kind !== 'lost');
     const fromUnixMs = Math.min(toUnixMs, ...reachable.map(({ nodeId }) => complete[nodeId] ?? toUnixMs)) - GAP_MS;
     const withoutSamples = toUnixMs - fromUnixMs > MAX_SAMPLED_GAP_MS;
-    const nodes = await readRecordings(this.#parts, { clusterId, fromUnixMs, toUnixMs, withoutSamples, problems });
+    const nodes = await readClusterFlightRecords(this.#deps, {
+      clusterId,
+      fromUnixMs,
+      toUnixMs,
+      withoutSamples,
+      problems,
+    });
     if (this.#isOver(clusterId)) return false;
     const backlog = this.#backlog(clusterId);
     for (const node of nodes.filter(({ problem }) => problem === null)) {
       const { nodeId } = node;
       const gap = { fromUnixMs: complete[nodeId] ?? fromUnixMs, toUnixMs };
-      backfillMissedEvents(this.#parts, node, gap);
+      backfillMissedEvents(this.#deps, node, gap);
       backlog[nodeId] = mergePeriods([...(backlog[nodeId] ?? []), { ...gap, fromUnixMs: gap.fromUnixMs - GAP_MS }]);
       complete[nodeId] = toUnixMs;
     }
@@ -245,17 +251,17 @@ export class HistoryGapFiller {
     period: { fromUnixMs: number; toUnixMs: number },
     problems: Map<string, string>,
   ): Promise<boolean> {
-    const { store, clock } = this.#parts;
+    const { store, clock } = this.#deps;
     const backlog = this.#backlog(clusterId);
     const readable = () => store.listMembers(clusterId).filter(({ nodeId }) => !problems.has(nodeId));
     const gap = clipPeriods(mergePeriods(readable().flatMap(({ nodeId }) => backlog[nodeId] ?? [])), period).at(-1);
     if (gap === undefined) return false;
     const part = nextBackfillPeriod(gap, clock());
-    await backfillPeriod(this.#parts, { clusterId, ...part, problems });
+    await backfillPeriod(this.#deps, { clusterId, ...part, problems });
     if (this.#isOver(clusterId)) return false;
     if (this.#isFileUnusable) {
       period.toUnixMs = part.fromUnixMs;
-      return period.toUnixMs > clock() - HISTORY_SECONDS * 1000;
+      return period.toUnixMs > clock() - IN_MEMORY_HISTORY_SECONDS * 1000;
     }
     if (store.getDocument(BACKLOG, clusterId, backlogSchema) === null) {
       // The file was replaced meanwhile.
@@ -270,9 +276,9 @@ export class HistoryGapFiller {
 
 /** Puts the recorded events of a gap into the timeline. */
 function backfillMissedEvents(
-  { store, timeline }: { readonly store: FleetStore; readonly timeline: Timeline },
+  { store, timeline }: { readonly store: FleetStore; readonly timeline: TimelineRecorder },
   node: NodeRecording,
-  gap: RecordingRequest,
+  gap: FlightRecordRequest,
 ): void {
   const member = store.getMember(node.nodeId);
   if (member === null) return;

@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type RecordedEvent,
-  type RecordingPage,
-  type RecordingRequest,
+  type FlightRecordPage,
+  type FlightRecordRequest,
   type NodeRunEnd,
   unpackSample,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
@@ -27,29 +27,32 @@ const UNSYNCED_MS = 10_000;
 /** The shortest time in which a host can reboot. */
 const MIN_RESTART_MS = 1000;
 
-export interface RecordingsRequest extends RecordingRequest {
+export interface ClusterFlightRecordsRequest extends FlightRecordRequest {
   readonly clusterId: string;
   /** For a series of reads: why a record could not be read, by node id. These nodes are not asked again. */
   readonly problems?: Map<string, string> | undefined;
 }
 
 /** One recording for each member. A recording that cannot be read has a `problem`, and holds what came before that. */
-export async function readRecordings(parts: HostContext, request: RecordingsRequest): Promise<NodeRecording[]> {
-  const members = parts.store.listMembers(request.clusterId);
+export async function readClusterFlightRecords(
+  deps: HostContext,
+  request: ClusterFlightRecordsRequest,
+): Promise<NodeRecording[]> {
+  const members = deps.store.listMembers(request.clusterId);
   const lengthMs = request.toUnixMs - request.fromUnixMs;
   const stepMs = lengthMs <= 5 * HOUR_MS ? 10_000 : lengthMs <= 50 * HOUR_MS ? 60_000 : HOUR_MS;
   const asked = request.stepMs || lengthMs <= MAX_UNCOMBINED_MS ? request : { ...request, stepMs, withDetail: true };
-  const nodes = await Promise.all(members.map((member) => readNode(parts, member, asked)));
+  const nodes = await Promise.all(members.map((member) => readNode(deps, member, asked)));
   for (const { nodeId, problem } of nodes) if (problem !== null) request.problems?.set(nodeId, problem);
   return withCorrectedEndTimes(nodes, request.fromUnixMs);
 }
 
 async function readNode(
-  parts: HostContext,
+  deps: HostContext,
   { nodeId, name, memberSlot, hostId }: StoredMember,
-  { clusterId, problems, ...request }: RecordingsRequest,
+  { clusterId, problems, ...request }: ClusterFlightRecordsRequest,
 ): Promise<NodeRecording> {
-  const { store, agents, clock } = parts;
+  const { store, agents, clock } = deps;
   const hostName = store.getHost(hostId)?.name ?? hostId;
   const node: NodeRecording = {
     nodeId,
@@ -67,12 +70,12 @@ async function readNode(
   if (node.problem !== null) return node;
   let detailLeft = MAX_DETAILED_SAMPLES / store.listMembers(clusterId).length;
   try {
-    const offsetMs = await clockOffsetMs(parts, hostId);
+    const offsetMs = await clockOffsetMs(deps, hostId);
     const shifted = <T extends { atUnixMs: number }>(one: T) => ({ ...one, atUnixMs: one.atUnixMs - offsetMs });
     let fromUnixMs: number | null = request.fromUnixMs + offsetMs;
     for (let pages = 0; fromUnixMs !== null; pages++) {
       if (pages === MAX_PAGES) throw new Error(`The flight record on ${hostName} has too much data for this period.`);
-      const page: RecordingPage = await agents.call(hostId, 'recording', {
+      const page: FlightRecordPage = await agents.call(hostId, 'recording', {
         ...request,
         nodeId,
         fromUnixMs,
@@ -89,7 +92,7 @@ async function readNode(
     }
     return { ...node, readAtUnixMs: clock() };
   } catch (error) {
-    const problem = recordingProblemOf(error, hostName);
+    const problem = flightRecordProblemOf(error, hostName);
     return { ...node, readAtUnixMs: clock(), problem: adviceText(problem), ...remediesOf([problem]) };
   }
 }
@@ -109,7 +112,7 @@ async function untilTried(agents: HostContext['agents'], hostId: string): Promis
   while (agents.stateOf(hostId)?.kind === 'connecting') await sleep(RECHECK_MS);
 }
 
-export function recordingProblemOf(error: unknown, host: string): Advice {
+export function flightRecordProblemOf(error: unknown, host: string): Advice {
   if (error instanceof AgentError && error.kind === 'badRequest')
     return advice(`${host} runs an older release, which has no flight recorder. Apply the plan to upgrade it.`, {
       kind: 'applyPlan',

@@ -5,10 +5,10 @@ import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { adviceText } from '../../state/failures/pure/advice.ts';
 import type { StoredMember } from '../../state/store/records.ts';
-import { clockOffsetMs, recordingProblemOf } from './recordings.ts';
+import { clockOffsetMs, flightRecordProblemOf } from './recordings.ts';
 
 /** On the engine's clock. */
-export interface NodeRecordSummary extends Omit<FlightRecordSummary, 'nextUnixMs'> {
+export interface NodeFlightRecordSummary extends Omit<FlightRecordSummary, 'nextUnixMs'> {
   readonly nodeId: string;
   readonly name: string;
   /** The agent is of 0.4.0 or earlier, so it reports no transitions. */
@@ -18,16 +18,16 @@ export interface NodeRecordSummary extends Omit<FlightRecordSummary, 'nextUnixMs
 }
 
 export function summarizeFlightRecords(
-  parts: HostContext,
+  deps: HostContext,
   clusterId: string,
   period: Period,
-): Promise<NodeRecordSummary[]> {
-  return Promise.all(parts.store.listMembers(clusterId).map((member) => surveyNode(parts, member, period)));
+): Promise<NodeFlightRecordSummary[]> {
+  return Promise.all(deps.store.listMembers(clusterId).map((member) => surveyNode(deps, member, period)));
 }
 
-async function surveyNode(parts: HostContext, member: StoredMember, period: Period): Promise<NodeRecordSummary> {
+async function surveyNode(deps: HostContext, member: StoredMember, period: Period): Promise<NodeFlightRecordSummary> {
   const { nodeId, name, hostId } = member;
-  const found: NodeRecordSummary = {
+  const found: NodeFlightRecordSummary = {
     nodeId,
     name,
     recorded: [],
@@ -37,22 +37,22 @@ async function surveyNode(parts: HostContext, member: StoredMember, period: Peri
     problem: null,
   };
   try {
-    const offsetMs = await clockOffsetMs(parts, hostId);
+    const offsetMs = await clockOffsetMs(deps, hostId);
     const asked = { nodeId, ...shifted(period, offsetMs) };
     for (let next: number | null = asked.fromUnixMs; next !== null; ) {
-      const page: FlightRecordSummary = await parts.agents
+      const page: FlightRecordSummary = await deps.agents
         .call(hostId, 'recordSurvey', { ...asked, fromUnixMs: next })
         .catch((error: unknown) => {
           found.isOldAgent = error instanceof AgentError && error.kind === 'badRequest';
           if (!found.isOldAgent) throw error;
-          return surveyOfOldAgent(parts, member, asked);
+          return surveyOfOldAgent(deps, member, asked);
         });
       for (const list of ['recorded', 'transitions', 'summarized'] as const)
         found[list].push(...page[list].map((one) => shifted(one, -offsetMs)));
       next = page.nextUnixMs !== null && page.nextUnixMs > next ? page.nextUnixMs : null;
     }
   } catch (error) {
-    found.problem = adviceText(recordingProblemOf(error, parts.store.getHost(hostId)?.name ?? hostId));
+    found.problem = adviceText(flightRecordProblemOf(error, deps.store.getHost(hostId)?.name ?? hostId));
   }
   return found;
 }

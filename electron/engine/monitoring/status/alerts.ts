@@ -3,14 +3,14 @@
 import { formatDuration, formatList, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   detectWebhookFormat,
-  type Receiver,
+  type AlertReceiver,
 } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { DEFAULT_ALERT_AFTER_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
 import type { NodeDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { type AlertsView, webhookFormatLabels } from '../../../contract/alert-view.ts';
 import { mailServerText } from '../../../contract/alerts.ts';
-import type { Caution } from '../../../contract/diagnoses.ts';
-import { deliveryAdvice } from '../../../shared/delivery-advice.ts';
+import type { HealthCaution } from '../../../contract/diagnoses.ts';
+import { alertDeliveryAdvice } from '../../../shared/delivery-advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 
@@ -41,7 +41,7 @@ export function alertsOf({ cluster, members, hosts, nowUnixMs }: ClusterStatus):
   };
 }
 
-function targetOf(receiver: Receiver): string {
+function targetOf(receiver: AlertReceiver): string {
   if (receiver.kind === 'mail') return `${receiver.to.join(', ')} via ${mailServerText(receiver)}`;
   const { origin, format, bearer, header } = receiver;
   const details = [
@@ -59,7 +59,7 @@ export function ignoresSomeDuties(
 ): boolean {
   if (sample === null || sample.knowsProxy) return false;
   // Discord and Google Chat reject the body that earlier releases send, which shows as a failure. Teams drops it silently.
-  const isIgnored = (one: Receiver) =>
+  const isIgnored = (one: AlertReceiver) =>
     one.kind !== 'mail' &&
     (one.bearer ??
       one.header ??
@@ -68,24 +68,24 @@ export function ignoresSomeDuties(
   return proxy !== undefined || (alerts?.receivers ?? []).some(isIgnored);
 }
 
-export function dutyCautions(status: ClusterStatus, alerts: AlertsView | undefined): Caution[] {
+export function dutyCautions(status: ClusterStatus, alerts: AlertsView | undefined): HealthCaution[] {
   const { cluster, members, nowUnixMs } = status;
   if (cluster.duties === undefined || cluster.lifecycle === 'destroying') return [];
   const { duties } = cluster;
   const failing = (alerts?.receivers ?? []).flatMap(({ name, failures }) =>
-    [...Map.groupBy(failures, ({ reason }) => reason)].map(([reason, same]): Caution => {
+    [...Map.groupBy(failures, ({ reason }) => reason)].map(([reason, same]): HealthCaution => {
       const nodes = same.map(({ node }) => node);
       return {
         kind: 'alertsFail',
         nodeIds: members.filter((member) => nodes.includes(member.name)).map(({ nodeId }) => nodeId),
         cause: `Alerts from ${formatList(nodes)} do not reach ${name}: ${reason}.`,
-        nextStep: deliveryAdvice(same[0]?.cause),
+        nextStep: alertDeliveryAdvice(same[0]?.cause),
         remedies: [{ kind: 'testAlerts', cluster: cluster.name }],
       };
     }),
   );
   const silenced = (alerts?.silences ?? []).map(
-    ({ host, untilUnixMs }): Caution => ({
+    ({ host, untilUnixMs }): HealthCaution => ({
       kind: 'alertsSilenced',
       nodeIds: [],
       cause: `Alerts${host === null ? '' : ` about ${host}`} are silenced.`,
@@ -96,7 +96,7 @@ export function dutyCautions(status: ClusterStatus, alerts: AlertsView | undefin
     ({ sample }) =>
       sample !== null && ((sample.dutiesRevision ?? 0) < duties.revision || ignoresSomeDuties(duties, { sample })),
   );
-  const missing: Caution = {
+  const missing: HealthCaution = {
     kind: 'dutiesMissing',
     nodeIds: behind.map(({ nodeId }) => nodeId),
     cause: `The current alert and backup settings are not in effect on ${formatList(behind.map(({ name }) => name))}.`,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { backupHandlingOf } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import { describeActiveSchedule, describeDataAtRisk } from '../../../contract/scheduled-backups.ts';
+import { summarizeBackupSettings } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { describeActiveBackupSchedule, describeDataAtRisk } from '../../../contract/scheduled-backups.ts';
 import { backupCautions, backupsViewOf, describeEffectOnBackups } from './backups-view.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 
@@ -17,7 +17,7 @@ it('says that there is no backup only if all nodes report', () => {
 const HOUR_MS = 3_600_000;
 const toFolder = { store: { kind: 'folder', path: '/mnt/b' } } as const;
 const hourly = { settings: { backupEveryMs: HOUR_MS }, duties: { revision: 1, backups: toFolder } };
-const asWanted = { everyMs: HOUR_MS, handling: backupHandlingOf(toFolder) };
+const asWanted = { everyMs: HOUR_MS, handling: summarizeBackupSettings(toFolder) };
 
 /** One member for each report. undefined: it takes no backups. */
 function statusOf(cluster: object, ...reports: (object | undefined)[]) {
@@ -32,8 +32,8 @@ function statusOf(cluster: object, ...reports: (object | undefined)[]) {
 
 it('shows what each node does, and apart from it what is only wanted', () => {
   expect(backupsViewOf(statusOf(hourly, asWanted, asWanted)).notApplied).toBeUndefined();
-  const behind = statusOf(hourly, { everyMs: 6 * HOUR_MS, handling: backupHandlingOf() }, undefined);
-  expect(describeActiveSchedule(backupsViewOf(behind))).toBe(
+  const behind = statusOf(hourly, { everyMs: 6 * HOUR_MS, handling: summarizeBackupSettings() }, undefined);
+  expect(describeActiveBackupSchedule(backupsViewOf(behind))).toBe(
     'every 6 h, keeping 24 hourly, 7 daily and 4 weekly, not encrypted, on the hosts only (node-1); off (node-2)',
   );
   expect(backupsViewOf(behind).notApplied).toEqual(asWanted);
@@ -83,7 +83,7 @@ it('says what a loss of all hosts would cost, and what it does not know', () => 
   expect(costOf(statusOf(hourly, { ...sent, ownDiskOf: 1 }))).toContain('own disk');
   expect(costOf(statusOf(hourly, { ...asWanted, lastAtUnixMs: null }))).toContain('has no backup');
   expect(costOf(statusOf(hourly, logged(1, 1300), logged(2, null)))).toContain('has no backup');
-  for (const reports of [[], [{}], [asWanted], [{ ...sent, handling: backupHandlingOf() }]])
+  for (const reports of [[], [{}], [asWanted], [{ ...sent, handling: summarizeBackupSettings() }]])
     expect(costOf(statusOf(hourly, ...reports))).toContain('unknown');
   expect(costOf(statusOf(hourly, sent))).toContain(
     'an unverified amount (at least 1,200 revisions, written in the last 1 h)',

@@ -5,16 +5,16 @@ import { formatList } from '../../../../cluster-node/shared/contract/common/word
 import {
   type BackupReport,
   backupProblemIn,
-  backupHandlingOf,
-  locationOf,
-  readBackupName,
+  summarizeBackupSettings,
+  formatBackupDestination,
+  parseBackupName,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import {
-  bestVerifiedRead,
+  bestVerifiedBackupRead,
   MOUNT_SHARE_ADVICE,
   describeLocalDiskRisk,
 } from '../../../../cluster-node/shared/contract/services/verification.ts';
-import type { Caution } from '../../../contract/diagnoses.ts';
+import type { HealthCaution } from '../../../contract/diagnoses.ts';
 import {
   type BackupsView,
   type DataAtRisk,
@@ -73,16 +73,16 @@ function lossOf(status: ClusterStatus): DataAtRisk {
   if (store === undefined) return { kind: 'everything', cause: 'noStore' };
   const reports = members
     .flatMap(({ sample }) => sample?.backups ?? [])
-    .filter(({ handling }) => handling?.location === locationOf(store));
+    .filter(({ handling }) => handling?.location === formatBackupDestination(store));
   const claimed = lossClaimedBySenders(status, reports);
   if (reports.length === 0 || reports.some(({ verification }) => verification === undefined)) return claimed;
   const verifications = verificationsOf(status);
-  const reading = bestVerifiedRead(verifications);
+  const reading = bestVerifiedBackupRead(verifications);
   if (reading !== null && (reading.isSecondHost || members.length === 1)) {
     const { chain, by, atUnixMs, isSecondHost } = reading;
     // The nodes read each file only once. Damage that a rehearsal finds later counts until a new backup begins a new chain.
     const damagedAt = status.backupDamageFoundAtUnixMs;
-    if (damagedAt !== undefined && damagedAt > (readBackupName(chain.backup)?.createdAtUnixMs ?? 0))
+    if (damagedAt !== undefined && damagedAt > (parseBackupName(chain.backup)?.createdAtUnixMs ?? 0))
       return { kind: 'unknown', cause: 'rehearsalFailed' };
     const loss = lossSince(status, chain.end.untilUnixMs, chain.end.revision);
     return isSecondHost ? { ...loss, verified: { by, atUnixMs } } : { ...loss, unverified: 'singleNode' };
@@ -109,13 +109,13 @@ function schedulesOf({ cluster, members }: ClusterStatus): Pick<BackupsView, 'in
   const scheduleBy = ({ settings }: Pick<DesiredCluster, 'settings'>): BackupSchedule =>
     settings?.backupEveryMs === undefined
       ? { everyMs: null }
-      : { everyMs: settings.backupEveryMs, handling: backupHandlingOf(cluster.duties?.backups) };
+      : { everyMs: settings.backupEveryMs, handling: summarizeBackupSettings(cluster.duties?.backups) };
   const [wanted, applied] = [scheduleBy(cluster), scheduleBy(cluster.lastApplied ?? cluster)];
   // Nodes of earlier releases say only whether they take backups, and which duties they have.
   const scheduleIn = ({ backups, dutiesRevision = 0 }: NodeSample): BackupSchedule => {
     if (backups === undefined) return { everyMs: null };
     const known =
-      dutiesRevision === (cluster.duties?.revision ?? 0) ? backupHandlingOf(cluster.duties?.backups) : undefined;
+      dutiesRevision === (cluster.duties?.revision ?? 0) ? summarizeBackupSettings(cluster.duties?.backups) : undefined;
     return { everyMs: backups.everyMs ?? applied.everyMs ?? undefined, handling: backups.handling ?? known };
   };
   const keyOf = ({ everyMs, handling }: BackupSchedule) => JSON.stringify({ everyMs, handling });
@@ -144,11 +144,11 @@ function membersWithOwnDisk(status: ClusterStatus): MemberStatus[] {
   );
 }
 
-export function backupCautions(status: ClusterStatus): Caution[] {
+export function backupCautions(status: ClusterStatus): HealthCaution[] {
   const { cluster, members } = status;
   const store = cluster.duties?.backups?.store;
   if (store?.kind !== 'folder' || cluster.lifecycle === 'destroying') return [];
-  const cautions: Caution[] = [];
+  const cautions: HealthCaution[] = [];
   const nodeIds = membersWithOwnDisk(status).map(({ nodeId }) => nodeId);
   // A lasting problem is part of the cluster's health, and is reported there.
   const isLasting = verificationsOf(status).some(({ problem }) => problem?.kind === 'ownDisk' && problem.isLasting);

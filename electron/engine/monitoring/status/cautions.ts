@@ -1,7 +1,7 @@
 /** Conditions that will cause problems later, although the nodes are healthy now. Pure. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { drivesTimerOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { Caution } from '../../../contract/diagnoses.ts';
+import { smartTimerUnitsOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { HealthCaution } from '../../../contract/diagnoses.ts';
 import { type Advice, advice, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
@@ -17,12 +17,12 @@ const effects: Readonly<Record<End, readonly [one: string, many: string]>> = {
 };
 
 /** Nodes with the same risk and remedy share one caution. Trial clusters get none, because they are temporary. */
-export function cautionsOf(status: ClusterStatus): Caution[] {
+export function cautionsOf(status: ClusterStatus): HealthCaution[] {
   if (status.cluster.origin === 'lab' || status.cluster.lifecycle === 'destroying') return [];
   return (['logout', 'reboot'] as const).flatMap((end) => {
     const ending = status.members.filter(({ observation }) => observation?.service.endsAt === end);
     const groups = Map.groupBy(ending, (member) => adviceText(remedyFor(status, member, end)));
-    return [...groups].map(([nextStep, members]): Caution => {
+    return [...groups].map(([nextStep, members]): HealthCaution => {
       const hosts = formatList([...new Set(members.map((member) => hostNameOf(status, member)))]);
       return {
         kind: end === 'logout' ? 'endsAtLogout' : 'downAfterReboot',
@@ -35,14 +35,14 @@ export function cautionsOf(status: ClusterStatus): Caution[] {
   });
 }
 
-export function driveCautions({ cluster, members, hosts }: ClusterStatus): Caution[] {
+export function driveCautions({ cluster, members, hosts }: ClusterStatus): HealthCaution[] {
   return members
     .filter(({ sample }) => sample?.host?.smart.isOverdue)
     .map(({ nodeId, hostId }) => ({
       kind: 'drivesUnread',
       nodeIds: [nodeId],
       cause: `The timer on ${hosts.get(hostId)?.name ?? hostId} no longer reads the drives, so a failing drive raises no alert.`,
-      nextStep: `Apply the plan. If the plan is empty, see \`journalctl -u ${drivesTimerOf(nodeId).name}\` on that host.`,
+      nextStep: `Apply the plan. If the plan is empty, see \`journalctl -u ${smartTimerUnitsOf(nodeId).name}\` on that host.`,
       remedies: [{ kind: 'applyPlan', cluster: cluster.name }],
     }));
 }

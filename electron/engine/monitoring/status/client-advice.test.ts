@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { ServingReport } from '../../../../cluster-node/shared/contract/clients/serving.ts';
-import { adviceOnDemand } from '../../../../cluster-node/shared/judgement/causes/client-advice.ts';
-import { legacyServingReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
+import type { ClientServiceReport } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import { adviceOnClientDemand } from '../../../../cluster-node/shared/judgement/causes/client-advice.ts';
+import { legacyClientServiceReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
 import { adviceText } from '../../state/failures/pure/advice.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import { healthOf } from './cluster-health.ts';
@@ -20,7 +20,10 @@ it.each([
   ['bufferedBytes', [2, 3], 0],
   ['watches', [1], 1],
 ] as const)('for %s at node 1 while the disks %j are slow, %i clients are blamed', (resource, slow, count) => {
-  const serving = { ...legacyServingReport(false, 1), largeHolders: [{ ...shop, ...held, excessive: [resource] }] };
+  const serving = {
+    ...legacyClientServiceReport(false, 1),
+    largeHolders: [{ ...shop, ...held, excessive: [resource] }],
+  };
   const disks = Object.fromEntries(slow.map((slot) => [slot, { slowSyncMs: 900 }]));
   const change = { ...disks, 1: { ...disks[1], sample: { serving } } };
   const status = clusterStatusOf(observedExample({ voters: 3, change }));
@@ -30,7 +33,7 @@ it.each([
 it('advises on a full quota while a learner waits for a quorum', () => {
   const largeHolders = [{ ...shop, ...held, leases: 9e4, excessive: ['leases' as const] }];
   const sample = {
-    serving: { ...legacyServingReport(false, 1), largeHolders },
+    serving: { ...legacyClientServiceReport(false, 1), largeHolders },
     activeAlarms: [{ kind: 'memoryShort' as const, text: 'the quota is full' }],
     configuration: { configId: 2, voters: [1, 2], learners: [3] },
     quorumConnected: false,
@@ -50,7 +53,7 @@ const connected = (connectionsInUse?: number) => ({
 });
 const failing = (rate: number) => ({ limits: [{ client: 'shop', rate, remainingMs: 1000, failed: 3 }] });
 
-it.each<[string, Partial<ServingReport>, number, string]>([
+it.each<[string, Partial<ClientServiceReport>, number, string]>([
   ['connections in use', connected(121), 128, 'raiseSetting 2048, applyPlan, limitClient'],
   ['connections of unknown use', connected(), 5000, 'raiseSetting 10000, applyPlan, limitClient'],
   ['leaked connections', connected(1), 128, 'raiseSetting 2048, applyPlan, limitClient'],
@@ -62,7 +65,7 @@ it.each<[string, Partial<ServingReport>, number, string]>([
   ['a block', failing(0), 128, ''],
   ['a blocked API server', { ...failing(0), apiServers: [shop] }, 128, 'unlimitClient'],
 ])('advises on %s', (_, report, maxConnections, steps) => {
-  const serving = { ...legacyServingReport(false, 1), ...report };
+  const serving = { ...legacyClientServiceReport(false, 1), ...report };
   const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
   const status = clusterStatusOf({ ...observed, cluster: { ...observed.cluster, settings: { maxConnections } } });
   const changes = diagnosesOf(status)
@@ -74,13 +77,13 @@ it.each<[string, Partial<ServingReport>, number, string]>([
 it.each(['watches', 'bufferedBytes', 'history', 'requests', 'connections'] as const)(
   'offers a block for %s last',
   (resource) => {
-    const [, remedies = []] = adviceOnDemand({ resource, client: 'shop', isLeak: resource === 'connections' });
+    const [, remedies = []] = adviceOnClientDemand({ resource, client: 'shop', isLeak: resource === 'connections' });
     expect([remedies[0], remedies.at(-1)]).toEqual(['showClients', { kind: 'limitClient', client: 'shop', rate: 0 }]);
   },
 );
 
 it('does not raise a setting again before it is applied', () => {
-  const serving = { ...legacyServingReport(false, 1), ...full };
+  const serving = { ...legacyClientServiceReport(false, 1), ...full };
   const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
   const lastApplied = { heartbeatMs: 50, electionTimeoutMs: 300, settings: { maxConnections: 3000 } };
   const cluster = { ...observed.cluster, settings: { maxConnections: 6000 }, lastApplied };

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import type { ServingReport } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import type { ClientServiceReport } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { NOW, observedExample } from './observed-under-test.ts';
 import { clusterView } from './views.ts';
 
 const SLOTS = [1, 2, 3];
-const quiet: ServingReport = { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: 0 };
+const quiet: ClientServiceReport = { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: 0 };
 
 describe('health', () => {
   const unseen = { ageMs: 9000, isHeard: true };

@@ -1,10 +1,10 @@
 /** The judge's verdict as a cluster's health: its level, a headline, and a list of what else there is to know. */
-import { activeLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import { activeClientLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { headlineOf, mainCauseOf, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
+import { healthHeadlineOf, mainCauseOf, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
 import { healthConditions, type HealthFinding } from '../../../../cluster-node/shared/judgement/judge.ts';
 import { healthProblemsOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
-import { renewalRemedy } from '../../../contract/certificates.ts';
+import { certificateRenewalRemedy } from '../../../contract/certificates.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
@@ -29,8 +29,8 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   const remedies: Remedy[] = clients ? remediesForClients(clients, status) : [];
   if (clients === null && level === 'bad') remedies.push({ kind: 'readRunbook', runbook: 'no-quorum' });
   if (findings.some(({ condition }) => healthConditions[condition].incident?.[0] === 'certificates'))
-    remedies.unshift(renewalRemedy(status.cluster.name, status.keys));
-  for (const { client } of activeLimitsIn(status.members.map(({ sample }) => sample?.serving)))
+    remedies.unshift(certificateRenewalRemedy(status.cluster.name, status.keys));
+  for (const { client } of activeClientLimitsIn(status.members.map(({ sample }) => sample?.serving)))
     remedies.push({ kind: 'unlimitClient', cluster: status.cluster.name, client });
   const isFilling = findings.some(({ condition }) => healthConditions[condition].incident?.[0] === 'growth');
   const holders = findings.filter(({ condition }) => condition === 'clientHoldsMuch');
@@ -38,7 +38,7 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   return {
     level,
     ...(level === 'ok' && (busy.overload || isFilling) && { shownLevel: 'warn' }),
-    headline: headlineOf(verdict, 'Ready for writes'),
+    headline: healthHeadlineOf(verdict, 'Ready for writes'),
     detail: points.join(' '),
     points,
     ...remediesOf([{ remedies }, ...holders.map((one) => adviceForFinding(one, [], status))]),

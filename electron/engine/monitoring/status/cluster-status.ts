@@ -4,7 +4,7 @@
  */
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { NodeEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
-import { type BelievedLeader, quorumOf } from '../../../../cluster-node/shared/judgement/quorum.ts';
+import { type BelievedLeader, quorumStatusOf } from '../../../../cluster-node/shared/judgement/quorum.ts';
 import type { NodeView } from '../../../contract/model.ts';
 import { memberWithNewerCa } from '../../state/certificates/pure/keys-state.ts';
 import { inNewestGeneration } from './generations.ts';
@@ -52,7 +52,7 @@ export function clusterStatusOf(all: ObservedCluster): ClusterStatus {
   const voting = members.filter((member) => member.standing === 'voter');
   const voters = configuration?.voters ?? voting.map(slotOf);
   const evidence = members.map((member) => nodeEvidenceOf(member, observed));
-  const { size, leader, working, vouchedFor } = quorumOf({ voters, nodes: evidence });
+  const { size, leader, working, vouchedFor } = quorumStatusOf({ voters, nodes: evidence });
   const cut = new CutLinks(possiblyActiveFaults(observed.faults).flatMap((fault) => fault.links));
   return {
     ...observed,

@@ -29,14 +29,14 @@ export function connectivityNow(status: ClusterStatus): Connectivity {
   return {
     alive: voting.filter(isVotingMember).map((member) => member.memberSlot),
     unheard: voting.filter((member) => member.alive === null).map((member) => member.memberSlot),
-    cut: [...faultLinks(status), ...silentLinks(status)],
+    cut: [...linksCutByFaults(status), ...silentLinks(status)],
     impairments: impairmentsOf(possiblyActiveFaults(status.faults)),
     leader: status.leader?.memberSlot ?? null,
   };
 }
 
 /** Links that faults cut, except those of one fault. */
-export function faultLinks(status: ClusterStatus, exceptFaultId?: string): Link[] {
+export function linksCutByFaults(status: ClusterStatus, exceptFaultId?: string): Link[] {
   return possiblyActiveFaults(status.faults)
     .filter((fault) => fault.faultId !== exceptFaultId)
     .flatMap((fault) => fault.links);

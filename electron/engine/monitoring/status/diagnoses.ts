@@ -1,16 +1,16 @@
 /** Converts health findings to diagnoses: what is wrong, where, and what to do. Equal problems are merged. Pure. */
 import { diagnosisKinds } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { describeCauseBehind, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
+import { describeFindingCause, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
 import {
   adviceOnFinding,
-  type ConditionName,
+  type HealthConditionName,
   healthConditions,
   type HealthFinding,
   isCausedByChange,
 } from '../../../../cluster-node/shared/judgement/judge.ts';
-import { refusalConditions } from '../../../../cluster-node/shared/judgement/link-conditions.ts';
-import { renewalRemedy } from '../../../contract/certificates.ts';
+import { peerRefusalConditions } from '../../../../cluster-node/shared/judgement/link-conditions.ts';
+import { certificateRenewalRemedy } from '../../../contract/certificates.ts';
 import type { Diagnosis } from '../../../contract/diagnoses.ts';
 import {
   type Advice,
@@ -38,7 +38,7 @@ import { healthVerdictOf } from './verdict.ts';
 
 /** A finding at a node, with what only the console knows of it. */
 interface AtNode {
-  readonly condition: ConditionName;
+  readonly condition: HealthConditionName;
   readonly member: MemberStatus;
   /** What follows the names of the nodes. */
   readonly reason: ReasonPhrase;
@@ -80,7 +80,9 @@ export function adviceForFinding(
   const nodes = status.evidence.filter(({ nodeId }) => members.some((member) => member.nodeId === nodeId));
   const { text, remedies } = adviceOnFinding(finding, nodes, status.evidence);
   const renewal =
-    healthConditions[finding.condition].incident?.[0] === 'certificates' ? [renewalRemedy(cluster, status.keys)] : [];
+    healthConditions[finding.condition].incident?.[0] === 'certificates'
+      ? [certificateRenewalRemedy(cluster, status.keys)]
+      : [];
   return advice(text, ...renewal, ...remediesInCluster(cluster, remedies));
 }
 
@@ -102,7 +104,7 @@ function atNode(finding: HealthFinding, status: ClusterStatus): AtNode | null {
   const works = status.working.includes(member.memberSlot) || finding.ofClients !== undefined;
   const reason =
     works ||
-    condition in refusalConditions ||
+    condition in peerRefusalConditions ||
     condition === 'nodeCrashing' ||
     condition === 'nodeCutOff' ||
     condition === 'nodeStarved' ||
@@ -120,7 +122,7 @@ function injectedReason(
   const by = (what: string) => ({ one: `is ${what} by an injected fault`, many: `are ${what} by an injected fault` });
   if (node?.isDisabled && member.fresh) return memberFailureReason(member, status);
   if (condition === 'portBlocked') return hasClientFault(member, status) ? by('cut off from clients') : null;
-  if (healthConditions[condition].diagnosis?.[0] === 'cutOff' && !(condition in refusalConditions))
+  if (healthConditions[condition].diagnosis?.[0] === 'cutOff' && !(condition in peerRefusalConditions))
     return isCutByFault(member, status) ? by('cut off') : null;
   const holdsFault = possiblyActiveFaults(status.faults).some(({ nodes }) =>
     nodes.some(({ nodeId }) => nodeId === member.nodeId),
@@ -173,7 +175,7 @@ function together(group: readonly AtNode[], status: ClusterStatus): Diagnosis {
   return diagnosis(condition, {
     cause: [
       toSentence(`${subject} ${members.length === 1 ? reason.one : reason.many}`),
-      ...(finding ? describeCauseBehind(finding) : []),
+      ...(finding ? describeFindingCause(finding) : []),
     ].join(' '),
     members,
     next,
@@ -204,7 +206,7 @@ function ofFailedUndos({ faults, cluster }: ClusterStatus): Diagnosis[] {
 }
 
 function diagnosis(
-  condition: ConditionName,
+  condition: HealthConditionName,
   { cause, members, next }: { cause: string; members: readonly MemberStatus[]; next: Advice },
 ): Diagnosis {
   const [kind, level] = healthConditions[condition].diagnosis ?? ['alarm', 'warn'];

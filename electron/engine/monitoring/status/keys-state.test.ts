@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type KeysState, unfinishedRotationAdvice } from '../../state/certificates/pure/keys-state.ts';
+import { type ClusterTlsKeysState, unfinishedRotationAdvice } from '../../state/certificates/pure/keys-state.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import { NOW, observedExample } from './observed-under-test.ts';
 import { clusterView } from './views.ts';
@@ -14,7 +14,7 @@ it.for([
   expect(remedies.map(({ kind }) => kind)).toEqual(kinds);
 });
 
-function viewWith(trustsSinceUnixMs: number | undefined, more: Partial<KeysState> = {}) {
+function viewWith(trustsSinceUnixMs: number | undefined, more: Partial<ClusterTlsKeysState> = {}) {
   const certificates = { digest: '', expireAtUnixMs: 2 * NOW, trustsSinceUnixMs };
   return clusterView({
     ...observedExample({ voters: 3, change: { 2: { sample: { certificates } } } }),

@@ -13,7 +13,7 @@ export function isInLeaderSite({ cluster, hosts }: ClusterStatus, { hostId }: Me
 }
 
 /** A sentence if none of the hosts is in the site. */
-export function emptySiteWarning(site: string | undefined, hosts: readonly Labelled[]): string[] {
+export function emptyLeaderSiteWarning(site: string | undefined, hosts: readonly Labelled[]): string[] {
   if (site === undefined || hosts.some((host) => labelOf(host, 'site') === site)) return [];
   return [`The preferred leader site is ${site}, but no host of the cluster has the label site=${site}.`];
 }
@@ -29,7 +29,7 @@ export function leaderSiteOf(status: ClusterStatus): LeaderSiteView | undefined 
     ? `${leader.name} is the leader, ${isThere ? 'in' : 'outside'} the preferred site ${site}.`
     : `Site ${site} is preferred, and no leader is known.`;
   const [reason] = [
-    ...emptySiteWarning(
+    ...emptyLeaderSiteWarning(
       site,
       members.map(({ hostId }) => hosts.get(hostId) ?? {}),
     ),

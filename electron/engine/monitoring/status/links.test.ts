@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import {
-  linksBetween,
+  linksBetweenGroups,
   bridgePartition,
   isolateMember,
-  majoritiesRing,
+  majoritiesRingPartition,
   cutOutgoingLinks,
 } from '../../../shared/partitions.ts';
 import { availabilityOf, CutLinks } from './links.ts';
@@ -46,7 +46,7 @@ describe('who can lead and who works', () => {
     [
       'only 3 still reaches a quorum (quorum loss)',
       five,
-      linksBetween([[1], [2], [4], [5]]),
+      linksBetweenGroups([[1], [2], [4], [5]]),
       1,
       { working: five, candidates: [3], leader: 3 },
     ],
@@ -55,7 +55,7 @@ describe('who can lead and who works', () => {
   });
 
   it('gives every member of a ring of majorities its own majority', () => {
-    const cut = new CutLinks(majoritiesRing(five));
+    const cut = new CutLinks(majoritiesRingPartition(five));
     const { candidates, working } = availabilityOf({ alive: five, cut, size: 3, leader: null });
     expect(candidates).toEqual(five);
     expect(working).toHaveLength(3);

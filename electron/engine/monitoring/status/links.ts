@@ -37,7 +37,7 @@ export function reachableMembers(memberSlot: number, alive: readonly number[], c
 }
 
 /** Members of `alive` that could lead, because they reach a quorum in both directions. */
-export function quorumConnected(alive: readonly number[], cut: CutLinks, size: number): number[] {
+export function membersReachingQuorum(alive: readonly number[], cut: CutLinks, size: number): number[] {
   return alive.filter((one) => reachableMembers(one, alive, cut).length >= size);
 }
 
@@ -60,7 +60,7 @@ export function availabilityOf(at: {
   size: number;
   leader: number | null;
 }): Availability {
-  const candidates = quorumConnected(at.alive, at.cut, at.size);
+  const candidates = membersReachingQuorum(at.alive, at.cut, at.size);
   const stays = at.leader !== null && candidates.includes(at.leader);
   const leader = stays ? at.leader : candidates.length === 1 ? (candidates[0] ?? null) : null;
   const centres = leader !== null ? [leader] : candidates.length > 0 ? candidates : at.alive;

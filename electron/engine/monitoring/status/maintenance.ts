@@ -1,6 +1,6 @@
 /** Which node of a cluster is in maintenance. Its host may be down, so any node's report counts. Pure. */
 import { formatDuration, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Caution } from '../../../contract/diagnoses.ts';
+import type { HealthCaution } from '../../../contract/diagnoses.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
 
@@ -18,7 +18,7 @@ export function maintenanceOf({ members }: ClusterStatus): ClusterView['maintena
   return undefined;
 }
 
-export function maintenanceCautions(status: ClusterStatus): Caution[] {
+export function maintenanceCautions(status: ClusterStatus): HealthCaution[] {
   const held = maintenanceOf(status);
   if (held === undefined) return [];
   const host = hostNameOf(status, held);

@@ -1,6 +1,6 @@
 /** What the console knows of one member now. */
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { silenceLimitMs } from '../../../../cluster-node/shared/judgement/evidence.ts';
+import { peerSilenceLimitMs } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import type { FaultView, NodeView } from '../../../contract/model.ts';
 import {
   MAX_OBSERVATION_AGE_MS,
@@ -72,7 +72,7 @@ export function isSilentPeer(
   { heardMsAgo }: NodeSample['peers'][number],
   { electionTimeoutMs }: Pick<ObservedCluster['cluster'], 'electionTimeoutMs'>,
 ): boolean {
-  return heardMsAgo === null || heardMsAgo > silenceLimitMs(electionTimeoutMs);
+  return heardMsAgo === null || heardMsAgo > peerSilenceLimitMs(electionTimeoutMs);
 }
 
 /** True if the node answers and votes. */

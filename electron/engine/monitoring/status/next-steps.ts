@@ -4,9 +4,9 @@ import type { ExitReason } from '../../../../cluster-node/shared/contract/common
 import type { Runbook } from '../../../../cluster-node/shared/contract/common/runbooks.ts';
 import { type CauseName, causeOfAlarm, causeOfExit } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import { adviceOnDiagnosis } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
-import { signOfQuota } from '../../../../cluster-node/shared/judgement/client-conditions.ts';
+import { causeSignOfQuota } from '../../../../cluster-node/shared/judgement/client-conditions.ts';
 import { causeOfShortage } from '../../../../cluster-node/shared/judgement/signs.ts';
-import { renewalRemedy } from '../../../contract/certificates.ts';
+import { certificateRenewalRemedy } from '../../../contract/certificates.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import { type Advice, advice, adviceText } from '../../state/failures/pure/advice.ts';
@@ -14,9 +14,9 @@ import { type ClusterStatus, hostNameOf, memberBySlot } from './cluster-status.t
 import { hasLostMajority, isMissingVoter } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
 import { isBlockingFailure } from './observed-cluster.ts';
-import { type RefusingNode, refusedDataAdvice } from './refused-data.ts';
-import { adviceOnError } from './system-errors.ts';
-import { describeUnfinishedReseed, unfinishedGeneration, unfinishedReseed } from './unfinished-order.ts';
+import { type RefusedDataNames, refusedDataAdvice } from './refused-data.ts';
+import { adviceOnNodeError } from './system-errors.ts';
+import { describeUnfinishedReseed, unfinishedGenerationAdvice, unfinishedReseed } from './unfinished-order.ts';
 import { undoRemedies } from './undo-remedies.ts';
 
 /** These failures do not indicate a problem with the host's power or network. */
@@ -32,12 +32,12 @@ const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([
 ]);
 
 const runbook = (name: Runbook): Remedy => ({ kind: 'readRunbook', runbook: name });
-const replace = ({ cluster, node, host }: RefusingNode): Remedy => ({ kind: 'replaceNode', cluster, node, host });
+const replace = ({ cluster, node, host }: RefusedDataNames): Remedy => ({ kind: 'replaceNode', cluster, node, host });
 
 export const remediesInCluster = (cluster: string, remedies: readonly Remedy[]) =>
   remedies.map((remedy) => (remedy.kind === 'readRunbook' ? remedy : { ...remedy, cluster }));
 
-function fromCatalog(name: CauseName, { cluster, node, host }: RefusingNode): Advice {
+function fromCatalog(name: CauseName, { cluster, node, host }: RefusedDataNames): Advice {
   const { text, remedies } = adviceOnDiagnosis({
     name,
     nodes: [{ name: node, hostId: host }],
@@ -57,13 +57,13 @@ const LASTING_EXITS: ReadonlySet<ExitReason> = new Set([
 ]);
 const BLOCKING_ALARMS: ReadonlySet<AlarmKind> = new Set(['diskFull', 'outOfDescriptors', 'activated']);
 
-const saveAndReplace = ({ node }: RefusingNode) =>
+const saveAndReplace = ({ node }: RefusedDataNames) =>
   advice(
     `Back up the data on ${node}, which may be the only copy of acknowledged writes. Then replace the node.`,
     runbook('replicas-differ'),
   );
 
-function mendDisk(names: RefusingNode, { members }: ClusterStatus): Advice {
+function mendDisk(names: RefusedDataNames, { members }: ClusterStatus): Advice {
   const cause = `The disk of ${names.node} on ${names.host} has lost writes that it had confirmed, or holds an older copy of its data: check the drive's write cache`;
   // The quorum needs this node for as long as another node is unavailable.
   const isNeeded = members.some(({ sample }) => sample?.activeAlarms.some(({ kind }) => kind === 'logDiffers'));
@@ -72,7 +72,7 @@ function mendDisk(names: RefusingNode, { members }: ClusterStatus): Advice {
     : advice(`${cause}, and replace the node.`, replace(names), runbook('replicas-differ'));
 }
 
-const recover = ({ cluster, node }: RefusingNode) =>
+const recover = ({ cluster, node }: RefusedDataNames) =>
   advice(
     `Check the end of the log of ${node} to see what is wrong with its data. Replacing a node requires a quorum: if too few nodes can be brought back, recover the cluster.`,
     { kind: 'showLog', cluster, node },
@@ -89,7 +89,7 @@ export function adviceWhileMissing(status: ClusterStatus, member: MemberStatus):
     : advice(`${kept} Otherwise replace ${names.node}.`, apply, replace(names));
 }
 
-function afterViolation(names: RefusingNode, status: ClusterStatus): Advice {
+function afterViolation(names: RefusedDataNames, status: ClusterStatus): Advice {
   const { cluster, node, host } = names;
   // Only a quorum can replace a node.
   const isLost = hasLostMajority(status);
@@ -101,7 +101,7 @@ function afterViolation(names: RefusingNode, status: ClusterStatus): Advice {
   );
 }
 
-const afterExit: Readonly<Partial<Record<ExitReason, (names: RefusingNode, status: ClusterStatus) => Advice>>> = {
+const afterExit: Readonly<Partial<Record<ExitReason, (names: RefusedDataNames, status: ClusterStatus) => Advice>>> = {
   dataRefused: (names, status) => (hasLostMajority(status) ? recover(names) : refusedDataAdvice(names)),
   superseded: ({ cluster, node }) =>
     advice(`Apply the plan, which gives ${node} the current data and sets its old data aside.`, {
@@ -118,11 +118,11 @@ const afterExit: Readonly<Partial<Record<ExitReason, (names: RefusingNode, statu
 };
 
 /** Advice by kind of alarm. Each function receives the names of the member that the alarm is about. */
-const underAlarm: Readonly<Partial<Record<AlarmKind, (names: RefusingNode, status: ClusterStatus) => Advice>>> = {
+const underAlarm: Readonly<Partial<Record<AlarmKind, (names: RefusedDataNames, status: ClusterStatus) => Advice>>> = {
   // This must not use the verdict, which itself asks for next steps.
   memoryShort: ({ cluster }, { evidence: nodes, cluster: stored }) => {
     const { settings = {} } = stored.lastApplied ?? stored;
-    const { text, remedies } = adviceOnDiagnosis({ ...signOfQuota({ nodes, settings }), nodes: [] });
+    const { text, remedies } = adviceOnDiagnosis({ ...causeSignOfQuota({ nodes, settings }), nodes: [] });
     return advice(text, ...remediesInCluster(cluster, remedies));
   },
   peerDisk: (names) => advice(`${names.node} has lost its data: replace it.`, replace(names)),
@@ -152,17 +152,17 @@ export function adviceWhileDown(
     });
   const systemError = member.service?.exitReason === exit ? member.service?.systemError : undefined;
   const ofExit =
-    adviceOnError(names, { exitReason: exit, systemError }) ??
+    adviceOnNodeError(names, { exitReason: exit, systemError }) ??
     (exit && afterExit[exit]?.(names, status)) ??
     (exit && LASTING_EXITS.has(exit) ? fromCatalog(causeOfExit({ exitReason: exit }), names) : null);
   if (exit !== 'dataRefused' && exit !== 'superseded' && ofExit !== null) return ofExit;
   // An unfinished restore or recovery takes precedence: resuming it gives the node its data, and abandoning it removes the
   // fence.
   const isAbandoned = unfinishedReseed(status.cluster)?.stage === 'abandoned' && exit === 'superseded';
-  return (isAbandoned ? describeUnfinishedReseed : unfinishedGeneration)(status.cluster) ?? ofExit;
+  return (isAbandoned ? describeUnfinishedReseed : unfinishedGenerationAdvice)(status.cluster) ?? ofExit;
 }
 
-function namesOf(status: ClusterStatus, { name, hostId }: MemberStatus): RefusingNode {
+function namesOf(status: ClusterStatus, { name, hostId }: MemberStatus): RefusedDataNames {
   return { cluster: status.cluster.name, node: name, host: hostNameOf(status, { hostId }) };
 }
 
@@ -176,7 +176,7 @@ export function nextStepsOf(status: ClusterStatus): Advice[] {
   );
   const expired =
     (certificatesExpireAtUnixMs ?? Number.POSITIVE_INFINITY) <= nowUnixMs
-      ? [advice('Replace the expired certificates.', renewalRemedy(cluster.name, status.keys))]
+      ? [advice('Replace the expired certificates.', certificateRenewalRemedy(cluster.name, status.keys))]
       : [];
   // A node cannot tell an injected fault from a real one.
   const troubled = status.members.filter(({ disabledBy }) => disabledBy.length === 0);
@@ -207,7 +207,7 @@ export function adviceForAlarm(
 ): Advice | null {
   const about = memberBySlot(status, memberSlot);
   return (
-    adviceOnError(namesOf(status, member), { systemError }) ??
+    adviceOnNodeError(namesOf(status, member), { systemError }) ??
     (about && underAlarm[kind]?.(namesOf(status, about), status)) ??
     null
   );

@@ -2,12 +2,12 @@
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { isStoppedByAlarm } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { legacyServingReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
+import { legacyClientServiceReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
 import {
   type AbsenceReason,
   longSilentPeers,
   type NodeEvidence,
-  type NodeReport,
+  type NodeHealthReport,
 } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { isSilentMember, isSilentPeer, type MemberStatus, isVotingMember } from './member-status.ts';
 import { isBlockingFailure, type ObservedCluster } from './observed-cluster.ts';
@@ -42,7 +42,7 @@ export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster):
   };
 }
 
-function reportOf(sample: NodeSample, member: MemberStatus, { cluster }: ObservedCluster): NodeReport {
+function reportOf(sample: NodeSample, member: MemberStatus, { cluster }: ObservedCluster): NodeHealthReport {
   const slotsOf = (peers: NodeSample['peers']) => peers.map(({ memberSlot }) => memberSlot);
   return {
     believedLeader: sample.believedLeader,
@@ -58,7 +58,10 @@ function reportOf(sample: NodeSample, member: MemberStatus, { cluster }: Observe
     crashes: sample.crashes,
     serving:
       sample.serving ??
-      legacyServingReport(isStoppedByAlarm(sample.activeAlarms, 'puts'), member.observation?.writesPerSecond ?? null),
+      legacyClientServiceReport(
+        isStoppedByAlarm(sample.activeAlarms, 'puts'),
+        member.observation?.writesPerSecond ?? null,
+      ),
     store: sample.store,
     growth: sample.growth,
     host: sample.host?.findings,

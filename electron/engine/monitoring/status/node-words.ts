@@ -6,11 +6,11 @@ import { linkInvolves } from '../../../../cluster-node/shared/judgement/peer-ref
 import { reachableUnreportedNodes } from '../../../../cluster-node/shared/judgement/quorum.ts';
 import type { Failure } from '../../../contract/model.ts';
 import { type ClusterStatus, nodeConditionOf } from './cluster-status.ts';
-import { quorumConnected } from './links.ts';
+import { membersReachingQuorum } from './links.ts';
 import { hasLostMajority, isMissingVoter } from './lost-quorum.ts';
 import { isSilentMember, type MemberStatus, isVotingMember } from './member-status.ts';
 import { possiblyActiveFaults, isBlockingFailure } from './observed-cluster.ts';
-import { reasonOfError } from './system-errors.ts';
+import { reasonOfNodeError } from './system-errors.ts';
 import { healthVerdictOf } from './verdict.ts';
 
 export function describeQuorum(status: ClusterStatus): string[] {
@@ -59,7 +59,7 @@ function indispensable({ members, working, voters, cut, quorumSize }: ClusterSta
   const goesOnWithout = (lost: MemberStatus | null) => {
     const others = voting.filter((member) => member !== lost);
     const slots = others.map(({ memberSlot }) => memberSlot);
-    const couldLead = quorumConnected(slots, cut, quorumSize);
+    const couldLead = membersReachingQuorum(slots, cut, quorumSize);
     return others.some(({ memberSlot, sample }) => couldLead.includes(memberSlot) && sample?.quorumConnected);
   };
   const needed = goesOnWithout(null) ? voting.filter((member) => !goesOnWithout(member)) : [];
@@ -132,7 +132,7 @@ const hangingDisk: ReasonPhrase = {
 };
 
 /** A sentence about the voters whose disks hang, unless an injected fault explains it. Empty if there are none. */
-export function hangingDisks({ members }: ClusterStatus): string[] {
+export function describeHangingDisks({ members }: ClusterStatus): string[] {
   const names = members
     .filter(
       ({ isDiskHanging, standing, disabledBy }) => isDiskHanging && standing === 'voter' && disabledBy.length === 0,
@@ -164,9 +164,9 @@ export function memberFailureReason(member: MemberStatus, status: ClusterStatus)
     case 'stopped':
       return be('stopped');
     case 'failed':
-      return reasonOfError(member.service) ?? failedFor(member.service, status);
+      return reasonOfNodeError(member.service) ?? failedFor(member.service, status);
     case 'starting':
-      return reasonOfError(member.service) ?? startingFor(member.service);
+      return reasonOfNodeError(member.service) ?? startingFor(member.service);
     case 'unknown':
       return notHeardFor(status.hosts.get(member.hostId)?.failure ?? null, member);
     case 'minority':

@@ -15,7 +15,7 @@ import type { Labelled } from '../../../contract/labels.ts';
 import { type Failure, type FaultView, mayBeActiveFault } from '../../../contract/model.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
 import type { LoggedOperation } from '../../state/audit/pure/cluster-log.ts';
-import type { KeysState } from '../../state/certificates/pure/keys-state.ts';
+import type { ClusterTlsKeysState } from '../../state/certificates/pure/keys-state.ts';
 import type { StoredCluster, StoredHost, StoredMember, UnfinishedChange } from '../../state/store/records.ts';
 
 /** Maximum age of a current observation, in milliseconds. Samples arrive once a second. */
@@ -79,7 +79,7 @@ export interface NodeObservation {
   readonly isHostBusy?: true;
 }
 
-export interface HostConnection extends Labelled {
+export interface ObservedHostConnection extends Labelled {
   readonly name: string;
   /** true: the agent on this host is connected. */
   readonly agentConnected: boolean;
@@ -99,7 +99,7 @@ export type FleetHost = HostNetwork & Pick<StoredHost, 'hostId' | 'name' | 'addr
 export type IncidentTrends = Required<Pick<HealthEvidence, 'slowCommits' | 'recurring'>>;
 
 /** What the hosts show of the work of other consoles. */
-export interface OtherConsoles {
+export interface OtherConsoleActivity {
   /** Why this console cannot import the record on the hosts. */
   readonly behind?: Failure | undefined;
   /** The operation for which another console holds the lock. */
@@ -108,13 +108,13 @@ export interface OtherConsoles {
   readonly hasNoRecord?: boolean | undefined;
 }
 
-export interface ObservedCluster extends OtherConsoles {
+export interface ObservedCluster extends OtherConsoleActivity {
   readonly nowUnixMs: number;
   readonly cluster: DesiredCluster;
   /** Sorted by member slot. */
   readonly members: readonly DesiredMember[];
   /** Keyed by host id. */
-  readonly hosts: ReadonlyMap<string, HostConnection>;
+  readonly hosts: ReadonlyMap<string, ObservedHostConnection>;
   /** All hosts of this console, also those without a node. */
   readonly fleet?: readonly FleetHost[];
   /** Keyed by node id; a node that was never seen is absent. */
@@ -143,7 +143,7 @@ export interface ObservedCluster extends OtherConsoles {
   /** When the first certificate expires. null: unknown. */
   readonly certificatesExpireAtUnixMs: number | null;
   /** null or missing: there are no keys yet, or they cannot be read. */
-  readonly keys?: KeysState | null;
+  readonly keys?: ClusterTlsKeysState | null;
   /** Members that the cluster has removed, but whose files are still on their hosts. */
   readonly leaving: readonly DesiredMember[];
 }

@@ -3,7 +3,7 @@
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { ballotOf } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { FaultView } from '../../../contract/model.ts';
-import { linksBetween } from '../../../shared/partitions.ts';
+import { linksBetweenGroups } from '../../../shared/partitions.ts';
 import { MAX_OBSERVATION_AGE_MS, type NodeObservation, type ObservedCluster } from './observed-cluster.ts';
 
 export const NOW = 1_700_000_000_000;
@@ -97,7 +97,7 @@ export function faultExample(groups: readonly (readonly number[])[]): FaultView 
     faultId: 'f-00000001',
     clusterId: 'c-00000001',
     kind: 'partition',
-    links: linksBetween(groups),
+    links: linksBetweenGroups(groups),
     pausesNodes: false,
     title: 'a partition',
     injectedAtUnixMs: NOW - 5000,

@@ -1,11 +1,11 @@
 /** The change that Synod is making to a cluster, or has left unfinished. Reports the most urgent change. */
-import type { ManagedChange } from '../../../../cluster-node/shared/judgement/evidence.ts';
+import type { OngoingClusterChange } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
 import { maintenanceOf } from './maintenance.ts';
 import { unfinishedWorkOf } from './unfinished.ts';
 
-export function managedChangeOf(status: ClusterStatus): (ManagedChange & { readonly advice: Advice }) | null {
+export function managedChangeOf(status: ClusterStatus): (OngoingClusterChange & { readonly advice: Advice }) | null {
   const { runningChange: running, runningElsewhere } = status;
   const by = runningElsewhere ? ` by ${runningElsewhere.who}` : '';
   const held = maintenanceOf(status);

@@ -14,7 +14,7 @@ import {
 } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import { adviceForFinding } from './diagnoses.ts';
-import { CutLinks, quorumConnected } from './links.ts';
+import { CutLinks, membersReachingQuorum } from './links.ts';
 import { type MemberStatus, isVotingMember } from './member-status.ts';
 import { possiblyActiveFaults } from './observed-cluster.ts';
 import { managedChangeOf } from './own-change.ts';
@@ -108,7 +108,7 @@ function remedyToQuorum(status: ClusterStatus, diagnoses: readonly Diagnosis[]):
     const back = voters.filter((member) => isVotingMember(member) || cures.some((cure) => isCuredBy(cure, member)));
     const cut = new CutLinks(cures.includes('healFaults') ? [] : cuts);
     return (
-      quorumConnected(
+      membersReachingQuorum(
         back.map(({ memberSlot }) => memberSlot),
         cut,
         status.quorumSize,

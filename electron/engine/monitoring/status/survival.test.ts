@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { type Labels, readLabels } from '../../../contract/labels.ts';
-import { consequenceOf } from '../../changes/actions/consequence.ts';
-import { consequencesOf } from '../../changes/members/consequences.ts';
+import { type Labels, parseLabelList } from '../../../contract/labels.ts';
+import { actionConsequenceOf } from '../../changes/actions/consequence.ts';
+import { membershipConsequencesOf } from '../../changes/members/consequences.ts';
 import { foundingMemberFields } from '../../state/store/records.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import type { ObservedCluster } from './observed-cluster.ts';
@@ -15,7 +15,7 @@ function labelled(labels: readonly string[], example: Partial<Example> = {}, lea
   const observed = observedExample({ voters: labels.length, ...example });
   const hosts = new Map(observed.hosts);
   for (const [at, [id, host]] of [...hosts].entries())
-    hosts.set(id, { ...host, labels: readLabels(labels[at]!) as Labels });
+    hosts.set(id, { ...host, labels: parseLabelList(labels[at]!) as Labels });
   return { ...observed, hosts, cluster: { ...observed.cluster, settings: leaderSite ? { leaderSite } : {} } };
 }
 const racks = (values: string) => values.split(' ').map((value) => (value === '-' ? '' : `rack=${value}`));
@@ -49,7 +49,11 @@ it('leaves the health as it is', () => {
 
 it('warns of an action that makes a rack indispensable', () => {
   const observed = labelled(racks('a a b b c'));
-  const { warnings } = consequenceOf(observed, { kind: 'nodeStop', clusterId: 'c-00000001', nodeId: nodeIdOf(3) });
+  const { warnings } = actionConsequenceOf(observed, {
+    kind: 'nodeStop',
+    clusterId: 'c-00000001',
+    nodeId: nodeIdOf(3),
+  });
   expect(warnings).toContain('Afterwards the loss of rack a stops writes.');
 });
 
@@ -57,7 +61,7 @@ it('says what a change of members leaves', () => {
   const status = clusterStatusOf(labelled(racks('a b c')));
   const at = { clusterId: 'c-00000001', dataFolder: null };
   const replacedIn = (rack: string) =>
-    consequencesOf({
+    membershipConsequencesOf({
       change: { kind: 'replace', ...at, nodeId: nodeIdOf(3), hostId: 'h-00000009', peerPort: null, clientPort: null },
       status,
       member: { ...status.members[2]!, ...foundingMemberFields, ...at },

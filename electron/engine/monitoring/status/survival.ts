@@ -4,7 +4,7 @@ import { formatList } from '../../../../cluster-node/shared/contract/common/word
 import { groupByLabel, type Labelled, labelKeysOf, labelOf } from '../../../contract/labels.ts';
 import { type DomainTolerance, survivesAnyDomainLoss } from '../../../contract/survival.ts';
 import type { ClusterStatus } from './cluster-status.ts';
-import { quorumConnected } from './links.ts';
+import { membersReachingQuorum } from './links.ts';
 
 export interface LabelledVoter extends Labelled {
   /** The name of the voter's host. */
@@ -75,7 +75,7 @@ export function currentDomainTolerance(
   for (const voter of change ? voters : [])
     if (voter.works !== null) voter.works = change?.working.includes(voter.memberSlot) ?? false;
   const isQuorum = (left: readonly { memberSlot: number }[]) =>
-    quorumConnected(
+    membersReachingQuorum(
       left.map(({ memberSlot }) => memberSlot),
       change?.cut ?? status.cut,
       status.quorumSize,

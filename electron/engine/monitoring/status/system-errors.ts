@@ -1,5 +1,5 @@
 /** Messages and advice for system errors that operators fix on the host. Shared by status and post-mortems. Pure. */
-import { type ErrorDetails, errorKindOf } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
+import { type NodeErrorDetails, nodeErrorKindOf } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
 import { type SystemError, describeSystemError } from '../../../../cluster-node/shared/contract/common/system-error.ts';
 import { SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
@@ -52,23 +52,23 @@ const words = {
   },
 } as const satisfies Record<string, Words>;
 
-export const withSystemError = (text: string, { systemError }: ErrorDetails) =>
+export const withSystemError = (text: string, { systemError }: NodeErrorDetails) =>
   systemError ? `${text} (${describeSystemError(systemError)})` : text;
 
 /** Returns the text that follows the names of one or several nodes. */
-export function describeNodeError(verb: 'cannot' | 'could not', erred: ErrorDetails): string | null {
-  const kind = errorKindOf(erred);
+export function describeNodeError(verb: 'cannot' | 'could not', erred: NodeErrorDetails): string | null {
+  const kind = nodeErrorKindOf(erred);
   return kind && withSystemError(`${verb} ${words[kind].what}`, erred);
 }
 
 /** What the status says of the nodes that have this service state or alarm. */
-export function reasonOfError(erred: ErrorDetails | null): { one: string; many: string } | null {
+export function reasonOfNodeError(erred: NodeErrorDetails | null): { one: string; many: string } | null {
   const text = erred && describeNodeError('cannot', erred);
   return text ? { one: text, many: text } : null;
 }
 
-export function adviceOnError(names: Names, erred: ErrorDetails): Advice | null {
-  const kind = errorKindOf(erred);
+export function adviceOnNodeError(names: Names, erred: NodeErrorDetails): Advice | null {
+  const kind = nodeErrorKindOf(erred);
   if (kind === null) return null;
   const mend = words[kind].mend(names, erred.systemError ?? {});
   if (kind === 'fileTooLarge')

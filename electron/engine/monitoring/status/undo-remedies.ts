@@ -2,12 +2,12 @@
 import type { Remedy } from '../../../contract/remedies.ts';
 import { type ClusterStatus, nodeConditionOf } from './cluster-status.ts';
 import { possiblyActiveFaults } from './observed-cluster.ts';
-import { unfinishedGeneration } from './unfinished-order.ts';
+import { unfinishedGenerationAdvice } from './unfinished-order.ts';
 
 /** No start is offered for a node that a fault keeps down (healing starts it), or whose data is partly replaced. */
 export function undoRemedies({ members, leader, cluster: wanted, faults }: ClusterStatus): Remedy[] {
   const cluster = wanted.name;
-  const starts = (unfinishedGeneration(wanted) === null ? members : [])
+  const starts = (unfinishedGenerationAdvice(wanted) === null ? members : [])
     .filter(({ standing, disabledBy, moving }) => standing === 'voter' && disabledBy.length === 0 && !moving)
     .filter((member) => nodeConditionOf(member, leader) === 'stopped')
     .map(({ name }): Remedy => ({ kind: 'startNode', cluster, node: name }));

@@ -5,7 +5,7 @@ import { type ClusterStatus, clusterStatusOf } from './cluster-status.ts';
 import { newestServedGeneration } from './generations.ts';
 import type { DesiredCluster } from './observed-cluster.ts';
 import { type Change, NOW, observedExample } from './observed-under-test.ts';
-import { blockingOrderAdvice } from './unfinished.ts';
+import { blockingChangeAdvice } from './unfinished.ts';
 import { unfinishedReseed } from './unfinished-order.ts';
 
 const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
@@ -19,9 +19,9 @@ function statusOf(cluster: Partial<DesiredCluster>, change: Record<number, Chang
   return clusterStatusOf({ ...example, cluster: { ...example.cluster, lifecycle: 'incomplete', ...cluster } });
 }
 
-const orderBeforeApply = (status: ClusterStatus) => blockingOrderAdvice(status, 'clusterCreate');
+const orderBeforeApply = (status: ClusterStatus) => blockingChangeAdvice(status, 'clusterCreate');
 
-const hintsOf = (found: ReturnType<typeof blockingOrderAdvice>) =>
+const hintsOf = (found: ReturnType<typeof blockingChangeAdvice>) =>
   remediesOf([found]).remedies?.map(({ kind }) => kind) ?? null;
 
 describe('an unfinished restore', () => {
@@ -34,11 +34,11 @@ describe('an unfinished restore', () => {
   ] as const)('at the stage %s, is in the way of every change or of none', (stage, cluster, remedies) => {
     const status = statusOf(cluster);
     expect(unfinishedReseed(status.cluster)?.stage).toBe(stage);
-    expect([hintsOf(blockingOrderAdvice(status)), hintsOf(orderBeforeApply(status))]).toEqual([remedies, remedies]);
+    expect([hintsOf(blockingChangeAdvice(status)), hintsOf(orderBeforeApply(status))]).toEqual([remedies, remedies]);
   });
 
   it('is continued with its own arguments', () => {
-    expect(remediesOf([blockingOrderAdvice(statusOf({ order }))]).remedies?.[0]?.command).toEqual(command);
+    expect(remediesOf([blockingChangeAdvice(statusOf({ order }))]).remedies?.[0]?.command).toEqual(command);
   });
 
   it('that is seen to serve is in the way without the advice to abandon it', () => {
@@ -48,12 +48,12 @@ describe('an unfinished restore', () => {
       ...one,
       sample: one.sample && { ...one.sample, generation: 2, hasServed: true },
     }));
-    expect(hintsOf(blockingOrderAdvice({ ...whole, cluster, members }))).toEqual(['continueChange']);
+    expect(hintsOf(blockingChangeAdvice({ ...whole, cluster, members }))).toEqual(['continueChange']);
   });
 
   it('of an earlier release lets only an apply through, and a recovery not even that', () => {
     const status = statusOf(begun(false));
-    expect([hintsOf(blockingOrderAdvice(status)), orderBeforeApply(status)]).toEqual([['applyPlan'], null]);
+    expect([hintsOf(blockingChangeAdvice(status)), orderBeforeApply(status)]).toEqual([['applyPlan'], null]);
     const beginnings = [{ kind: 'recover', beganAtUnixMs: NOW, hasServed: false }] as const;
     expect(hintsOf(orderBeforeApply(statusOf({ generation, beginnings })))).toEqual(['recoverCluster']);
   });

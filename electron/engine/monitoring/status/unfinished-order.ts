@@ -46,7 +46,7 @@ function leftByEarlierRelease({ lifecycle, wasProvisioned, generation, beginning
 }
 
 /** Whether samples show that the current generation has served. They show it shortly before the store records it. */
-export function isSeenToServe({ cluster, members }: ClusterStatus): boolean {
+export function isGenerationSeenToServe({ cluster, members }: ClusterStatus): boolean {
   return members.some(
     ({ sample }) => sample?.hasServed && (sample.generation ?? Infinity) >= (cluster.generation?.number ?? 1),
   );
@@ -108,12 +108,12 @@ export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
 }
 
 /** Like `describeUnfinishedReseed`, but only while nodes are kept from starting on their data. */
-export function unfinishedGeneration(cluster: Cluster): Advice | null {
+export function unfinishedGenerationAdvice(cluster: Cluster): Advice | null {
   const stage = unfinishedReseed(cluster)?.stage;
   return stage === 'served' || stage === 'abandoned' ? null : describeUnfinishedReseed(cluster);
 }
 
 /** The nodes whose data an abandoned restore or recovery has not put back. Their current data is still set aside. */
-export function waitingForAbandon({ order }: Pick<Cluster, 'order'>): string[] {
+export function nodesAwaitingDataRollback({ order }: Pick<Cluster, 'order'>): string[] {
   return order?.abandon === undefined ? [] : order.fenced.map(({ nodeId }) => nodeId);
 }

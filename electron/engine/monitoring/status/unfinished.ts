@@ -5,7 +5,7 @@ import type { Remedy } from '../../../contract/remedies.ts';
 import { pendingSettingsOf } from '../../../contract/settings.ts';
 import {
   type AuthorityAfterAbandon,
-  describeLaterAuthority,
+  describeNewerCa,
   memberWithNewerCa,
   unfinishedRotationAdvice,
 } from '../../state/certificates/pure/keys-state.ts';
@@ -26,12 +26,12 @@ import type { MemberStatus } from './member-status.ts';
 import { adviceWhileMissing, nextStepsOf } from './next-steps.ts';
 import type { DesiredMember } from './observed-cluster.ts';
 import {
-  isSeenToServe,
+  isGenerationSeenToServe,
   isUnprovenGeneration,
   describeUnfinishedReseed,
-  unfinishedGeneration,
+  unfinishedGenerationAdvice,
   unfinishedReseed,
-  waitingForAbandon,
+  nodesAwaitingDataRollback,
 } from './unfinished-order.ts';
 
 export interface UnfinishedWork {
@@ -110,20 +110,20 @@ export function workToAbandon(unfinished: readonly UnfinishedWork[]): Unfinished
 }
 
 /** What must be continued or abandoned before a change of this kind. null: nothing. */
-export function blockingOrderAdvice(status: ClusterStatus, kind?: Operation['kind']): Advice | null {
+export function blockingChangeAdvice(status: ClusterStatus, kind?: Operation['kind']): Advice | null {
   const isBlocking = ({ blocks }: UnfinishedWork) => blocks === 'all' || (blocks && kind !== 'clusterCreate');
   return unfinishedWorkOf(status).find(isBlocking)?.advice ?? null;
 }
 
-/** Like `blockingOrderAdvice`, for changes that are allowed during a destruction, or check for it themselves. */
+/** Like `blockingChangeAdvice`, for changes that are allowed during a destruction, or check for it themselves. */
 export const blockingReseedAdvice = (status: ClusterStatus): Advice | null =>
-  status.cluster.lifecycle === 'destroying' ? null : blockingOrderAdvice(status);
+  status.cluster.lifecycle === 'destroying' ? null : blockingChangeAdvice(status);
 
 function describeBehind(status: ClusterStatus): Advice[] {
   if (status.behind) return [failureAsAdvice(status.behind)];
   const later = memberWithNewerCa(status.members, status.keys);
   if (later === undefined) return describeLaterGeneration(status);
-  return [describeLaterAuthority(status.cluster.name, status.hosts.get(later.hostId)?.name)];
+  return [describeNewerCa(status.cluster.name, status.hosts.get(later.hostId)?.name)];
 }
 
 /** The nodes that do not vote yet, or no longer. */
@@ -161,18 +161,18 @@ function reseed(status: ClusterStatus): UnfinishedWork[] {
   if (found === null || said === null) return [];
   const { kind, stage, command } = found;
   const clause = `${RESEEDS[kind]} did not finish`;
-  const isBlocking = unfinishedGeneration(cluster) !== null;
+  const isBlocking = unfinishedGenerationAdvice(cluster) !== null;
   if (command === null) {
     // The original command's arguments are unknown, so an apply resumes a restore.
     const blocks = isBlocking && (kind === 'recover' ? 'all' : 'allButApply');
     const stays = ['An earlier release started this change, so it can only be finished and then undone.', said];
     return [{ kind: 'reseed', clause, advice: said, blocks, stays }];
   }
-  const waiting = [...members, ...leaving].filter(({ nodeId }) => waitingForAbandon(cluster).includes(nodeId));
+  const waiting = [...members, ...leaving].filter(({ nodeId }) => nodesAwaitingDataRollback(cluster).includes(nodeId));
   if (stage === 'abandoned' && waiting.length > 0 && !waiting.some(({ hostId }) => hosts.get(hostId)?.agentConnected))
     return all('waiting', clause, [said]);
   const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
-  const isSeen = stage === 'begun' && isSeenToServe(status);
+  const isSeen = stage === 'begun' && isGenerationSeenToServe(status);
   const cannot = advice(
     'The new data has already been served to clients, so the change cannot be abandoned. Continue the change, and then undo it.',
     goOn,

@@ -4,7 +4,7 @@
  */
 import type { HostSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { HostFacts } from '../../../contract/host-facts.ts';
-import { networkOf, nodeAddressesOf } from '../../../contract/host-network.ts';
+import { hostNetworkOf, nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { ClusterView, Failure, HostAddress, HostView, NodeView } from '../../../contract/model.ts';
 import { describeDamagedKeys, memberWithNewerCa } from '../../state/certificates/pure/keys-state.ts';
 import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
@@ -81,7 +81,7 @@ export function hostView(input: HostViewInput): HostView {
     via: host.via,
     transport: host.transport,
     ...(host.labels && { labels: host.labels }),
-    ...networkOf(host),
+    ...hostNetworkOf(host),
     origin: host.origin,
     facts: host.facts,
     reachability: reachabilityOf(input),

@@ -1,8 +1,8 @@
 /** The figures of the client port in the history. They are the same from samples and from flight records. */
 import {
   type ClientsSample,
-  countFailures,
-  totalOf,
+  countFailedCalls,
+  sumCounts,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { ClientRates } from '../status/observed-cluster.ts';
 
@@ -14,9 +14,9 @@ export function clientRatesOf(now: Counted, spanMs: number, before?: Counted): C
   const rate = (figure: (counted: Counted) => number) =>
     ((figure(now) - (before ? figure(before) : 0)) * 1000) / spanMs;
   return {
-    callsPerSecond: rate(({ calls }) => totalOf(calls)),
-    failedCallsPerSecond: rate(({ calls }) => countFailures(calls)),
-    refusedHandshakesPerSecond: rate(({ refusedHandshakes }) => totalOf(refusedHandshakes)),
+    callsPerSecond: rate(({ calls }) => sumCounts(calls)),
+    failedCallsPerSecond: rate(({ calls }) => countFailedCalls(calls)),
+    refusedHandshakesPerSecond: rate(({ refusedHandshakes }) => sumCounts(refusedHandshakes)),
     clientReceiveBytesPerSecond: rate(({ receivedBytes }) => receivedBytes),
     clientSendBytesPerSecond: rate(({ sentBytes }) => sentBytes),
   };

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { clientStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import { clientServiceStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import { ballotOf } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
-import { clusterStatesIn } from '../recordings/frames.ts';
+import { clusterStateMetricsIn } from '../recordings/frames.ts';
 import { NOW, observedExample } from '../status/observed-under-test.ts';
 import { metricFrameOf } from './figures.ts';
 
@@ -17,7 +17,7 @@ test.each([
   const states = [{}, changed, changed].map((change) => {
     const observedClusters = [observedExample({ voters: 2, change })];
     const frame = metricFrameOf(NOW, { observedClusters, hosts: new Map(), besides: () => ({}) }, led);
-    return clientStates[clusterStatesIn(frame).clientService ?? -1];
+    return clientServiceStates[clusterStateMetricsIn(frame).clientService ?? -1];
   });
   expect(states).toEqual(['served', first, 'stopped']);
 });

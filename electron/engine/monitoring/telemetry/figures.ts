@@ -1,7 +1,7 @@
 /** Collects the figures of one second for history. Old observations are left out, which makes a gap. */
-import { clientStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import { clientServiceStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { diskSubject, subjectKindOf } from '../../../contract/metrics.ts';
+import { diskMetricSubject, metricSubjectKindOf } from '../../../contract/metrics.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { clientStateMetric } from '../status/clients-view.ts';
 import { type ClusterStatus, clusterStatusOf, isServing, writesPerSecondOf } from '../status/cluster-status.ts';
@@ -11,7 +11,7 @@ import type { HostObservation } from '../status/views.ts';
 import { clusterRatesOf } from './client-rates.ts';
 import type { ObservationStore } from './observations.ts';
 import { MetricFrame } from './rings/frame.ts';
-import { diskMetricSources, hostMetricSources, nodeMetricSources, readSample } from './rings/sources.ts';
+import { diskMetricSources, hostMetricSources, nodeMetricSources, readSampleMetrics } from './rings/sources.ts';
 
 /** Maximum age of an observation that is recorded, in milliseconds. */
 export const MAX_SAMPLE_AGE_MS = 2000;
@@ -50,13 +50,13 @@ export function metricFrameOfSample(
   const frame = new MetricFrame(atUnixMs);
   putHost(frame, { hostId, observation: { sample: sample.host, observedAtUnixMs: atUnixMs }, besides: {} });
   for (const { node } of sample.nodes)
-    if (node && subjectKindOf(node.nodeId) === 'node') putNode(frame, node, observations.node(node.nodeId));
+    if (node && metricSubjectKindOf(node.nodeId) === 'node') putNode(frame, node, observations.node(node.nodeId));
   return frame;
 }
 
 function putNode(frame: MetricFrame, sample: NodeSample, rates: NodeObservation | null): void {
   frame.put(sample.nodeId, {
-    ...readSample(nodeMetricSources, 'live', sample),
+    ...readSampleMetrics(nodeMetricSources, 'live', sample),
     ...rates?.clientRates,
     writesPerSecond: rates?.writesPerSecond,
   });
@@ -68,9 +68,9 @@ function putHost(
 ): void {
   const { hostId, besides } = host;
   const { sample } = host.observation;
-  frame.put(hostId, { ...readSample(hostMetricSources, 'live', sample), ...besides });
+  frame.put(hostId, { ...readSampleMetrics(hostMetricSources, 'live', sample), ...besides });
   for (const disk of sample.disks.slice(0, MAX_DISKS))
-    frame.put(diskSubject(hostId, disk.mountPoint), readSample(diskMetricSources, 'live', disk));
+    frame.put(diskMetricSubject(hostId, disk.mountPoint), readSampleMetrics(diskMetricSources, 'live', disk));
 }
 
 function putCluster(
@@ -83,7 +83,7 @@ function putCluster(
       putNode(frame, sample, observation);
   }
   // A cluster that is being created has no outage.
-  if (status.isNew && clientStates[clientStateMetric(status) ?? -1] !== 'served') return;
+  if (status.isNew && clientServiceStates[clientStateMetric(status) ?? -1] !== 'served') return;
   frame.put(status.cluster.clusterId, {
     ...clusterRatesOf(
       status.members.flatMap(({ sample, observation }) => (sample ? [observation?.clientRates ?? null] : [])),

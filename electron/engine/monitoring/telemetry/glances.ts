@@ -10,7 +10,7 @@ const PAUSE_MS = 120;
 /** Stop polling after this many polls. For a wait that long, the regular samples are frequent enough. */
 const MAX_GLANCES = 16;
 
-interface GlanceParts {
+interface GlanceDeps {
   readonly agents: Pick<AgentPool, 'call'>;
   readonly observations: Pick<ObservationStore, 'takeGlance'>;
   readonly clock: () => number;
@@ -21,15 +21,15 @@ interface PlacedNode {
   readonly nodeId: string;
 }
 
-export function pollBriefSamples(nodes: readonly PlacedNode[], parts: GlanceParts, ended: AbortSignal): void {
+export function pollBriefSamples(nodes: readonly PlacedNode[], deps: GlanceDeps, ended: AbortSignal): void {
   // A node that is down or of an earlier release does not answer. Its samples say so.
-  for (const node of nodes) glanceAtNode(node, parts, ended).catch(() => undefined);
+  for (const node of nodes) glanceAtNode(node, deps, ended).catch(() => undefined);
 }
 
-async function glanceAtNode({ hostId, nodeId }: PlacedNode, parts: GlanceParts, ended: AbortSignal): Promise<void> {
+async function glanceAtNode({ hostId, nodeId }: PlacedNode, deps: GlanceDeps, ended: AbortSignal): Promise<void> {
   for (let glances = 0; glances < MAX_GLANCES; glances++) {
-    const askedAtUnixMs = parts.clock();
-    parts.observations.takeGlance(await parts.agents.call(hostId, 'glance', { nodeId }), askedAtUnixMs);
+    const askedAtUnixMs = deps.clock();
+    deps.observations.takeGlance(await deps.agents.call(hostId, 'glance', { nodeId }), askedAtUnixMs);
     await pause(PAUSE_MS, undefined, { signal: ended });
   }
 }

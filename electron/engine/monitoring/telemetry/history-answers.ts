@@ -8,53 +8,56 @@ import type {
   HistoryStatus,
   MembershipPeriod,
 } from '../../../contract/history.ts';
-import { metricsOf, subjectKindOf, subjectKinds } from '../../../contract/metrics.ts';
+import { metricsOf, metricSubjectKindOf, metricSubjectKinds } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { MetricHistory } from './history.ts';
 import { membershipsOf } from './memberships.ts';
-import { openMetrics } from './open-metrics.ts';
+import { formatOpenMetrics } from './open-metrics.ts';
 import { prometheusHistory } from './prometheus/prometheus-history.ts';
 import { PrometheusServer } from './prometheus/server.ts';
 import { queryHistory } from './query.ts';
-import { TIERS } from './store/tiers.ts';
+import { HISTORY_TIERS } from './store/tiers.ts';
 
 const SETTINGS = 'setting';
 const PROMETHEUS = 'prometheus';
 const prometheusSettingSchema = z.object({ url: z.string() });
 
-export interface HistoryParts extends Pick<HostContext, 'store' | 'clock'> {
+export interface HistoryDeps extends Pick<HostContext, 'store' | 'clock'> {
   readonly history: MetricHistory;
 }
 
 /** Throws FailureError `noPrometheus`. */
-export async function answerHistoryQuery(parts: HistoryParts, question: HistoryQuery): Promise<HistoryBatch> {
-  if (question.source === 'prometheus') return await askPrometheus(parts, question);
-  return queryHistory(parts.history, question, parts.clock());
+export async function answerHistoryQuery(deps: HistoryDeps, question: HistoryQuery): Promise<HistoryBatch> {
+  if (question.source === 'prometheus') return await askPrometheus(deps, question);
+  return queryHistory(deps.history, question, deps.clock());
 }
 
-export async function historyCatalogue(parts: HistoryParts): Promise<HistoryCatalogue> {
-  const { history } = parts;
+export async function historyCatalogue(deps: HistoryDeps): Promise<HistoryCatalogue> {
+  const { history } = deps;
   const filed = (await history.store?.facts().catch(() => null))?.subjects ?? [];
-  const clusterIds = parts.store.listClusters().map(({ clusterId }) => clusterId);
-  const members = clusterIds.flatMap((clusterId) => membershipsOf(parts, clusterId));
+  const clusterIds = deps.store.listClusters().map(({ clusterId }) => clusterId);
+  const members = clusterIds.flatMap((clusterId) => membershipsOf(deps, clusterId));
   // These subjects' history may still be only in the flight records.
   const recorded = [...clusterIds, ...members.flatMap(({ nodeId, hostId }) => [nodeId, hostId])];
   const subjects = [...new Set([...filed, ...recorded, ...history.rings.subjects()])].sort();
   return {
-    metrics: subjectKinds.flatMap((kind) =>
+    metrics: metricSubjectKinds.flatMap((kind) =>
       metricsOf(kind).map(([metric, { unit, help }]) => ({ kind, metric, unit, help })),
     ),
     subjects: subjects.flatMap((subject) => {
-      const kind = subjectKindOf(subject);
-      return kind === null ? [] : [{ subject, kind, ...describe(parts, subject, members) }];
+      const kind = metricSubjectKindOf(subject);
+      return kind === null ? [] : [{ subject, kind, ...describe(deps, subject, members) }];
     }),
   };
 }
 
 /** Saves the address after the server has answered. Throws FailureError `prometheusFailed`. */
-export async function setPrometheus({ store }: HistoryParts, url: string | null): Promise<{ version: string | null }> {
+export async function setPrometheusUrl(
+  { store }: HistoryDeps,
+  url: string | null,
+): Promise<{ version: string | null }> {
   if (url === null) {
     store.removeDocument(SETTINGS, PROMETHEUS);
     return { version: null };
@@ -64,12 +67,12 @@ export async function setPrometheus({ store }: HistoryParts, url: string | null)
   return { version };
 }
 
-export function prometheusUrl(parts: HistoryParts): string | null {
-  return parts.store.getDocument(SETTINGS, PROMETHEUS, prometheusSettingSchema)?.url ?? null;
+export function prometheusUrl(deps: HistoryDeps): string | null {
+  return deps.store.getDocument(SETTINGS, PROMETHEUS, prometheusSettingSchema)?.url ?? null;
 }
 
-function askPrometheus(parts: HistoryParts, question: HistoryQuery): Promise<HistoryBatch> {
-  const url = prometheusUrl(parts);
+function askPrometheus(deps: HistoryDeps, question: HistoryQuery): Promise<HistoryBatch> {
+  const url = prometheusUrl(deps);
   if (url === null)
     throw new FailureError({
       kind: 'noPrometheus',
@@ -80,20 +83,20 @@ function askPrometheus(parts: HistoryParts, question: HistoryQuery): Promise<His
   return prometheusHistory(
     new PrometheusServer(url),
     question,
-    (hostId) => parts.store.getHost(hostId)?.address ?? null,
+    (hostId) => deps.store.getHost(hostId)?.address ?? null,
   );
 }
 
 /** Yields OpenMetrics text in chunks. */
-export async function* exportHistory(parts: HistoryParts, period: Period): AsyncGenerator<string, void, void> {
-  const { history, clock } = parts;
-  const { subjects } = await historyCatalogue(parts);
-  yield* openMetrics({ history, subjects, ...period, nowUnixMs: clock() });
+export async function* exportHistory(deps: HistoryDeps, period: Period): AsyncGenerator<string, void, void> {
+  const { history, clock } = deps;
+  const { subjects } = await historyCatalogue(deps);
+  yield* formatOpenMetrics({ history, subjects, ...period, nowUnixMs: clock() });
 }
 
 /** `path`: of the history file. */
-export async function historyStatus(parts: HistoryParts, path: string): Promise<HistoryStatus> {
-  const { history } = parts;
+export async function historyStatus(deps: HistoryDeps, path: string): Promise<HistoryStatus> {
+  const { history } = deps;
   const facts = await history.store?.facts().catch(() => null);
   const without = {
     state: 'unusable',
@@ -107,13 +110,13 @@ export async function historyStatus(parts: HistoryParts, path: string): Promise<
     lateBatches: history.lateBatches,
     memoryBytes: history.rings.bytes,
     file: facts ? { path, bytes: facts.bytes, oldestUnixMs: facts.oldestUnixMs } : null,
-    prometheusUrl: prometheusUrl(parts),
-    tiers: TIERS.map(({ stepSeconds, keptSeconds }) => ({ stepSeconds, keptSeconds })),
+    prometheusUrl: prometheusUrl(deps),
+    tiers: HISTORY_TIERS.map(({ stepSeconds, keptSeconds }) => ({ stepSeconds, keptSeconds })),
   };
 }
 
 /** A subject's name, or its id if the name is forgotten. A former node or host also gets its membership period. */
-function describe({ store }: HistoryParts, subject: string, members: readonly MembershipPeriod[]) {
+function describe({ store }: HistoryDeps, subject: string, members: readonly MembershipPeriod[]) {
   const [id = '', ...mount] = subject.split(':');
   const named = (name: string) => ({ name: [name, ...mount].join(':') });
   const present = store.getHost(id) ?? store.getMember(id) ?? store.getCluster(id);
@@ -125,13 +128,13 @@ function describe({ store }: HistoryParts, subject: string, members: readonly Me
     : { ...named(former.hostName), leftAtUnixMs };
 }
 
-export interface BackfillParts extends HistoryParts, Pick<HostContext, 'agents'> {
+export interface BackfillDeps extends HistoryDeps, Pick<HostContext, 'agents'> {
   readonly gaps: { fill(clusterId: string, period: Period): Promise<string[]>; loading(clusterId: string): Period[] };
 }
 
 /** Answers a query after the flight records have filled its gaps. Without a console, nothing else would fill them. */
-export async function queryWithBackfill(parts: BackfillParts, question: HistoryQuery): Promise<HistoryBatch> {
-  const { store, agents, gaps } = parts;
+export async function queryWithBackfill(deps: BackfillDeps, question: HistoryQuery): Promise<HistoryBatch> {
+  const { store, agents, gaps } = deps;
   const isAsked = (id: string) => question.keys.some((key) => key.startsWith(`${id}/`));
   const members = store
     .listClusters()
@@ -140,7 +143,7 @@ export async function queryWithBackfill(parts: BackfillParts, question: HistoryQ
   const failed: string[] = [];
   for (const clusterId of new Set(members.map((one) => one.clusterId)))
     failed.push(...(await gaps.fill(clusterId, question)));
-  const batch = await answerHistoryQuery(parts, question);
+  const batch = await answerHistoryQuery(deps, question);
   const unread = members
     .filter(({ nodeId, hostId }) => failed.includes(nodeId) || agents.stateOf(hostId)?.kind !== 'ready')
     .map(({ name }) => name);

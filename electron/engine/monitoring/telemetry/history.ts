@@ -13,14 +13,14 @@ import { MetricRings } from './rings/rings.ts';
 import type { HistoryStore } from './store/history-store.ts';
 
 /** Length of the history in memory: one hour. */
-export const HISTORY_SECONDS = 3600;
+export const IN_MEMORY_HISTORY_SECONDS = 3600;
 /** Gaps are filled in chunks of about this many frames, so that current samples can be written in between. */
 const FILLED_AT_ONCE = 300;
 /** Late samples are added at most this often, because each addition resends the charts' whole period. */
 const LATE_FILL_MS = 2500;
 
 export class MetricHistory {
-  readonly rings = new MetricRings(HISTORY_SECONDS);
+  readonly rings = new MetricRings(IN_MEMORY_HISTORY_SECONDS);
   /** null: history is kept in memory only. */
   readonly store: HistoryStore | null;
   readonly #listeners = new Listeners();

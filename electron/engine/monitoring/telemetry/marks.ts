@@ -31,19 +31,19 @@ const UNMARKED: ReadonlySet<string> = new Set<Operation['kind']>([
   'clusterDestroy',
 ]);
 
-type Parts = Pick<HostContext, 'store' | 'audit' | 'clock'>;
+type Deps = Pick<HostContext, 'store' | 'audit' | 'clock'>;
 
 export class ChartMarkStore {
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   /** Keyed by node id. */
   readonly #startedAtUnixMs = new Map<string, number>();
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
   list(clusterId: string): ChartMark[] {
-    const nowUnixMs = this.#parts.clock();
+    const nowUnixMs = this.#deps.clock();
     const operations = this.#operations(clusterId).filter((one) => isKept(one.startedAtUnixMs, nowUnixMs));
     // Earlier releases stored the marks of operations, too.
     const logged = new Set(operations.map(({ operationId }) => operationId));
@@ -53,7 +53,7 @@ export class ChartMarkStore {
   }
 
   forgetCluster(clusterId: string): void {
-    this.#parts.store.removeDocument(MARKS, clusterId);
+    this.#deps.store.removeDocument(MARKS, clusterId);
   }
 
   takeSample(received: ReceivedSample): void {
@@ -68,7 +68,7 @@ export class ChartMarkStore {
     { nodeId, version, generation = 1, startedAtUnixMs }: NodeSample,
     { hostId, sample, atUnixMs }: ReceivedSample,
   ): void {
-    const { store, clock } = this.#parts;
+    const { store, clock } = this.#deps;
     const clusterId = store.getMember(nodeId)?.clusterId;
     if (clusterId === undefined) return;
     const { marks, runs } = this.#read(clusterId);
@@ -96,17 +96,17 @@ export class ChartMarkStore {
   }
 
   #operations(clusterId: string): LoggedOperation[] {
-    return this.#parts.audit.logs
+    return this.#deps.audit.logs
       .operations(clusterId)
       .filter(({ kind, hasEffect }) => hasEffect && !UNMARKED.has(kind));
   }
 
   #read(clusterId: string): Stored {
-    return this.#parts.store.getDocument(MARKS, clusterId, storedSchema) ?? { marks: [], runs: {} };
+    return this.#deps.store.getDocument(MARKS, clusterId, storedSchema) ?? { marks: [], runs: {} };
   }
 
   #write(clusterId: string, { marks, runs }: Stored): void {
-    const { store, clock } = this.#parts;
+    const { store, clock } = this.#deps;
     const kept = marks.filter(({ fromUnixMs }) => isKept(fromUnixMs, clock())).slice(-MAX_MARKS);
     if (store.getCluster(clusterId) !== null) store.putDocument(MARKS, clusterId, { marks: kept, runs });
   }

@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { NodeRecording } from '../../../contract/causes.ts';
-import { isPresentIn } from '../../../contract/history.ts';
+import { wasMemberDuring } from '../../../contract/history.ts';
 import { storedClusterSchema, storedHostSchema, storedMemberSchema } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { MetricHistory } from './history.ts';
 import { historyCatalogue } from './history-answers.ts';
-import { correctJoinTimes, membershipsOf, recordsOfPeriod, saveMemberships } from './memberships.ts';
+import { correctJoinTimes, membershipsOf, flightRecordsOfPeriod, saveMemberships } from './memberships.ts';
 
 const clusterId = 'c-00000001';
 const node = (slot: number) => ({
@@ -47,7 +47,7 @@ function replaced(save = saveMemberships) {
   now = 1000;
   const namesAt = (at: number) =>
     membershipsOf(parts, clusterId).flatMap((one) =>
-      isPresentIn(one, { fromUnixMs: at, toUnixMs: at }) ? one.name : [],
+      wasMemberDuring(one, { fromUnixMs: at, toUnixMs: at }) ? one.name : [],
     );
   return { parts, namesAt };
 }
@@ -73,17 +73,19 @@ it('dates a node back to the first sample of its flight record', () => {
 it('explains a period with its members, not with their successors', () => {
   const record = { ...node(2), samples: [], events: [], readAtUnixMs: 0, lastRun: null, problem: null };
   const { parts } = replaced();
-  expect(recordsOfPeriod(parts, { clusterId, fromUnixMs: 10, toUnixMs: 50 }, [record])).toMatchObject([
+  expect(flightRecordsOfPeriod(parts, { clusterId, fromUnixMs: 10, toUnixMs: 50 }, [record])).toMatchObject([
     { name: 'node-1', isRemoved: true },
   ]);
-  expect(recordsOfPeriod(parts, { clusterId, fromUnixMs: 300, toUnixMs: 400 }, [record])).toEqual([record]);
+  expect(flightRecordsOfPeriod(parts, { clusterId, fromUnixMs: 300, toUnixMs: 400 }, [record])).toEqual([record]);
 });
 
 it('explains a period that contains a replacement with both nodes, and says when each was a member', () => {
   const samples = [{ atUnixMs: 110 }] as NodeRecording['samples'];
   const record = { ...node(2), samples, events: [], readAtUnixMs: 0, lastRun: null, problem: null };
-  expect(recordsOfPeriod(replaced().parts, { clusterId, fromUnixMs: 50, toUnixMs: 250 }, [record])).toMatchObject([
-    { name: 'node-1', isRemoved: true, leftAtUnixMs: 200 },
-    { name: 'node-2', joinedAtUnixMs: 100 },
-  ]);
+  expect(flightRecordsOfPeriod(replaced().parts, { clusterId, fromUnixMs: 50, toUnixMs: 250 }, [record])).toMatchObject(
+    [
+      { name: 'node-1', isRemoved: true, leftAtUnixMs: 200 },
+      { name: 'node-2', joinedAtUnixMs: 100 },
+    ],
+  );
 });

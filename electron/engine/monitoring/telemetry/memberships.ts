@@ -5,7 +5,7 @@ import type { NodeRecording } from '../../../contract/causes.ts';
 import { type MembershipPeriod, membershipPeriodSchema } from '../../../contract/history.ts';
 import type { ClusterPeriod } from '../../../contract/incidents.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
-import { RETENTION_SECONDS } from './store/tiers.ts';
+import { HISTORY_RETENTION_SECONDS } from './store/tiers.ts';
 
 /** A document for each cluster. */
 const MEMBERSHIPS = 'memberships';
@@ -14,15 +14,15 @@ const storedSchema = z.array(membershipPeriodSchema);
 const MAX_INSTALL_MS = 10 * 60_000;
 const MAX_SEARCHED_EVENTS = 20_000;
 
-type Parts = Pick<HostContext, 'store' | 'clock'>;
+type Deps = Pick<HostContext, 'store' | 'clock'>;
 type Placed = Pick<MembershipPeriod, 'nodeId' | 'hostId'>;
 
 const isSame = (a: Placed, b: Placed) => a.nodeId === b.nodeId && a.hostId === b.hostId;
 
 /** Present and former members, by member slot. A change that has not been saved yet is dated now. */
-export function membershipsOf(parts: Parts, clusterId: string): MembershipPeriod[] {
-  const { store, clock } = parts;
-  const known = store.getDocument(MEMBERSHIPS, clusterId, storedSchema) ?? inTimeline(parts, clusterId);
+export function membershipsOf(deps: Deps, clusterId: string): MembershipPeriod[] {
+  const { store, clock } = deps;
+  const known = store.getDocument(MEMBERSHIPS, clusterId, storedSchema) ?? inTimeline(deps, clusterId);
   const isFirstGeneration = store.getCluster(clusterId)?.generation === undefined;
   const present = store.listMembers(clusterId).map(({ memberSlot, nodeId, name, hostId, joined }): MembershipPeriod => {
     const member = { memberSlot, nodeId, name, hostId, hostName: store.getHost(hostId)?.name ?? hostId };
@@ -33,13 +33,13 @@ export function membershipsOf(parts: Parts, clusterId: string): MembershipPeriod
   const former = known
     .filter((one) => !present.some((member) => isSame(one, member)))
     .map((one) => ({ ...one, leftAtUnixMs: one.leftAtUnixMs ?? clock() }))
-    .filter(({ leftAtUnixMs }) => clock() - leftAtUnixMs < RETENTION_SECONDS * 1000);
+    .filter(({ leftAtUnixMs }) => clock() - leftAtUnixMs < HISTORY_RETENTION_SECONDS * 1000);
   return [...former, ...present].sort((a, b) => a.memberSlot - b.memberSlot);
 }
 
 /** Call it after each change of the fleet. */
-export function saveMemberships(parts: Parts): void {
-  for (const { clusterId } of parts.store.listClusters()) save(parts, clusterId, membershipsOf(parts, clusterId));
+export function saveMemberships(deps: Deps): void {
+  for (const { clusterId } of deps.store.listClusters()) save(deps, clusterId, membershipsOf(deps, clusterId));
 }
 
 /**
@@ -47,12 +47,12 @@ export function saveMemberships(parts: Parts): void {
  * added it.
  */
 export function correctJoinTimes(
-  parts: Parts,
+  deps: Deps,
   clusterId: string,
   records: readonly (Placed &
     Pick<NodeRecording, 'events'> & { readonly samples: readonly { readonly atUnixMs: number }[] })[],
 ): void {
-  const memberships = membershipsOf(parts, clusterId).map((one) => {
+  const memberships = membershipsOf(deps, clusterId).map((one) => {
     const { samples: [sample] = [], events: [event] = [] } = records.find((record) => isSame(record, one)) ?? {};
     if (sample === undefined || one.joinedAtUnixMs === undefined) return one;
     const delayMs = sample.atUnixMs - one.joinedAtUnixMs;
@@ -60,16 +60,16 @@ export function correctJoinTimes(
     const joinedAtUnixMs = Math.min(sample.atUnixMs, isFirstRun ? event.atUnixMs : one.joinedAtUnixMs);
     return { ...one, joinedAtUnixMs };
   });
-  if (parts.store.getCluster(clusterId) !== null) save(parts, clusterId, memberships);
+  if (deps.store.getCluster(clusterId) !== null) save(deps, clusterId, memberships);
 }
 
-function save({ store }: Parts, clusterId: string, memberships: MembershipPeriod[]): void {
+function save({ store }: Deps, clusterId: string, memberships: MembershipPeriod[]): void {
   if (!isDeepStrictEqual(memberships, store.getDocument(MEMBERSHIPS, clusterId, storedSchema)))
     store.putDocument(MEMBERSHIPS, clusterId, memberships);
 }
 
 /** Releases up to 0.5.0 kept no memberships. Their timeline has the first and the last event of each node. */
-function inTimeline({ store }: Parts, clusterId: string): MembershipPeriod[] {
+function inTimeline({ store }: Deps, clusterId: string): MembershipPeriod[] {
   const events = store.listEvents({ clusterId, beforeEventId: null, limit: MAX_SEARCHED_EVENTS });
   return [...Map.groupBy(events, ({ nodeId }) => nodeId)].flatMap(([nodeId, own]) => {
     // A node's oldest event is its own start. Later events may have a peer as their subject.
@@ -89,13 +89,13 @@ function inTimeline({ store }: Parts, clusterId: string): MembershipPeriod[] {
 }
 
 /** The flight records of a period's members. Omits nodes that joined after it; nodes that have left are unreadable. */
-export function recordsOfPeriod(
-  parts: Parts,
+export function flightRecordsOfPeriod(
+  deps: Deps,
   period: ClusterPeriod,
   records: readonly NodeRecording[],
 ): NodeRecording[] {
-  const running = parts.store.listRunningOperations();
-  return membershipsOf(parts, period.clusterId).flatMap((member) => {
+  const running = deps.store.listRunningOperations();
+  return membershipsOf(deps, period.clusterId).flatMap((member) => {
     const { joinedAtUnixMs = 0, leftAtUnixMs = 0 } = member;
     const record = records.find((one) => isSame(one, member));
     if (record) {
@@ -114,6 +114,6 @@ export function recordsOfPeriod(
     const wasMember = joinedAtUnixMs <= period.toUnixMs && leftAtUnixMs > period.fromUnixMs;
     if (!wasMember || records.some(({ memberSlot }) => memberSlot === member.memberSlot)) return [];
     const problem = 'The node has since been removed from the cluster.';
-    return { ...member, samples: [], events: [], readAtUnixMs: parts.clock(), lastRun: null, problem, isRemoved: true };
+    return { ...member, samples: [], events: [], readAtUnixMs: deps.clock(), lastRun: null, problem, isRemoved: true };
   });
 }

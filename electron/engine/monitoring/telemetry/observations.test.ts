@@ -5,7 +5,7 @@ import {
   type AgentSample,
 } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { observedExample } from '../status/observed-under-test.ts';
-import { type DiskWait, diskWaitOf, ObservationStore } from './observations.ts';
+import { type DiskHangState, nextDiskHangState, ObservationStore } from './observations.ts';
 
 const [example] = observedExample({ voters: 3 }).observations.values();
 if (!example?.sample) throw new Error('the example has a sample');
@@ -48,18 +48,18 @@ it('never goes back to something older, and takes no glance of another process',
   expect(decided()).toBe(20);
 });
 
-describe('diskWaitOf', () => {
+describe('nextDiskHangState', () => {
   const [example] = [...observedExample({ voters: 1 }).observations.values()].map(({ sample }) => sample as NodeSample);
 
   type Second = Partial<NodeSample> & { readonly waiting: number; readonly syncedInMs?: number };
 
   /** One character for each second: `#` while the disk counts as hanging. */
   function connectivity(seconds: readonly Second[]): string {
-    let wait: DiskWait | null = null;
+    let wait: DiskHangState | null = null;
     const marks = seconds.map(({ waiting, syncedInMs = null, ...rest }, second) => {
       const fsyncLatency = { p50Ms: syncedInMs, p99Ms: syncedInMs, count: syncedInMs === null ? 0 : 1 };
       const queues = { undecidedSlots: 0, pendingRequests: 0, unsyncedRecords: waiting };
-      wait = diskWaitOf(wait, { ...(example as NodeSample), fsyncLatency, queues, ...rest }, second * 1000);
+      wait = nextDiskHangState(wait, { ...(example as NodeSample), fsyncLatency, queues, ...rest }, second * 1000);
       return wait.isHanging ? '#' : '.';
     });
     return marks.join('');

@@ -13,16 +13,16 @@ import { Listeners } from '../../state/basics/listeners.ts';
 import { MAX_OBSERVATION_AGE_MS, type NodeObservation } from '../status/observed-cluster.ts';
 import type { HostObservation } from '../status/views.ts';
 import { clientRatesOf } from './client-rates.ts';
-import { type SlowSyncs, slowSyncIn, slowSyncsOf } from './slow-syncs.ts';
+import { type SlowDiskSyncs, slowSyncFieldOf, nextSlowDiskSyncs } from './slow-syncs.ts';
 
-export interface StatusWait {
+export interface StatusWaitOptions {
   readonly clusterId: string;
   /** Counted from the last progress. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
   /** Asked after each observation. */
   readonly hasProgressed?: () => boolean;
-  /** See `ProgressSigns`. */
+  /** See `ProgressChecks`. */
   readonly isSlow?: () => boolean;
 }
 
@@ -38,8 +38,8 @@ export class ObservationStore {
   /** Keyed by node: when a call about its service was last answered. */
   readonly #answeredAtUnixMs = new Map<string, number>();
   readonly #counters = new Map<string, CounterReading & Pick<NodeSample, 'clients'>>();
-  readonly #diskWaits = new Map<string, DiskWait>();
-  readonly #slowSyncs = new Map<string, SlowSyncs | null>();
+  readonly #diskWaits = new Map<string, DiskHangState>();
+  readonly #slowSyncs = new Map<string, SlowDiskSyncs | null>();
   readonly #waiting = new Listeners();
   readonly #onWait: (clusterId: string, ended: AbortSignal) => void;
 
@@ -118,15 +118,15 @@ export class ObservationStore {
   }
 
   #isDiskHanging(node: NodeSample, atUnixMs: number): boolean {
-    const wait = diskWaitOf(this.#diskWaits.get(node.nodeId) ?? null, node, atUnixMs);
+    const wait = nextDiskHangState(this.#diskWaits.get(node.nodeId) ?? null, node, atUnixMs);
     this.#diskWaits.set(node.nodeId, wait);
     return wait.isHanging;
   }
 
   #slowSync({ nodeId, fsyncLatency }: NodeSample): Pick<NodeObservation, 'slowSyncMs'> {
-    const syncs = slowSyncsOf(this.#slowSyncs.get(nodeId) ?? null, fsyncLatency);
+    const syncs = nextSlowDiskSyncs(this.#slowSyncs.get(nodeId) ?? null, fsyncLatency);
     this.#slowSyncs.set(nodeId, syncs);
-    return slowSyncIn(syncs);
+    return slowSyncFieldOf(syncs);
   }
 
   host(hostId: string): HostObservation | null {
@@ -153,7 +153,7 @@ export class ObservationStore {
    * Calls `probe` now and after each observation until it returns something other than null, and returns that. Returns
    * null after `timeoutMs`. Rejects with the signal's reason if it aborts.
    */
-  async waitFor<T>(probe: () => T | null, at: StatusWait): Promise<T | null> {
+  async waitFor<T>(probe: () => T | null, at: StatusWaitOptions): Promise<T | null> {
     at.signal.throwIfAborted();
     const first = probe();
     if (first !== null) return first;
@@ -182,7 +182,7 @@ export class ObservationStore {
   }
 }
 
-export interface DiskWait {
+export interface DiskHangState {
   readonly sample: NodeSample;
   /** On the engine's clock: since when records have been waiting and none was synced. null: none are waiting. */
   readonly sinceUnixMs: number | null;
@@ -193,7 +193,7 @@ export interface DiskWait {
  * Tells from a node's successive samples whether its disk hangs. Pure.
  * `before`: the result for the node's previous sample.
  */
-export function diskWaitOf(before: DiskWait | null, sample: NodeSample, atUnixMs: number): DiskWait {
+export function nextDiskHangState(before: DiskHangState | null, sample: NodeSample, atUnixMs: number): DiskHangState {
   const last = before?.sample.startedAtUnixMs === sample.startedAtUnixMs ? before : null;
   const isWaiting = sample.queues.unsyncedRecords > 0;
   const goesOn = isWaiting && last !== null && last.sinceUnixMs !== null && !hasSynced(last.sample, sample);

@@ -2,7 +2,7 @@ import type { HostContext } from '../../hosts/registry/context.ts';
 import { HistoryStore } from './store/history-store.ts';
 
 /** Returns null if history is kept in memory only. */
-export function openHistory(
+export function openHistoryStore(
   { store, clock, log }: Pick<HostContext, 'store' | 'clock' | 'log'>,
   program: string | null,
   path: string,

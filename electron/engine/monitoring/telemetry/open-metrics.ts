@@ -4,22 +4,22 @@
  * "MetricFamily"). Where history only has rows for longer intervals, exports the mean.
  */
 
-import { toColumns } from '../../../contract/downsample.ts';
+import { toSeriesColumns } from '../../../contract/downsample.ts';
 import {
-  type Metric,
+  type MetricDefinition,
   metricsOf,
   type MetricSubjectKind,
-  subjectKindOf,
-  subjectKinds,
+  metricSubjectKindOf,
+  metricSubjectKinds,
 } from '../../../contract/metrics.ts';
 import type { MetricHistory } from './history.ts';
-import { readPerSecond, clampToRetention } from './query.ts';
+import { readPerSecondHistory, clampToRetention } from './query.ts';
 import type { SeriesColumns } from './rings/rings.ts';
 import type { HistoryStore } from './store/history-store.ts';
 import type { SeriesSelection } from './store/messages.ts';
 import { oldestRetainedMinute, HOURS_TIER, MINUTES_TIER, type HistoryTier } from './store/tiers.ts';
 
-export interface ExportRequest {
+export interface OpenMetricsRequest {
   readonly history: MetricHistory;
   /** All subjects that may have a history. */
   readonly subjects: readonly { readonly subject: string; readonly name: string }[];
@@ -32,7 +32,7 @@ export interface ExportRequest {
 export function prometheusNameOf(
   kind: MetricSubjectKind,
   name: string,
-  metric: Metric,
+  metric: MetricDefinition,
 ): { name: string; factor: number } {
   const base = metric.unit === 'ms' ? name.replace(/Ms$/, 'Seconds') : name;
   const snake = base.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
@@ -40,9 +40,9 @@ export function prometheusNameOf(
 }
 
 /** Yields at most one series at a time, to save memory. */
-export async function* openMetrics(request: ExportRequest): AsyncGenerator<string, void, void> {
-  for (const kind of subjectKinds) {
-    const subjects = request.subjects.filter(({ subject }) => subjectKindOf(subject) === kind);
+export async function* formatOpenMetrics(request: OpenMetricsRequest): AsyncGenerator<string, void, void> {
+  for (const kind of metricSubjectKinds) {
+    const subjects = request.subjects.filter(({ subject }) => metricSubjectKindOf(subject) === kind);
     for (const [metricName, metric] of metricsOf(kind)) {
       const { name, factor } = prometheusNameOf(kind, metricName, metric);
       const unit = metric.unit === 'ms' ? `# UNIT ${name} seconds\n` : '';
@@ -61,10 +61,11 @@ export async function* openMetrics(request: ExportRequest): AsyncGenerator<strin
 }
 
 /** All stored rows of a series, not reduced. */
-async function wholePeriod({ history, nowUnixMs, ...whole }: ExportRequest, key: string): Promise<SeriesColumns> {
+async function wholePeriod({ history, nowUnixMs, ...whole }: OpenMetricsRequest, key: string): Promise<SeriesColumns> {
   const { tier, ...kept } = clampToRetention(history, whole, nowUnixMs);
   const period = { keys: [key], ...kept };
-  if (tier.name === 'seconds' || !history.store) return toColumns((await readPerSecond(history, period)).columns);
+  if (tier.name === 'seconds' || !history.store)
+    return toSeriesColumns((await readPerSecondHistory(history, period)).columns);
   if (tier.name !== 'hours') return await meansOf(history.store, period, tier);
   const split = oldestRetainedMinute(Math.floor(nowUnixMs / 1000));
   const hours = await meansOf(history.store, { ...period, to: Math.min(period.to, split - 1) }, HOURS_TIER);

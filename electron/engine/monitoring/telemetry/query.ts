@@ -1,11 +1,11 @@
 /** Answers queries for any period: from memory, from the file, or both. */
 
-import { downsample, type RawColumns } from '../../../contract/downsample.ts';
+import { downsample, type RawSeriesColumns } from '../../../contract/downsample.ts';
 import type { HistoryBatch, HistoryQuery } from '../../../contract/history.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { MetricHistory } from './history.ts';
 import type { SeriesSelection } from './store/messages.ts';
-import { RETENTION_SECONDS, SECONDS_TIER, type HistoryTier, tierFor } from './store/tiers.ts';
+import { HISTORY_RETENTION_SECONDS, SECONDS_TIER, type HistoryTier, historyTierForAge } from './store/tiers.ts';
 
 /**
  * Uses the finest tier that covers the period, and returns at most `maxPoints` rows. If the file cannot be read,
@@ -28,7 +28,7 @@ export async function queryHistory(
       return batchOfSeconds(ringColumns(history, { ...selection, from }), question, reasonOf(error));
     }
   }
-  const { columns, notice } = await readPerSecond(history, selection);
+  const { columns, notice } = await readPerSecondHistory(history, selection);
   return batchOfSeconds(columns, question, notice);
 }
 
@@ -42,13 +42,17 @@ export function clampToRetention(
   nowUnixMs: number,
 ): { readonly from: number; readonly to: number; readonly tier: HistoryTier } {
   const now = Math.floor(nowUnixMs / 1000);
-  const oldest = now - (store ? RETENTION_SECONDS : SECONDS_TIER.keptSeconds);
+  const oldest = now - (store ? HISTORY_RETENTION_SECONDS : SECONDS_TIER.keptSeconds);
   const from = Math.max(oldest, Math.floor(asked.fromUnixMs / 1000));
   const to = Math.max(from, Math.min(now, Math.floor(asked.toUnixMs / 1000)));
-  return { from, to, tier: tierFor(now - from) };
+  return { from, to, tier: historyTierForAge(now - from) };
 }
 
-function batchOfSeconds(columns: RawColumns, { maxPoints, mean }: HistoryQuery, notice: string | null): HistoryBatch {
+function batchOfSeconds(
+  columns: RawSeriesColumns,
+  { maxPoints, mean }: HistoryQuery,
+  notice: string | null,
+): HistoryBatch {
   return {
     ...downsample(columns, maxPoints, mean),
     resolutionMs: SECONDS_TIER.stepSeconds * 1000,
@@ -61,10 +65,10 @@ function batchOfSeconds(columns: RawColumns, { maxPoints, mean }: HistoryQuery, 
  * Reads everything since the engine started from memory, and the time before that from the file. `notice`: why that
  * time is missing. null: it is complete.
  */
-export async function readPerSecond(
+export async function readPerSecondHistory(
   history: MetricHistory,
   selection: SeriesSelection,
-): Promise<{ readonly columns: RawColumns; readonly notice: string | null }> {
+): Promise<{ readonly columns: RawSeriesColumns; readonly notice: string | null }> {
   const columns = ringColumns(history, selection);
   const covered = (history.rings.firstUnixMs ?? Number.POSITIVE_INFINITY) / 1000;
   if (selection.from >= covered || !history.store) return { columns, notice: null };
@@ -77,7 +81,7 @@ export async function readPerSecond(
   }
 }
 
-function ringColumns({ rings }: MetricHistory, { keys, from, to }: SeriesSelection): RawColumns {
+function ringColumns({ rings }: MetricHistory, { keys, from, to }: SeriesSelection): RawSeriesColumns {
   const length = to - from + 1;
   return {
     atUnixMs: Float64Array.from({ length }, (_, at) => (from + at) * 1000),

@@ -1,12 +1,12 @@
 /** The subscription of charts: first the history of a time window, then one row per second. */
 import { type SeriesBatch, seriesKey } from '../../../contract/series.ts';
-import { latest } from '../../state/basics/latest.ts';
+import { streamLatestValues } from '../../state/basics/latest.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { MetricHistory } from './history.ts';
 import { queryHistory } from './query.ts';
 
 /** Maximum number of rows for a chart. */
-export const MAX_POINTS = 600;
+export const MAX_SERIES_POINTS = 600;
 /** After this many appended rows, the whole window is sent again. This limits the reader's memory. */
 const APPENDS_BEFORE_RESET = 300;
 
@@ -79,7 +79,7 @@ export async function* liveSeries(request: SeriesRequest): AsyncGenerator<Series
   let appended = 0;
   let { fills } = history;
   yield await whole(request, sentUpTo);
-  for await (const head of latest({ read: () => rings.headUnixMs, subscribe: history.onSecond, signal })) {
+  for await (const head of streamLatestValues({ read: () => rings.headUnixMs, subscribe: history.onSecond, signal })) {
     if (head === null || head === sentUpTo) continue;
     const missed = sentUpTo === null ? seconds : (head - sentUpTo) / 1000;
     sentUpTo = head;
@@ -96,7 +96,7 @@ export async function* liveSeries(request: SeriesRequest): AsyncGenerator<Series
 async function whole({ history, keys, windowMs }: SeriesRequest, headUnixMs: number | null): Promise<SeriesBatch> {
   if (headUnixMs === null) return { reset: true, notice: null, ...history.rings.columns(keys, 0) };
   const fromUnixMs = headUnixMs - windowMs + 1000;
-  const question = { keys: [...keys], fromUnixMs, toUnixMs: headUnixMs, maxPoints: MAX_POINTS, mean: false };
+  const question = { keys: [...keys], fromUnixMs, toUnixMs: headUnixMs, maxPoints: MAX_SERIES_POINTS, mean: false };
   const { atUnixMs, series, notice } = await queryHistory(history, { ...question, source: 'own' }, headUnixMs);
   return { reset: true, notice, atUnixMs, series };
 }

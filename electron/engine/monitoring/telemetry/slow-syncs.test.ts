@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { type SlowSyncs, slowSyncIn, slowSyncsOf } from './slow-syncs.ts';
+import { type SlowDiskSyncs, slowSyncFieldOf, nextSlowDiskSyncs } from './slow-syncs.ts';
 
 function after(...medians: readonly (number | null)[]): number | undefined {
-  let syncs: SlowSyncs | null = null;
-  for (const p50Ms of medians) syncs = slowSyncsOf(syncs, { p50Ms, p99Ms: p50Ms, count: p50Ms === null ? 0 : 1 });
-  return slowSyncIn(syncs).slowSyncMs;
+  let syncs: SlowDiskSyncs | null = null;
+  for (const p50Ms of medians) syncs = nextSlowDiskSyncs(syncs, { p50Ms, p99Ms: p50Ms, count: p50Ms === null ? 0 : 1 });
+  return slowSyncFieldOf(syncs).slowSyncMs;
 }
 
 it('calls a disk slow after three slow samples in a row, and until a fast one', () => {

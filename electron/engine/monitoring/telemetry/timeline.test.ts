@@ -6,20 +6,20 @@ import type { FleetStore } from '../../state/store/store.ts';
 import { NOW, nodeIdOf } from '../status/observed-under-test.ts';
 import { LeaderChanges } from './leader-changes.ts';
 import { storeWithCluster } from './store-under-test.ts';
-import { Timeline } from './timeline.ts';
+import { TimelineRecorder } from './timeline.ts';
 
 const clusterId = 'c-00000001';
 
 describe('the timeline', () => {
   let store: FleetStore;
   let leaders: LeaderChanges;
-  let timeline: Timeline;
+  let timeline: TimelineRecorder;
   let now: number;
   let sequence: number;
 
   const begin = () => {
     leaders = new LeaderChanges(() => now);
-    timeline = new Timeline({ store, leaders });
+    timeline = new TimelineRecorder({ store, leaders });
   };
   beforeEach(() => {
     now = NOW;

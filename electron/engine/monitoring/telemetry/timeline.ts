@@ -40,13 +40,13 @@ type EventPlace = z.infer<typeof eventPlaceSchema>;
 const reportedSchema = eventPlaceSchema.extend({ others: z.array(eventPlaceSchema).default([]) });
 const RUNS_KEPT = 50;
 
-export interface TimelineOptions {
+export interface TimelineRecorderOptions {
   readonly store: FleetStore;
   readonly leaders: LeaderChanges;
 }
 
-export class Timeline {
-  readonly #options: TimelineOptions;
+export class TimelineRecorder {
+  readonly #options: TimelineRecorderOptions;
   /** Keyed by node id: the last event that was handled. */
   readonly #cursors = new Map<string, EventPlace>();
   /** Keyed by cluster id: leaders up to this ballot were written by an earlier engine. */
@@ -65,7 +65,7 @@ export class Timeline {
    */
   readonly #endings = new Map<string, { clusterId: string; nodeId: string | null; from: number; to: number | null }>();
 
-  constructor(options: TimelineOptions) {
+  constructor(options: TimelineRecorderOptions) {
     this.#options = options;
     for (const { clusterId } of options.store.listClusters())
       this.#reportedBallots.set(clusterId, this.#lastReportedBallot(clusterId));

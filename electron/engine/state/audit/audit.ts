@@ -40,13 +40,13 @@ export class AuditLog {
   /** Reasons for running operations, by operation id. */
   readonly #whys = new Map<string, string>();
 
-  constructor(parts: { store: FleetStore; clock: () => number }) {
-    this.#store = parts.store;
-    this.#clock = parts.clock;
-    this.logs = new ClusterAuditLogs(parts);
+  constructor(deps: { store: FleetStore; clock: () => number }) {
+    this.#store = deps.store;
+    this.#clock = deps.clock;
+    this.logs = new ClusterAuditLogs(deps);
     const stopAt = (atUnixMs: number) =>
       this.#own(1, ({ kind, startedAtUnixMs }) => kind === 'nodeStop' && startedAtUnixMs === atUnixMs)[0] ?? null;
-    this.#sharing = new AuditLogSharing({ ...parts, logs: this.logs, entryOf: (id) => this.#get(id), stopAt });
+    this.#sharing = new AuditLogSharing({ ...deps, logs: this.logs, entryOf: (id) => this.#get(id), stopAt });
   }
 
   /** Newest first. */

@@ -10,13 +10,13 @@ import {
   operationsIn,
   retainedAuditEntries,
   operatorStopsIn,
-  entrySupersedes,
+  supersedesAuditEntry,
 } from './pure/cluster-log.ts';
 import {
   type LocalAuditEntry,
   localAuditEntrySchema,
-  type SharedAuditEntry,
-  type SharedOperation,
+  type ClusterAuditEntry,
+  type AuditedOperation,
 } from './pure/shared-entry.ts';
 
 /** A document for each entry of each cluster. */
@@ -37,9 +37,9 @@ export class ClusterAuditLogs {
   /** Keyed by cluster id. null: not read from the store yet. */
   #logs: Map<string, Log> | null = null;
 
-  constructor(parts: { store: FleetStore; clock: () => number }) {
-    this.#store = parts.store;
-    this.#clock = parts.clock;
+  constructor(deps: { store: FleetStore; clock: () => number }) {
+    this.#store = deps.store;
+    this.#clock = deps.clock;
   }
 
   /** Includes the clusters that no longer exist. */
@@ -62,7 +62,7 @@ export class ClusterAuditLogs {
   }
 
   /** Stores an entry of this console as a new version, unless nothing has changed. */
-  write(given: Omit<SharedAuditEntry, 'version'>): void {
+  write(given: Omit<ClusterAuditEntry, 'version'>): void {
     const known = this.#log(given.clusterId).entries.get(given.operationId)?.entry;
     const operation = given.operation && { ...given.operation, nodes: this.#afterOthers(given, given.operation) };
     const version = known?.version ?? 0;
@@ -72,7 +72,7 @@ export class ClusterAuditLogs {
   }
 
   /** Orders a stop or start after all the known ones, even if another console's clock is ahead. */
-  #afterOthers({ clusterId, startedAtUnixMs }: Omit<SharedAuditEntry, 'version'>, { nodes }: SharedOperation) {
+  #afterOthers({ clusterId, startedAtUnixMs }: Omit<ClusterAuditEntry, 'version'>, { nodes }: AuditedOperation) {
     if (nodes.length === 0) return nodes;
     const earlier = lastStopOrStartByNode(
       this.entries(clusterId).filter((one) => (one.receivedAtUnixMs ?? Infinity) <= startedAtUnixMs),
@@ -96,7 +96,7 @@ export class ClusterAuditLogs {
       for (const one of found) {
         const kept = { ...one, receivedAtUnixMs: this.#clock() };
         const known = entries.get(kept.entry.operationId);
-        if (known === undefined || entrySupersedes(kept, known)) this.#put(kept);
+        if (known === undefined || supersedesAuditEntry(kept, known)) this.#put(kept);
       }
       this.retained(clusterId);
     });

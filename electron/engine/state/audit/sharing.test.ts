@@ -7,7 +7,7 @@ import { newId } from '../store/ids.ts';
 import type { FleetStore } from '../store/store.ts';
 import { AuditLog } from './audit.ts';
 import { operationEndTime } from './pure/cluster-log.ts';
-import { OPERATION_ACTIVE_FOR_MS } from './pure/shared-entry.ts';
+import { OPERATION_LIVENESS_TIMEOUT_MS } from './pure/shared-entry.ts';
 
 const clusterId = 'c-00000001';
 const [a, b] = [nodeIdOf(1), nodeIdOf(2)];
@@ -135,12 +135,12 @@ it('counts an operation as running only while its console says so', async () => 
   const end = () => audit.logs.operations(clusterId).map((one) => operationEndTime(one, nowUnixMs));
   await tell(restart);
   await audit.announce(restart.operationId);
-  nowUnixMs += OPERATION_ACTIVE_FOR_MS - 1;
+  nowUnixMs += OPERATION_LIVENESS_TIMEOUT_MS - 1;
   await audit.keepAlive();
-  nowUnixMs += OPERATION_ACTIVE_FOR_MS - 1;
+  nowUnixMs += OPERATION_LIVENESS_TIMEOUT_MS - 1;
   expect([end(), sent]).toEqual([[null], 2]);
   nowUnixMs += 5000;
-  expect(end()).toEqual([NOW + 2 * OPERATION_ACTIVE_FOR_MS - 1]);
+  expect(end()).toEqual([NOW + 2 * OPERATION_LIVENESS_TIMEOUT_MS - 1]);
 });
 
 it.for([{ step: 'in any words', verb: 'failover' }, { step: '2. failover follower' }])(

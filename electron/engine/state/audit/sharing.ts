@@ -4,12 +4,17 @@ import type { AuditEntry } from '../../../contract/audit.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { FleetStore } from '../store/store.ts';
 import type { ClusterAuditLogs } from './cluster-logs.ts';
-import { OPERATION_ACTIVE_FOR_MS, type AuditProgress, sharedOperationOf, sharedPartOf } from './pure/shared-entry.ts';
+import {
+  OPERATION_LIVENESS_TIMEOUT_MS,
+  type AuditedOperationProgress,
+  auditedOperationOf,
+  clusterAuditFieldsOf,
+} from './pure/shared-entry.ts';
 
 /** Writes a cluster's log to its hosts, or reads it there. Returns within seconds, and never throws. */
 export type AuditLogExchange = (clusterId: string) => Promise<void>;
 
-interface AuditLogSharingParts {
+interface AuditLogSharingDeps {
   readonly store: FleetStore;
   readonly logs: ClusterAuditLogs;
   readonly clock: () => number;
@@ -29,17 +34,17 @@ const MAX_IMPORTED = 1000;
 
 export class AuditLogSharing {
   send: AuditLogExchange = async () => {};
-  readonly #parts: AuditLogSharingParts;
+  readonly #deps: AuditLogSharingDeps;
   /** Keyed by operation id. `shared`: the last version in the logs, used to skip updates that would not change it. */
-  readonly #running = new Map<string, AuditProgress & { readonly shared: string }>();
+  readonly #running = new Map<string, AuditedOperationProgress & { readonly shared: string }>();
 
-  constructor(parts: AuditLogSharingParts) {
-    this.#parts = parts;
+  constructor(deps: AuditLogSharingDeps) {
+    this.#deps = deps;
   }
 
   /** Call it once, before the first operation. */
   takeOver(): void {
-    const { store, logs, clock } = this.#parts;
+    const { store, logs, clock } = this.#deps;
     for (const { entry, receivedAtUnixMs } of logs.all()) {
       const { operation, endedAtUnixMs } = entry;
       const wasKilled = receivedAtUnixMs === null && endedAtUnixMs === null && operation !== undefined;
@@ -52,7 +57,7 @@ export class AuditLogSharing {
   }
 
   #import(stopped: Readonly<Record<string, number>>): void {
-    const { store, logs } = this.#parts;
+    const { store, logs } = this.#deps;
     const known = new Set(logs.all().map(({ entry }) => entry.operationId));
     const operations = store.listOperations(MAX_IMPORTED).reverse();
     for (const operation of operations.filter(({ operationId }) => !known.has(operationId)))
@@ -61,7 +66,7 @@ export class AuditLogSharing {
     for (const [nodeId, atUnixMs] of Object.entries(stopped)) {
       const member = store.getMember(nodeId);
       if (member === null || logs.stops(member.clusterId).has(nodeId)) continue;
-      const entry = this.#parts.stopAt(atUnixMs);
+      const entry = this.#deps.stopAt(atUnixMs);
       if (entry === null || known.has(entry.operationId)) continue;
       const { operationId, title, startedAtUnixMs, endedAtUnixMs, outcome } = entry;
       const { clusterId } = member;
@@ -75,14 +80,14 @@ export class AuditLogSharing {
 
   /** For a change without an operation. Returns a function that sends it. */
   takeAct(entry: AuditEntry): () => Promise<void> {
-    const { store, logs } = this.#parts;
+    const { store, logs } = this.#deps;
     const clusterIds = store.listClusters().flatMap(({ name, clusterId }) => (name === entry.cluster ? clusterId : []));
-    for (const clusterId of clusterIds) logs.write({ ...sharedPartOf(entry), clusterId });
+    for (const clusterId of clusterIds) logs.write({ ...clusterAuditFieldsOf(entry), clusterId });
     return () => this.#sendTo(clusterIds);
   }
 
   takeRunning(operation: Operation): void {
-    const activeUntilUnixMs = operation.startedAtUnixMs + OPERATION_ACTIVE_FOR_MS;
+    const activeUntilUnixMs = operation.startedAtUnixMs + OPERATION_LIVENESS_TIMEOUT_MS;
     const before = this.#running.get(operation.operationId) ?? { hasBegun: false, activeUntilUnixMs, shared: '' };
     const progress = { ...before, operation };
     const parts = this.#clustersOf(operation, null).map((clusterId) => [clusterId, this.#partFor(clusterId, progress)]);
@@ -110,14 +115,14 @@ export class AuditLogSharing {
     return () => this.#sendTo(clusterIds);
   }
 
-  /** Tells the other consoles that the long operations still run. Call it several times within `OPERATION_ACTIVE_FOR_MS`. */
+  /** Tells the other consoles that the long operations still run. Call it several times within `OPERATION_LIVENESS_TIMEOUT_MS`. */
   async keepAlive(): Promise<void> {
-    const nowUnixMs = this.#parts.clock();
+    const nowUnixMs = this.#deps.clock();
     const due = [...this.#running.values()].filter(
-      (one) => one.activeUntilUnixMs - nowUnixMs < OPERATION_ACTIVE_FOR_MS / 2,
+      (one) => one.activeUntilUnixMs - nowUnixMs < OPERATION_LIVENESS_TIMEOUT_MS / 2,
     );
     const clusterIds = due.flatMap((before) => {
-      const progress = { ...before, activeUntilUnixMs: nowUnixMs + OPERATION_ACTIVE_FOR_MS };
+      const progress = { ...before, activeUntilUnixMs: nowUnixMs + OPERATION_LIVENESS_TIMEOUT_MS };
       this.#running.set(progress.operation.operationId, progress);
       const concerned = this.#share(progress);
       return progress.hasBegun ? concerned : [];
@@ -135,22 +140,26 @@ export class AuditLogSharing {
   }
 
   /** Returns the ids of the clusters whose logs contain the entry. */
-  #share(progress: AuditProgress): string[] {
-    const entry = this.#parts.entryOf(progress.operation.operationId);
+  #share(progress: AuditedOperationProgress): string[] {
+    const entry = this.#deps.entryOf(progress.operation.operationId);
     if (entry === null) return [];
     const clusterIds = this.#clustersOf(progress.operation, entry);
     for (const clusterId of clusterIds)
-      this.#parts.logs.write({ ...sharedPartOf(entry), clusterId, operation: this.#partFor(clusterId, progress) });
+      this.#deps.logs.write({
+        ...clusterAuditFieldsOf(entry),
+        clusterId,
+        operation: this.#partFor(clusterId, progress),
+      });
     return clusterIds;
   }
 
-  #partFor(clusterId: string, progress: AuditProgress) {
-    return sharedOperationOf(progress, this.#parts.store.listMembers(clusterId));
+  #partFor(clusterId: string, progress: AuditedOperationProgress) {
+    return auditedOperationOf(progress, this.#deps.store.listMembers(clusterId));
   }
 
   /** An operation on hosts concerns the clusters on them. A backup names its cluster only in its entry. */
   #clustersOf({ clusterId, steps, startedAtUnixMs }: Operation, entry: AuditEntry | null): string[] {
-    const { store } = this.#parts;
+    const { store } = this.#deps;
     if (clusterId !== null) return store.getCluster(clusterId) === null ? [] : [clusterId];
     const hostIds = new Set(steps.flatMap(({ hostId }) => hostId ?? []));
     return store

@@ -3,7 +3,7 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { FleetStore } from '../store/store.ts';
-import { consoleIdOf, lockHolderOf, localUserAtHost } from './this-console.ts';
+import { consoleIdOf, consoleLockHolderId, localUserAtHost } from './this-console.ts';
 
 vi.mock('node:os', { spy: true });
 
@@ -28,16 +28,16 @@ function of<T>(name: string, ask: (store: FleetStore) => T): T {
 
 it('holds its locks on when the computer is renamed, also after a restart', () => {
   vi.mocked(hostname).mockReturnValue('laptop');
-  const before = of('fleet.db', lockHolderOf);
+  const before = of('fleet.db', consoleLockHolderId);
   expect(before).toMatch(/^[A-Za-z0-9./-]+$/);
   vi.mocked(hostname).mockReturnValue('renamed');
   expect(localUserAtHost()).toContain('@renamed');
-  expect(of('fleet.db', lockHolderOf)).toBe(before);
+  expect(of('fleet.db', consoleLockHolderId)).toBe(before);
 });
 
 it('is another holder where its state was copied to', () => {
-  const before = of('fleet.db', lockHolderOf);
+  const before = of('fleet.db', consoleLockHolderId);
   cpSync(join(dir, 'fleet.db'), join(dir, 'copy.db'));
   expect(of('copy.db', consoleIdOf)).toBe(of('fleet.db', consoleIdOf));
-  expect(of('copy.db', lockHolderOf)).not.toBe(before);
+  expect(of('copy.db', consoleLockHolderId)).not.toBe(before);
 });

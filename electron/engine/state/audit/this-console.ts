@@ -1,7 +1,7 @@
 /** Identifies this console to people and to other consoles. */
 import { hostname } from 'node:os';
 import * as z from 'zod';
-import { ownUser } from '../computer/own-user.ts';
+import { currentOsUser } from '../computer/own-user.ts';
 import { newId } from '../store/ids.ts';
 import type { FleetStore } from '../store/store.ts';
 
@@ -10,7 +10,7 @@ const identitySchema = z.object({ consoleId: z.string() });
 
 /** User and computer, such as "ops@laptop". */
 export function localUserAtHost(): string {
-  return `${ownUser().username}@${hostname()}`;
+  return `${currentOsUser().username}@${hostname()}`;
 }
 
 /** The console id of this state folder. Created on first use. */
@@ -27,6 +27,6 @@ export function consoleIdOf(store: FleetStore): string {
  * different holder. The computer's name is not part of it, because it may change during an operation. Only letters,
  * digits, `.`, `-` and `/`.
  */
-export function lockHolderOf(store: FleetStore): string {
+export function consoleLockHolderId(store: FleetStore): string {
   return `${consoleIdOf(store)}/${store.fileId}`;
 }

@@ -5,7 +5,7 @@
 import { raceWithAbort } from '../../../shared/or-aborted.ts';
 import { abortableSleep } from './pause.ts';
 
-export interface LatestOptions<T> {
+export interface LatestValueStreamOptions<T> {
   readonly read: () => T;
   /** Calls `onChange` after each change. Returns a function that unsubscribes. */
   readonly subscribe: (onChange: () => void) => () => void;
@@ -16,7 +16,7 @@ export interface LatestOptions<T> {
   readonly signal?: AbortSignal | undefined;
 }
 
-export async function* latest<T>(options: LatestOptions<T>): AsyncGenerator<T, void, void> {
+export async function* streamLatestValues<T>(options: LatestValueStreamOptions<T>): AsyncGenerator<T, void, void> {
   const { read, subscribe, minIntervalMs, isLast, signal } = options;
   let changed = Promise.withResolvers<void>();
   const unsubscribe = subscribe(() => changed.resolve());

@@ -114,11 +114,11 @@ function locked(passphrase: string | null): FailureError {
 
 /** "O=Example, CN=Issuing CA" */
 export function certificateSubjectOf(certificate: string): string {
-  return oneLineName(new X509Certificate(certificate).subject);
+  return oneLineDistinguishedName(new X509Certificate(certificate).subject);
 }
 
 /** Despite its type, an empty name is undefined. */
-export function oneLineName(name: string | undefined): string {
+export function oneLineDistinguishedName(name: string | undefined): string {
   return (name ?? '').replaceAll('\n', ', ');
 }
 

@@ -7,13 +7,13 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { CaImport, CaRequest, StoredCa } from '../../../contract/cas.ts';
+import type { CaImportRequest, CaCsrRequest, StoredCa } from '../../../contract/cas.ts';
 import { writeDurably } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import { badCaError, readCertificatesAndKeys } from './ca-files.ts';
 import { loadX509, signingKeysOf } from './certificates.ts';
 import {
-  certificateOf,
+  firstCertificateOf,
   type IntermediateIssuer,
   findIssuer,
   intermediateIssuerSchema,
@@ -52,7 +52,7 @@ export class CaStore {
 
   /** The name under which this certificate is kept. */
   nameOf(certificate: string): string | null {
-    return this.#all().find(([, kept]) => certificateOf(kept) === certificate)?.[0] ?? null;
+    return this.#all().find(([, kept]) => firstCertificateOf(kept) === certificate)?.[0] ?? null;
   }
 
   keyOf(certificate: string): string | null {
@@ -60,7 +60,7 @@ export class CaStore {
   }
 
   /** Returns the request as PEM. Throws FailureError `badCa`. */
-  async request({ name, subject, keyType }: CaRequest): Promise<string> {
+  async request({ name, subject, keyType }: CaCsrRequest): Promise<string> {
     const x509 = await loadX509();
     const parts = namePartsOf(subject ?? `CN=Synod ${name}`);
     const before = this.#read(name);
@@ -81,7 +81,7 @@ export class CaStore {
   }
 
   /** An existing name keeps its key and gets a new certificate. Throws FailureError `badCa`, `wrongPassphrase`. */
-  async add({ name, files, passphrase }: CaImport): Promise<StoredCa> {
+  async add({ name, files, passphrase }: CaImportRequest): Promise<StoredCa> {
     const { certificates, keys } = await readCertificatesAndKeys(files, passphrase);
     const before = this.#read(name)?.key;
     const [given, ...others] = keys;
@@ -152,7 +152,7 @@ function isSameKey(one: KeyObject, other: KeyObject): boolean {
   return createPublicKey(one).equals(createPublicKey(other));
 }
 
-async function newKey(type: CaRequest['keyType']): Promise<KeyObject> {
+async function newKey(type: CaCsrRequest['keyType']): Promise<KeyObject> {
   const generate = promisify(generateKeyPair);
   const pair =
     type === 'rsa' ? generate('rsa', { modulusLength: RSA_BITS }) : generate('ec', { namedCurve: 'prime256v1' });

@@ -2,13 +2,13 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { RENEW_CERTIFICATES_BEFORE_MS, renewalRemedy } from '../../../contract/certificates.ts';
+import { RENEW_CERTIFICATES_BEFORE_MS, certificateRenewalRemedy } from '../../../contract/certificates.ts';
 import { tryOrNull } from '../basics/attempt.ts';
 import { type Advice, advice } from '../failures/pure/advice.ts';
 import { splitPemCertificates } from './certificates.ts';
-import { readKeyMetadata } from './key-notes.ts';
-import { canRevertRotation, ROTATION_FILE, type CaRotation, caRotationSchema } from './key-rotation.ts';
-import { type AuthorityAfterAbandon, type KeysState, unfinishedRotationAdvice } from './pure/keys-state.ts';
+import { readTlsKeyMetadata } from './key-notes.ts';
+import { canRevertRotation, CA_ROTATION_FILE, type CaRotation, caRotationSchema } from './key-rotation.ts';
+import { type AuthorityAfterAbandon, type ClusterTlsKeysState, unfinishedRotationAdvice } from './pure/keys-state.ts';
 import { certificateExpiry, isMatchingKeyPair, isValidAt } from './validity.ts';
 
 /** A folder that changed this recently may change again without a new modification time. */
@@ -16,7 +16,7 @@ const SETTLED_AFTER_MS = 100;
 
 interface Known {
   readonly expireAtUnixMs: number;
-  readonly keys: KeysState;
+  readonly keys: ClusterTlsKeysState;
 }
 
 export class CertificateDates {
@@ -36,7 +36,7 @@ export class CertificateDates {
   }
 
   /** null as for `expireAtUnixMs`. */
-  keysState(clusterId: string): KeysState | null {
+  keysState(clusterId: string): ClusterTlsKeysState | null {
     return this.#of(clusterId)?.keys ?? null;
   }
 
@@ -61,8 +61,8 @@ function knownIn(folder: string): Known | null {
   const authorities = splitPemCertificates(read('ca.pem'));
   if (authorities.length === 0) return null;
   const own = authorities.find((certificate) => isMatchingKeyPair({ certificate, key: read('ca.key') }));
-  const rotation = files.includes(ROTATION_FILE) ? caRotationSchema.parse(JSON.parse(read(ROTATION_FILE))) : null;
-  const { copied, leftOut } = readKeyMetadata(folder);
+  const rotation = files.includes(CA_ROTATION_FILE) ? caRotationSchema.parse(JSON.parse(read(CA_ROTATION_FILE))) : null;
+  const { copied, leftOut } = readTlsKeyMetadata(folder);
   const isSuperseded = authorities.length > 1 && own !== authorities.at(-1) && !rotation?.authority;
   const replacing = rotation?.phase === 'handOut' ? 'paused' : 'interrupted';
   const keepsFormer = own !== undefined && authorities.length > 1 ? 'keepsFormer' : null;
@@ -108,5 +108,5 @@ export function certificateWarnings(
   const date = new Date(expireAtUnixMs).toISOString().slice(0, 10);
   const verb = expireAtUnixMs < at.nowUnixMs ? 'expired' : 'expires';
   const text = `The first of the cluster's certificates ${verb} on ${date}. Replace them.`;
-  return [...warnings, advice(text, renewalRemedy(cluster.name, keys))];
+  return [...warnings, advice(text, certificateRenewalRemedy(cluster.name, keys))];
 }

@@ -5,7 +5,7 @@ import { connect, createServer, type TLSSocket } from 'node:tls';
 import { describe, expect, it } from 'vitest';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   isIssuedFor,
   issueCertificate,
   type KeyPair,
@@ -40,7 +40,7 @@ async function handshake(server: KeyPair, client: KeyPair, authority: KeyPair): 
 
 describe('certificates of a cluster', () => {
   it('are valid a day back, name the node, and verify with OpenSSL', async () => {
-    const authority = await createAuthority('c-aaaaaaaa', now);
+    const authority = await createCertificateAuthority('c-aaaaaaaa', now);
     const ca = new X509Certificate(authority.certificate);
     expect(ca.ca).toBe(true);
     const peer = new X509Certificate(
@@ -58,8 +58,8 @@ describe('certificates of a cluster', () => {
   });
 
   it('let peers and the operator in, and nobody of another cluster', async () => {
-    const authority = await createAuthority('c-aaaaaaaa', now);
-    const other = await createAuthority('c-bbbbbbbb', now);
+    const authority = await createCertificateAuthority('c-aaaaaaaa', now);
+    const other = await createCertificateAuthority('c-bbbbbbbb', now);
     const server = await issueCertificate(authority, peerLeafRequest('n-aaaaaaaa', '127.0.0.1'), now);
     const peer = await issueCertificate(authority, peerLeafRequest('n-bbbbbbbb', '127.0.0.1'), now);
     const operator = await issueCertificate(authority, operatorLeafRequest(), now);
@@ -79,7 +79,7 @@ it.for([
   ['db1.example', 'n-1', false],
 ] as const)('a certificate for %s is issued for %s: %s', async ([address, asked, expected]) => {
   const { certificate } = await issueCertificate(
-    await createAuthority('c-1', now),
+    await createCertificateAuthority('c-1', now),
     peerLeafRequest('n-1', address),
     now,
   );

@@ -36,7 +36,7 @@ export async function loadX509() {
 }
 
 /** Creates an authority with the name `CN=synod <clusterId>`. */
-export async function createAuthority(clusterId: string, nowUnixMs: number): Promise<KeyPair> {
+export async function createCertificateAuthority(clusterId: string, nowUnixMs: number): Promise<KeyPair> {
   const x509 = await loadX509();
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
@@ -54,7 +54,7 @@ export async function createAuthority(clusterId: string, nowUnixMs: number): Pro
   return { certificate: pem(certificate), key: await exportKey(keys.privateKey) };
 }
 
-export interface LeafRequest {
+export interface LeafCertificateRequest {
   readonly commonName: string;
   /** Addresses and DNS names in the certificate. */
   readonly hosts: readonly string[];
@@ -68,28 +68,32 @@ export interface LeafRequest {
  * For connections between nodes, as server and client. CN is the node's id, and `synod:<nodeId>` is one of the
  * alternative names.
  */
-export function peerLeafRequest(nodeId: string, address: string): LeafRequest {
+export function peerLeafRequest(nodeId: string, address: string): LeafCertificateRequest {
   return { commonName: nodeId, hosts: [address], uris: [`synod:${nodeId}`], usages: ['server', 'client'] };
 }
 
 /** For a node's client API. Also valid for clients, because some of etcd's tools use one certificate for both. */
-export function clientApiLeafRequest(nodeId: string, ...names: readonly string[]): LeafRequest {
+export function clientApiLeafRequest(nodeId: string, ...names: readonly string[]): LeafCertificateRequest {
   const hosts = [...new Set([...names, 'localhost', '127.0.0.1', '::1'])];
   return { commonName: nodeId, hosts, uris: [], usages: ['server'] };
 }
 
 /** For a client that acts as this user once authentication is enabled. */
-export function userLeafRequest(user: string): LeafRequest {
+export function userLeafRequest(user: string): LeafCertificateRequest {
   return { commonName: user, hosts: [], uris: [], usages: ['client'] };
 }
 
 /** For etcdctl and other clients. It gives no rights once authentication is enabled. */
-export function operatorLeafRequest(): LeafRequest {
+export function operatorLeafRequest(): LeafCertificateRequest {
   return userLeafRequest('operator');
 }
 
 /** Issues a certificate with a new key. Throws if `authority` cannot be read. */
-export async function issueCertificate(authority: KeyPair, leaf: LeafRequest, nowUnixMs: number): Promise<KeyPair> {
+export async function issueCertificate(
+  authority: KeyPair,
+  leaf: LeafCertificateRequest,
+  nowUnixMs: number,
+): Promise<KeyPair> {
   const x509 = await loadX509();
   const issuer = new x509.X509Certificate(authority.certificate);
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);

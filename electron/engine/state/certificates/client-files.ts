@@ -6,20 +6,20 @@ import { X509Certificate } from 'node:crypto';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
-  isRevoked,
+  isCertificateRevoked,
   lastCommonName,
-  normalizeSerial,
+  normalizeCertificateSerial,
   type RevokedCertificate,
 } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
 import type { IssuedCertificate } from '../../../contract/cas.ts';
 import { tryOrNull } from '../basics/attempt.ts';
 import { writeDurably } from '../computer/private-files.ts';
 import { issueCertificate, type KeyPair, userLeafRequest } from './certificates.ts';
-import { loadCertificate, loadKey, pairNamesIn, saveKeyPair } from './key-files.ts';
+import { loadCertificate, loadPrivateKey, keyPairNamesIn, saveKeyPair } from './key-files.ts';
 import { certificateExpiry, isDueForRenewal, isMatchingKeyPair, isSignedBy } from './validity.ts';
 
-export const OPERATOR_PAIR_NAME = 'operator';
-export const USERS_FOLDER = 'users';
+export const OPERATOR_KEY_PAIR_NAME = 'operator';
+export const USER_CERTIFICATES_FOLDER = 'users';
 const REPLACED = 'replaced';
 
 interface PairPath {
@@ -27,7 +27,7 @@ interface PairPath {
   readonly name: string;
 }
 
-export interface ClientRenewal {
+export interface ClientCertificateRenewal {
   readonly authority: KeyPair;
   readonly nowUnixMs: number;
   /** Also renew the certificates that are still valid and not yet due. */
@@ -38,20 +38,27 @@ export interface ClientRenewal {
  * Replaces, at the same paths, the certificates that are due, damaged or of another authority. Returns the paths of the
  * new ones.
  */
-export async function renewClientFiles(dir: string, { authority, nowUnixMs, all }: ClientRenewal): Promise<string[]> {
+export async function renewClientCertificates(
+  dir: string,
+  { authority, nowUnixMs, all }: ClientCertificateRenewal,
+): Promise<string[]> {
   const renewed: string[] = [];
   for (const { folder, name } of await pathsIn(dir)) {
     const certificate = (await loadCertificate([folder], name)) ?? '';
-    const isWhole = isMatchingKeyPair({ certificate, key: (await loadKey([folder], name)) ?? '' });
+    const isWhole = isMatchingKeyPair({ certificate, key: (await loadPrivateKey([folder], name)) ?? '' });
     if (!all && isWhole && isSignedBy(certificate, authority.certificate) && !isDueForRenewal(certificate, nowUnixMs))
       continue;
-    await replaceClientPair(dir, { folder, name }, await issueCertificate(authority, userLeafRequest(name), nowUnixMs));
+    await replaceClientKeyPair(
+      dir,
+      { folder, name },
+      await issueCertificate(authority, userLeafRequest(name), nowUnixMs),
+    );
     renewed.push(join(folder, `${name}.pem`));
   }
   return renewed;
 }
 
-export async function replaceClientPair(dir: string, path: PairPath, pair: KeyPair): Promise<void> {
+export async function replaceClientKeyPair(dir: string, path: PairPath, pair: KeyPair): Promise<void> {
   const before = await readAt(path);
   if (before !== null) {
     await mkdir(join(dir, REPLACED), { recursive: true, mode: 0o700 });
@@ -60,22 +67,22 @@ export async function replaceClientPair(dir: string, path: PairPath, pair: KeyPa
   await saveKeyPair(path.folder, path.name, pair);
 }
 
-export interface IssuedClient extends IssuedCertificate {
+export interface IssuedClientCertificate extends IssuedCertificate {
   readonly certificate: string;
   readonly isLatest: boolean;
 }
 
 /** The certificates of this folder that the nodes admit now, by name, the newest first. */
-export async function issuedClients(
+export async function listClientCertificates(
   dir: string,
   at: { authorities: readonly string[]; revoked: readonly RevokedCertificate[]; nowUnixMs: number },
-): Promise<IssuedClient[]> {
+): Promise<IssuedClientCertificate[]> {
   const replaced = join(dir, REPLACED);
-  const bySerial = new Map<string, IssuedClient>();
+  const bySerial = new Map<string, IssuedClientCertificate>();
   for (const path of [...(await pathsOf(replaced)), ...(await pathsIn(dir))]) {
     const found = await readAt(path);
-    if (found === null || isRevoked(at.revoked, found)) continue;
-    const [certificate, serial] = [found.toString(), normalizeSerial(found.serialNumber)];
+    if (found === null || isCertificateRevoked(at.revoked, found)) continue;
+    const [certificate, serial] = [found.toString(), normalizeCertificateSerial(found.serialNumber)];
     const [name, untilUnixMs] = [commonNameOf(certificate) ?? '', certificateExpiry(certificate)];
     if (untilUnixMs > at.nowUnixMs && at.authorities.some((one) => isSignedBy(certificate, one)))
       bySerial.set(serial, { certificate, serial, name, untilUnixMs, isLatest: path.folder !== replaced });
@@ -86,10 +93,10 @@ export async function issuedClients(
 }
 
 /** Deletes the files of revoked certificates, so that nobody hands them out or renews them. */
-export async function dropRevokedFiles(dir: string, revoked: readonly RevokedCertificate[]): Promise<void> {
+export async function deleteRevokedCertificates(dir: string, revoked: readonly RevokedCertificate[]): Promise<void> {
   for (const path of await pathsIn(dir)) {
     const found = await readAt(path);
-    if (found === null || !isRevoked(revoked, found)) continue;
+    if (found === null || !isCertificateRevoked(revoked, found)) continue;
     for (const end of ['pem', 'key']) await rm(join(path.folder, `${path.name}.${end}`), { force: true });
   }
 }
@@ -99,11 +106,11 @@ export function commonNameOf(certificate: string): string | null {
 }
 
 async function pathsIn(dir: string): Promise<PairPath[]> {
-  return [{ folder: dir, name: OPERATOR_PAIR_NAME }, ...(await pathsOf(join(dir, USERS_FOLDER)))];
+  return [{ folder: dir, name: OPERATOR_KEY_PAIR_NAME }, ...(await pathsOf(join(dir, USER_CERTIFICATES_FOLDER)))];
 }
 
 async function pathsOf(folder: string): Promise<PairPath[]> {
-  return (await pairNamesIn(folder)).map((name) => ({ folder, name }));
+  return (await keyPairNamesIn(folder)).map((name) => ({ folder, name }));
 }
 
 /** null: it is missing or damaged. */

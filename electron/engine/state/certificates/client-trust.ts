@@ -2,44 +2,44 @@
 import { X509Certificate } from 'node:crypto';
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
 import {
-  isRevoked,
-  normalizeSerial,
+  isCertificateRevoked,
+  normalizeCertificateSerial,
   MAX_REVOKED_CERTIFICATES,
 } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { MAX_CLIENT_CAS, type Revocation, type TrustChange } from '../../../contract/cas.ts';
+import { MAX_CLIENT_CAS, type CertificateRevocation, type TrustChange } from '../../../contract/cas.ts';
 import type { StoredCluster } from '../store/records.ts';
 import { badCaError, isIssuedBy, readCertificates, certificateSubjectOf } from './ca-files.ts';
-import { commonNameOf, type IssuedClient, OPERATOR_PAIR_NAME } from './client-files.ts';
+import { commonNameOf, type IssuedClientCertificate, OPERATOR_KEY_PAIR_NAME } from './client-files.ts';
 import { isoDayOf } from './issuer.ts';
 import { certificateExpiry, certificateFingerprint } from './validity.ts';
 
 export type ClientTrust = NonNullable<StoredCluster['trust']>;
-export const EMPTY_TRUST: ClientTrust = { clientCas: [], revoked: [] };
+export const EMPTY_CLIENT_TRUST: ClientTrust = { clientCas: [], revoked: [] };
 
 /** A serial number with this many hex digits is random, so it identifies a certificate even without its issuer. */
 const RANDOM_SERIAL_DIGITS = 15;
 
-export interface TrustPlan {
+export interface ClientTrustPlan {
   readonly title: string;
   readonly runs: readonly string[];
   readonly warnings: readonly string[];
   readonly after: ClientTrust;
 }
 
-export interface TrustFacts {
+export interface ClientTrustFacts {
   readonly cluster: string;
   readonly before: ClientTrust;
   /** The cluster's own authorities, as PEM. */
   readonly authorities: readonly string[];
-  readonly issued: readonly IssuedClient[];
+  readonly issued: readonly IssuedClientCertificate[];
   readonly nowUnixMs: number;
   /** The cluster's nodes may be of an earlier release. */
   readonly needsUpgrade?: boolean;
 }
 
 /** A change that was made before is planned again, for the hosts that missed it. Throws FailureError `badCa`. */
-export async function planTrust(change: TrustChange, facts: TrustFacts): Promise<TrustPlan> {
+export async function planClientTrustChange(change: TrustChange, facts: ClientTrustFacts): Promise<ClientTrustPlan> {
   switch (change.kind) {
     case 'clientCaAdd':
       return addClientCas(await clientCasIn(change.files, facts.nowUnixMs), facts);
@@ -89,7 +89,7 @@ export function describeClientCas(clientCas: readonly string[]): string {
   return `Every client with a certificate from ${formatList(clientCas.map(certificateSubjectOf), 'or')} can connect. While authentication is off, such a client has full access. Otherwise it acts as the user in its common name, which may be root.`;
 }
 
-function addClientCas(added: readonly string[], { cluster, before }: TrustFacts): TrustPlan {
+function addClientCas(added: readonly string[], { cluster, before }: ClientTrustFacts): ClientTrustPlan {
   return {
     title: `Trust an additional CA for the clients of ${cluster}`,
     runs: added.map(
@@ -100,7 +100,7 @@ function addClientCas(added: readonly string[], { cluster, before }: TrustFacts)
   };
 }
 
-function removeClientCa(given: string, { cluster, before }: TrustFacts): TrustPlan {
+function removeClientCa(given: string, { cluster, before }: ClientTrustFacts): ClientTrustPlan {
   const start = `SHA256:${given.replace(/^SHA256:|:/gi, '').toLowerCase()}`;
   const [one, ...others] = before.clientCas.filter((each) => certificateFingerprint(each).startsWith(start));
   if (one === undefined || others.length > 0)
@@ -127,7 +127,7 @@ function clientAmong(certificates: readonly string[]): string {
   );
 }
 
-function revokeCertificate(certificate: string, facts: TrustFacts): TrustPlan {
+function revokeCertificate(certificate: string, facts: ClientTrustFacts): ClientTrustPlan {
   const { serialNumber, issuer, subjectAltName } = new X509Certificate(certificate);
   const name = commonNameOf(certificate);
   const isOwn = facts.authorities.some((one) => isIssuedBy(certificate, one));
@@ -135,14 +135,14 @@ function revokeCertificate(certificate: string, facts: TrustFacts): TrustPlan {
   if (isOwn && (subjectAltName !== undefined || name === CONSOLE_USER))
     throw badCaError(`This is the certificate of a node, ${name}.`, 'To block its key, replace the CA.');
   const isKnown = isOwn || facts.before.clientCas.some((one) => isIssuedBy(certificate, one));
-  const serial = normalizeSerial(serialNumber);
+  const serial = normalizeCertificateSerial(serialNumber);
   const doubt = `This certificate was not signed directly by a CA that ${facts.cluster} trusts. Check that it is the right file.`;
   const revoked = { serial, issuer: serial.length < RANDOM_SERIAL_DIGITS ? issuer : null, name };
   return revoke(revoked, { ...facts, doubts: isKnown ? [] : [doubt] });
 }
 
-function revokeSerial(typed: string, facts: TrustFacts): TrustPlan {
-  const serial = normalizeSerial(typed.replace(/^serial=/, ''));
+function revokeSerial(typed: string, facts: ClientTrustFacts): ClientTrustPlan {
+  const serial = normalizeCertificateSerial(typed.replace(/^serial=/, ''));
   if (!/^[0-9A-F]{1,64}$/.test(serial))
     throw badCaError(
       `"${typed}" is not a serial number.`,
@@ -151,7 +151,7 @@ function revokeSerial(typed: string, facts: TrustFacts): TrustPlan {
   const issued = facts.issued.find((one) => one.serial === serial);
   if (issued !== undefined) return revokeCertificate(issued.certificate, facts);
   const { cluster, authorities, before, needsUpgrade } = facts;
-  const hasIt = (one: string) => normalizeSerial(new X509Certificate(one).serialNumber) === serial;
+  const hasIt = (one: string) => normalizeCertificateSerial(new X509Certificate(one).serialNumber) === serial;
   if (authorities.some(hasIt))
     throw badCaError(`This is the serial number of the CA of ${cluster} itself.`, 'To block its key, replace the CA.');
   const clientCas = before.clientCas.filter(hasIt).map(certificateSubjectOf);
@@ -168,10 +168,10 @@ function revokeSerial(typed: string, facts: TrustFacts): TrustPlan {
 }
 
 function revoke(
-  one: Omit<Revocation, 'atUnixMs'>,
-  { cluster, before, issued, nowUnixMs, doubts }: TrustFacts & { doubts: readonly string[] },
-): TrustPlan {
-  const isRepeated = isRevoked(before.revoked, { ...one, serialNumber: one.serial });
+  one: Omit<CertificateRevocation, 'atUnixMs'>,
+  { cluster, before, issued, nowUnixMs, doubts }: ClientTrustFacts & { doubts: readonly string[] },
+): ClientTrustPlan {
+  const isRepeated = isCertificateRevoked(before.revoked, { ...one, serialNumber: one.serial });
   if (!isRepeated && before.revoked.length >= MAX_REVOKED_CERTIFICATES)
     throw badCaError(
       `${cluster} has ${MAX_REVOKED_CERTIFICATES} revoked certificates, which is the limit.`,
@@ -179,7 +179,7 @@ function revoke(
     );
   const own = issued.find(({ serial }) => serial === one.serial);
   const siblings = issued.filter(({ name, serial }) => name === one.name && serial !== one.serial);
-  const files = own?.name === OPERATOR_PAIR_NAME ? 'Replace its files with a new certificate' : 'Delete its files';
+  const files = own?.name === OPERATOR_KEY_PAIR_NAME ? 'Replace its files with a new certificate' : 'Delete its files';
   return {
     title: `Revoke ${one.name === null ? 'a certificate' : `a certificate of ${one.name}`} in ${cluster}`,
     runs: [
@@ -191,7 +191,7 @@ function revoke(
         ? 'The certificate is already revoked. Hosts that missed the revocation will receive it now.'
         : 'This cannot be undone.',
       ...doubts,
-      ...(own?.name === OPERATOR_PAIR_NAME ? ['Any client without its own user may have a copy of it.'] : []),
+      ...(own?.name === OPERATOR_KEY_PAIR_NAME ? ['Any client without its own user may have a copy of it.'] : []),
       ...(siblings.length > 0
         ? [`${one.name} has other certificates: ${formatList(siblings.map(({ serial }) => serial))}.`]
         : []),

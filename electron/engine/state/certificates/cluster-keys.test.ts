@@ -6,10 +6,10 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { saveAuthorities } from '../../changes/adoption/adopted-keys.ts';
 import { foundingMemberFields, withNewAddresses, type StoredCluster, type StoredMember } from '../store/records.ts';
 import { CertificateDates, certificateWarnings } from './certificate-dates.ts';
-import { createAuthority } from './certificates.ts';
-import { ClusterKeys } from './cluster-keys.ts';
-import { nextRotationRound, type WantedRotation } from './next-round.ts';
-import type { NodeKeys } from './node-keys.ts';
+import { createCertificateAuthority } from './certificates.ts';
+import { ClusterTlsKeys } from './cluster-keys.ts';
+import { nextKeyRotationRound, type KeyRotationRequest } from './next-round.ts';
+import type { NodeTlsKeys } from './node-keys.ts';
 import { validityOnHostClock, isSignedBy } from './validity.ts';
 
 const clusterId = 'c-00000001';
@@ -29,14 +29,14 @@ const member: StoredMember = {
 describe('the keys of a cluster', () => {
   let clustersDir = '';
   const now = Date.parse('2026-01-01T00:00:00Z');
-  const open = (atUnixMs = now) => new ClusterKeys({ clustersDir, clusterId, clock: () => atUnixMs });
+  const open = (atUnixMs = now) => new ClusterTlsKeys({ clustersDir, clusterId, clock: () => atUnixMs });
   const withStored = (more: Partial<StoredCluster>) => {
     const stored = () => ({ name: 'orders', lifecycle: 'provisioned' as const, ...more });
-    return new ClusterKeys({ clustersDir, clusterId, clock: () => now, stored });
+    return new ClusterTlsKeys({ clustersDir, clusterId, clock: () => now, stored });
   };
   const inYears = (years: number) => now + years * 365.25 * 86_400_000;
-  const roundAt = async (atUnixMs: number, wanted: Partial<WantedRotation> = {}) =>
-    nextRotationRound(await open(atUnixMs).condition([member]), { authority: false, finish: false, ...wanted });
+  const roundAt = async (atUnixMs: number, wanted: Partial<KeyRotationRequest> = {}) =>
+    nextKeyRotationRound(await open(atUnixMs).condition([member]), { authority: false, finish: false, ...wanted });
 
   beforeEach(() => {
     clustersDir = mkdtempSync(join(tmpdir(), 'sy-keys-'));
@@ -45,7 +45,7 @@ describe('the keys of a cluster', () => {
 
   it('name where clients reach a node, where they did until it moved, and exactly the further names', async () => {
     const withNames = (...tlsSans: string[]) => withStored({ settings: { tlsSans } });
-    const namesIn = ({ client }: NodeKeys) =>
+    const namesIn = ({ client }: NodeTlsKeys) =>
       new X509Certificate(client.certificate).subjectAltName?.split(', DNS:localhost')[0];
     const plain = await withNames().ofNode(member);
     const moved = withNewAddresses(member, { address: member.address, clientAddress: 'db1.example' }, true);
@@ -73,7 +73,7 @@ describe('the keys of a cluster', () => {
 
   const certificatesIn = (text: string) => text.match(/-----BEGIN[^-]+-----[^-]+-----END[^-]+-----/g) ?? [];
   /** Index of the trusted authority that signed the node's certificate. null: none of them. */
-  const signer = ({ peer, authority }: NodeKeys) => {
+  const signer = ({ peer, authority }: NodeTlsKeys) => {
     const shown = new X509Certificate(peer.certificate);
     const found = certificatesIn(authority).findIndex((one) => shown.verify(new X509Certificate(one).publicKey));
     return found === -1 ? null : found;
@@ -203,7 +203,7 @@ describe('the keys of a cluster', () => {
   it("count as lost once another console's authority is newer, even by a clock that is behind", async () => {
     await open().ensure();
     await open().ofNode(member);
-    const newer = await createAuthority(clusterId, now - 3_600_000);
+    const newer = await createCertificateAuthority(clusterId, now - 3_600_000);
     await saveAuthorities(open(), [textOf(open().access().ca), newer.certificate]);
     expect(await open().condition([member])).toMatchObject({ hasKey: false, validAuthority: null });
     const dates = new CertificateDates({ clustersDir });

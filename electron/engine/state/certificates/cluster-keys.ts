@@ -15,35 +15,47 @@ import { writeDurably } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
 import {
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   type KeyPair,
   operatorLeafRequest,
   userLeafRequest,
 } from './certificates.ts';
-import { OPERATOR_PAIR_NAME, renewClientFiles, replaceClientPair, USERS_FOLDER } from './client-files.ts';
+import {
+  OPERATOR_KEY_PAIR_NAME,
+  renewClientCertificates,
+  replaceClientKeyPair,
+  USER_CERTIFICATES_FOLDER,
+} from './client-files.ts';
 import { ClusterIssuers } from './cluster-issuers.ts';
 import type { IntermediateIssuer } from './issuer.ts';
 import type { CaStore } from './ca-store.ts';
-import { CA_PAIR_NAME, loadAuthorities, loadKey, loadKeyPair, pairNamesIn, saveKeyPair } from './key-files.ts';
-import { updateKeyMetadata, readKeyMetadata } from './key-notes.ts';
+import {
+  CA_KEY_PAIR_NAME,
+  loadCaCertificates,
+  loadPrivateKey,
+  loadKeyPair,
+  keyPairNamesIn,
+  saveKeyPair,
+} from './key-files.ts';
+import { updateTlsKeyMetadata, readTlsKeyMetadata } from './key-notes.ts';
 import { canRevertRotation, KeyRotation, type CaRotation } from './key-rotation.ts';
 import { activeTlsSans } from './names.ts';
-import type { KeysCondition } from './next-round.ts';
+import type { KeyRotationFacts } from './next-round.ts';
 import {
-  issuedKeys,
-  knownKeys,
-  type NodeKeys,
-  type NodeKeysParts,
-  type RenewalPolicy,
+  ensureNodeTlsKeys,
+  loadNodeTlsKeys,
+  type NodeTlsKeys,
+  type NodeTlsKeysDeps,
+  type CertificateRenewalPolicy,
   type ActiveKeyFolders,
   activeKeyFolders,
-  representativeLeaf,
+  representativeNodeCertificate,
 } from './node-keys.ts';
 import { isMatchingKeyPair, isSignedBy, isValidAt } from './validity.ts';
 
 /** The parts of a cluster's authority that this console has. */
-export interface LocalAuthority {
+export interface LocalCertificateAuthority {
   /** Certificates as PEM. Empty: no authority was created or adopted yet. */
   readonly certificates: readonly string[];
   /** null: this console cannot sign certificates. */
@@ -53,7 +65,7 @@ export interface LocalAuthority {
 }
 
 /** Paths of the files for etcd clients. */
-export interface AccessFiles {
+export interface ClientTlsFiles {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
@@ -75,7 +87,7 @@ interface ClusterKeysOptions {
   readonly cas?: CaStore;
 }
 
-export class ClusterKeys {
+export class ClusterTlsKeys {
   readonly dir: string;
   readonly rotation: KeyRotation;
   readonly issuers: ClusterIssuers;
@@ -95,10 +107,10 @@ export class ClusterKeys {
   /** Creates the authority and the operator's certificate if they are missing. */
   async ensure(): Promise<void> {
     const authority = await this.clientsAuthority();
-    if ((await loadKeyPair([this.dir], OPERATOR_PAIR_NAME)) === null)
+    if ((await loadKeyPair([this.dir], OPERATOR_KEY_PAIR_NAME)) === null)
       await saveKeyPair(
         this.dir,
-        OPERATOR_PAIR_NAME,
+        OPERATOR_KEY_PAIR_NAME,
         await issueCertificate(authority, operatorLeafRequest(), this.#clock()),
       );
     await this.issuers.share();
@@ -108,17 +120,17 @@ export class ClusterKeys {
    * The node's certificates. Created on first use, and again if they do not fit its names or the trusted authorities.
    * `renews` is only for callers that have checked this computer's clock. Throws FailureError `caCannotSign`.
    */
-  async ofNode(member: StoredMember, renews: RenewalPolicy = 'none'): Promise<NodeKeys> {
+  async ofNode(member: StoredMember, renews: CertificateRenewalPolicy = 'none'): Promise<NodeTlsKeys> {
     const authority = await this.#authority();
-    return issuedKeys(await this.#nodeParts(), member, { authority, renews, nowUnixMs: this.#clock() });
+    return ensureNodeTlsKeys(await this.#nodeParts(), member, { authority, renews, nowUnixMs: this.#clock() });
   }
 
   /** The node's certificates, if all exist and fit these further names. Otherwise null. Creates nothing. */
   async known(
     member: StoredMember,
     tlsSans: readonly string[] = this.#stored()?.settings?.tlsSans ?? [],
-  ): Promise<NodeKeys | null> {
-    return knownKeys({ ...(await this.#nodeParts()), tlsSans }, member);
+  ): Promise<NodeTlsKeys | null> {
+    return loadNodeTlsKeys({ ...(await this.#nodeParts()), tlsSans }, member);
   }
 
   /** The intermediate that signs for the nodes in this phase. null: the authority itself does. */
@@ -130,33 +142,35 @@ export class ClusterKeys {
    * The authority on this computer. Creates nothing. During a replacement, both certificates are trusted, and the
    * phase decides which one signs.
    */
-  async authorityHere(): Promise<LocalAuthority> {
+  async authorityHere(): Promise<LocalCertificateAuthority> {
     const { authorities } = await this.#standing();
-    const certificates = await loadAuthorities([...authorities, this.dir, this.rotation.nextDir]);
-    const pair = pairAmong(certificates, await loadKey(authorities, CA_PAIR_NAME));
+    const certificates = await loadCaCertificates([...authorities, this.dir, this.rotation.nextDir]);
+    const pair = pairAmong(certificates, await loadPrivateKey(authorities, CA_KEY_PAIR_NAME));
     if (pair === null || (await this.rotation.current())?.authority) return { certificates, pair, isSuperseded: false };
-    return { certificates, pair, isSuperseded: pair.certificate !== (await loadAuthorities([this.dir])).at(-1) };
+    return { certificates, pair, isSuperseded: pair.certificate !== (await loadCaCertificates([this.dir])).at(-1) };
   }
 
   /** The CA that signs for clients: a new CA, once the nodes trust it. Throws FailureError `noAuthorityKey`. */
   async clientsAuthority(): Promise<KeyPair> {
     const isHandedOut = (await this.rotation.current())?.phase === 'handOut';
-    return (isHandedOut ? await loadKeyPair([this.rotation.nextDir], CA_PAIR_NAME) : null) ?? this.#authority();
+    return (isHandedOut ? await loadKeyPair([this.rotation.nextDir], CA_KEY_PAIR_NAME) : null) ?? this.#authority();
   }
 
   /** The facts by which a replacement of these members' certificates decides what to do. */
-  async condition(members: readonly StoredMember[]): Promise<KeysCondition> {
+  async condition(members: readonly StoredMember[]): Promise<KeyRotationFacts> {
     const isValid = (certificate: string) => isValidAt(certificate, this.#clock());
     const here = await this.authorityHere();
     const pair = here.isSuperseded ? null : here.pair;
-    const trusted = await loadAuthorities([this.dir]);
+    const trusted = await loadCaCertificates([this.dir]);
     const rotation = await this.rotation.current();
     const former = rotation?.authority ? [] : trusted.filter((one) => one !== pair?.certificate);
-    const leaves = await Promise.all(members.map(({ nodeId }) => representativeLeaf(this.dir, nodeId, this.#clock())));
+    const leaves = await Promise.all(
+      members.map(({ nodeId }) => representativeNodeCertificate(this.dir, nodeId, this.#clock())),
+    );
     const worksUnder = (authorities: readonly string[]) => (leaf: string | null) =>
       leaf !== null && isValid(leaf) && authorities.some((one) => isValid(one) && isSignedBy(leaf, one));
     const expired = leaves.filter((leaf) => leaf !== null && !worksUnder(trusted)(leaf));
-    const [next] = await loadAuthorities([this.rotation.nextDir]);
+    const [next] = await loadCaCertificates([this.rotation.nextDir]);
     const use = leaves.some(worksUnder(former)) ? 'shown' : former.some(isValid) ? 'trusted' : 'expired';
     return {
       hasKey: pair !== null,
@@ -175,7 +189,8 @@ export class ClusterKeys {
     issuer?: IntermediateIssuer | null | undefined;
   }): Promise<CaRotation> {
     const { authority } = order;
-    const pair = authority === 'new' ? await createAuthority(this.#clusterId, this.#clock()) : await this.#authority();
+    const pair =
+      authority === 'new' ? await createCertificateAuthority(this.#clusterId, this.#clock()) : await this.#authority();
     return this.rotation.begin({ ...order, authority: authority === null ? null : pair });
   }
 
@@ -187,14 +202,14 @@ export class ClusterKeys {
     const { rotation } = this;
     const begun = await rotation.current();
     if (begun === null) return;
-    const old = pairAmong(await loadAuthorities([this.dir]), await loadKey([this.dir], CA_PAIR_NAME));
+    const old = pairAmong(await loadCaCertificates([this.dir]), await loadPrivateKey([this.dir], CA_KEY_PAIR_NAME));
     const isOldValid = old !== null && isValidAt(old.certificate, this.#clock());
-    if (canRevertRotation(begun, { issued: await pairNamesIn(rotation.nextDir), isOldValid })) {
+    if (canRevertRotation(begun, { issued: await keyPairNamesIn(rotation.nextDir), isOldValid })) {
       await rotation.stepBack(begun);
       await this.renewClients({ all: false });
       // After a lost key, the CA that was meant to replace all others is this console's own CA.
-      const dropped = (await loadAuthorities([rotation.nextDir])).find((one) => one !== old?.certificate);
-      const kept = (await loadAuthorities([this.dir])).filter((one) => one !== dropped);
+      const dropped = (await loadCaCertificates([rotation.nextDir])).find((one) => one !== old?.certificate);
+      const kept = (await loadCaCertificates([this.dir])).filter((one) => one !== dropped);
       await writeDurably(this.#file('ca.pem'), kept.join(''));
       await rotation.abandon();
       return this.issuers.share();
@@ -208,42 +223,46 @@ export class ClusterKeys {
   /** For a lost key: creates an authority that is trusted beside the present ones. */
   async addOwnAuthority(): Promise<void> {
     await this.rotation.abandon();
-    await this.keepKey(await createAuthority(this.#clusterId, this.#clock()));
+    await this.keepKey(await createCertificateAuthority(this.#clusterId, this.#clock()));
   }
 
   /** Makes this CA the signer. Writes the key first, because a key without its certificate safely counts as missing. */
   async keepKey({ certificate, key }: KeyPair): Promise<void> {
-    const trusted = new Set([...(await loadAuthorities([this.dir])), certificate]);
+    const trusted = new Set([...(await loadCaCertificates([this.dir])), certificate]);
     await writeDurably(this.#file('ca.key'), key);
     await writeDurably(this.#file('ca.pem'), [...trusted].join(''));
     await this.issuers.share();
   }
 
-  /** See `renewClientFiles`. */
+  /** See `renewClientCertificates`. */
   async renewClients({ all }: { all: boolean }): Promise<string[]> {
-    return renewClientFiles(this.dir, { authority: await this.clientsAuthority(), nowUnixMs: this.#clock(), all });
+    return renewClientCertificates(this.dir, {
+      authority: await this.clientsAuthority(),
+      nowUnixMs: this.#clock(),
+      all,
+    });
   }
 
   isCopied({ certificate }: KeyPair): boolean {
-    return readKeyMetadata(this.dir).copied === certificate;
+    return readTlsKeyMetadata(this.dir).copied === certificate;
   }
 
   /** Records that another copy of this CA's key exists. */
   noteCopied({ certificate }: KeyPair): Promise<void> {
-    return updateKeyMetadata(this.dir, { copied: certificate });
+    return updateTlsKeyMetadata(this.dir, { copied: certificate });
   }
 
   /** Records that exactly these nodes lack their current certificates. */
   noteLeftOut(nodeIds: readonly string[]): Promise<void> {
-    return updateKeyMetadata(this.dir, { leftOut: [...nodeIds] });
+    return updateTlsKeyMetadata(this.dir, { leftOut: [...nodeIds] });
   }
 
   /** Records that these nodes have their current certificates. */
   noteInstalled(nodeIds: readonly string[]): Promise<void> {
-    return this.noteLeftOut(readKeyMetadata(this.dir).leftOut.filter((nodeId) => !nodeIds.includes(nodeId)));
+    return this.noteLeftOut(readTlsKeyMetadata(this.dir).leftOut.filter((nodeId) => !nodeIds.includes(nodeId)));
   }
 
-  access(): AccessFiles {
+  access(): ClientTlsFiles {
     return { ca: this.issuers.fileForClients, cert: this.#file('operator.pem'), key: this.#file('operator.key') };
   }
 
@@ -257,12 +276,13 @@ export class ClusterKeys {
   }
 
   /** The files for clients. Throws FailureError `noAuthorityKey`, `rotationUnderWay`. */
-  async handOut(cluster: string): Promise<AccessFiles> {
+  async handOut(cluster: string): Promise<ClientTlsFiles> {
     await this.refuseWithoutKey(cluster);
     const { certificates } = await this.authorityHere();
     await this.issuers.share();
     // After a lost key, the first client certificates are issued when the nodes trust the new authority.
-    if (certificates.length < 2 || (await loadKeyPair([this.dir], OPERATOR_PAIR_NAME)) !== null) return this.access();
+    if (certificates.length < 2 || (await loadKeyPair([this.dir], OPERATOR_KEY_PAIR_NAME)) !== null)
+      return this.access();
     throw new FailureError({
       kind: 'rotationUnderWay',
       message: `The new CA of ${cluster} is not installed yet, so there are no files for clients. Clients keep working with their current files.`,
@@ -286,10 +306,10 @@ export class ClusterKeys {
   }
 
   /** Issues a new certificate for a user, in place of the user's last one. Throws FailureError `noAuthorityKey`. */
-  async issueFor(user: string): Promise<AccessFiles> {
-    const folder = this.#file(USERS_FOLDER);
+  async issueFor(user: string): Promise<ClientTlsFiles> {
+    const folder = this.#file(USER_CERTIFICATES_FOLDER);
     const pair = await issueCertificate(await this.clientsAuthority(), userLeafRequest(user), this.#clock());
-    await replaceClientPair(this.dir, { folder, name: user }, pair);
+    await replaceClientKeyPair(this.dir, { folder, name: user }, pair);
     return { ...this.access(), cert: join(folder, `${user}.pem`), key: join(folder, `${user}.key`) };
   }
 
@@ -305,10 +325,12 @@ export class ClusterKeys {
   async #authority(): Promise<KeyPair> {
     const { certificates, pair } = await this.authorityHere();
     if (pair === null && certificates.length > 0) throw noAuthorityKeyError(this.#clusterId);
-    return pair ?? saveKeyPair(this.dir, CA_PAIR_NAME, await createAuthority(this.#clusterId, this.#clock()));
+    return (
+      pair ?? saveKeyPair(this.dir, CA_KEY_PAIR_NAME, await createCertificateAuthority(this.#clusterId, this.#clock()))
+    );
   }
 
-  async #nodeParts(): Promise<NodeKeysParts> {
+  async #nodeParts(): Promise<NodeTlsKeysDeps> {
     const { dir, issuers } = this;
     const cluster = this.#stored();
     return { dir, issuers, cluster, tlsSans: cluster ? activeTlsSans(cluster) : [], standing: await this.#standing() };
@@ -318,7 +340,7 @@ export class ClusterKeys {
     const { dir, rotation } = this;
     const standing = activeKeyFolders(await rotation.current(), { dir, next: rotation.nextDir });
     // In the last phase, the CA's certificate moves out of `next/`, so fall back to the main folder.
-    return (await loadAuthorities(standing.trusted)).length > 0 ? standing : { ...standing, trusted: [dir] };
+    return (await loadCaCertificates(standing.trusted)).length > 0 ? standing : { ...standing, trusted: [dir] };
   }
 }
 

@@ -6,7 +6,7 @@ import {
   type NodeDuties,
   type DutiesFile,
   serializeDuties,
-  secretsSchema,
+  dutySecretsSchema,
 } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { parseJsonAs } from '../basics/attempt.ts';
 import { writeDurably } from '../computer/private-files.ts';
@@ -27,7 +27,7 @@ export async function loadDuties(dir: string, { duties, name }: StoredCluster): 
   if (duties === undefined) return null;
   const path = join(dir, FILE);
   const text = (await readTextIfExists(pendingPath(dir, duties))) ?? (await readTextIfExists(path));
-  const secrets = parseJsonAs(secretsSchema, text ?? '{}');
+  const secrets = parseJsonAs(dutySecretsSchema, text ?? '{}');
   if (secrets !== null) return { duties, secrets };
   // The failure has no cause, because the parser's message may quote a secret.
   throw new FailureError({

@@ -85,7 +85,7 @@ type Finding = { readonly fault: string; readonly instead: string } | null;
 const rules = [criticalExtensions, nameConstraints, keyKind, signatureKind, names, rights, policies, form];
 
 /** `chain`: from the intermediate up to the root. Throws FailureError `badCa`. */
-export function checkGoCompatibility(chain: readonly string[]): void {
+export function checkChainGoCompatibility(chain: readonly string[]): void {
   for (const [at, certificate] of chain.entries()) {
     const finding = findingAt(chain, at);
     if (finding === null) continue;

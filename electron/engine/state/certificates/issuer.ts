@@ -8,17 +8,17 @@ import { duplexPair } from 'node:stream';
 import tls from 'node:tls';
 import * as z from 'zod';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { IntermediateView } from '../../../contract/cas.ts';
+import type { IntermediateCaView } from '../../../contract/cas.ts';
 import { FailureError } from '../failures/failure.ts';
-import { badCaError, isIssuedBy, oneLineName, certificateSubjectOf } from './ca-files.ts';
+import { badCaError, isIssuedBy, oneLineDistinguishedName, certificateSubjectOf } from './ca-files.ts';
 import {
   splitPemCertificates,
   issueCertificate,
   type KeyPair,
-  type LeafRequest,
+  type LeafCertificateRequest,
   signingAlgorithmOf,
 } from './certificates.ts';
-import { checkGoCompatibility } from './go-rules.ts';
+import { checkChainGoCompatibility } from './go-rules.ts';
 import { certificateExpiry, certificateFingerprint, isMatchingKeyPair, isValidAt } from './validity.ts';
 
 export const intermediateIssuerSchema = z.object({
@@ -31,28 +31,28 @@ export type IntermediateIssuer = z.infer<typeof intermediateIssuerSchema>;
 
 type Chain = Pick<IntermediateIssuer, 'chain'>;
 
-export const certificateOf = ({ chain }: Chain): string => chain[0] ?? '';
-export const rootOf = ({ chain }: Chain): string => chain.at(-1) ?? '';
+export const firstCertificateOf = ({ chain }: Chain): string => chain[0] ?? '';
+export const rootCertificateOf = ({ chain }: Chain): string => chain.at(-1) ?? '';
 export const chainExpiry = ({ chain }: Chain): number => Math.min(...chain.map(certificateExpiry));
 export const isoDayOf = (unixMs: number): string => new Date(unixMs).toISOString().slice(0, 10);
 
 /** True for a node's certificate that comes with the chain of an intermediate. */
-export function hasChain(certificate: string): boolean {
+export function hasIntermediateChain(certificate: string): boolean {
   return splitPemCertificates(certificate).length > 1;
 }
 
 /** True if clients that trust the root of `one` accept what `other` signs. null is the cluster's own CA. */
-export function isSameRoot(one: Chain | null, other: Chain | null): boolean {
-  return one === null || other === null ? one === other : isIssuedBy(rootOf(one), rootOf(other));
+export function hasSameRootCa(one: Chain | null, other: Chain | null): boolean {
+  return one === null || other === null ? one === other : isIssuedBy(rootCertificateOf(one), rootCertificateOf(other));
 }
 
-export function issuerViewOf(issuer: Chain): IntermediateView {
-  const certificate = certificateOf(issuer);
+export function issuerViewOf(issuer: Chain): IntermediateCaView {
+  const certificate = firstCertificateOf(issuer);
   return {
     subject: certificateSubjectOf(certificate),
     fingerprint: certificateFingerprint(certificate),
     untilUnixMs: chainExpiry(issuer),
-    root: certificateSubjectOf(rootOf(issuer)),
+    root: certificateSubjectOf(rootCertificateOf(issuer)),
   };
 }
 
@@ -83,7 +83,7 @@ export async function findIssuer(
     const above = best.find((one) => !chain.includes(one) && isIssuedBy(below, one));
     if (above === undefined)
       throw badCaError(
-        `The certificate of ${oneLineName(new X509Certificate(last).issuer)}, which signed ${certificateSubjectOf(last)}, is missing.`,
+        `The certificate of ${oneLineDistinguishedName(new X509Certificate(last).issuer)}, which signed ${certificateSubjectOf(last)}, is missing.`,
         'Specify all certificates up to the root.',
       );
     last = above;
@@ -97,7 +97,7 @@ export async function findIssuer(
     );
   }
   // Check this before the trial handshake, because Node's TLS crashes on curves such as brainpool, which Go also rejects.
-  checkGoCompatibility(chain);
+  checkChainGoCompatibility(chain);
   const refusal = await whyClientsRefuse({ chain, key }, []);
   if (refusal === null) return { chain, key };
   throw badCaError(
@@ -109,10 +109,10 @@ export async function findIssuer(
 /** Issues a certificate and appends its chain. The certificate expires no later than any certificate in the chain. */
 export async function issueUnderIntermediate(
   issuer: IntermediateIssuer,
-  leaf: LeafRequest,
+  leaf: LeafCertificateRequest,
   nowUnixMs: number,
 ): Promise<KeyPair> {
-  const authority = { certificate: certificateOf(issuer), key: issuer.key ?? '' };
+  const authority = { certificate: firstCertificateOf(issuer), key: issuer.key ?? '' };
   const pair = await issueCertificate(authority, { ...leaf, untilUnixMs: chainExpiry(issuer) }, nowUnixMs);
   return { ...pair, certificate: [pair.certificate, ...issuer.chain].join('') };
 }
@@ -122,7 +122,7 @@ export async function whyCannotSign(
   issuer: IntermediateIssuer,
   { hosts, cluster, nowUnixMs }: { hosts: readonly string[]; cluster?: string | undefined; nowUnixMs: number },
 ): Promise<FailureError | null> {
-  const named = `The intermediate ${certificateSubjectOf(certificateOf(issuer))}`;
+  const named = `The intermediate ${certificateSubjectOf(firstCertificateOf(issuer))}`;
   const failure = (message: string, nextStep: string) =>
     new FailureError({ kind: 'caCannotSign', message, nextStep, remedies: [{ kind: 'importCa' }, ...useIt(cluster)] });
   if (chainExpiry(issuer) <= nowUnixMs)
@@ -163,7 +163,7 @@ async function whyClientsRefuse(issuer: IntermediateIssuer, hosts: readonly stri
   return new Promise<string | null>((resolve, reject) => {
     const server = new tls.TLSSocket(far, { isServer: true, secureContext: tls.createSecureContext({ cert, key }) });
     server.on('error', reject);
-    const options = { socket: near, ca: rootOf(issuer), checkServerIdentity: () => undefined };
+    const options = { socket: near, ca: rootCertificateOf(issuer), checkServerIdentity: () => undefined };
     tls.connect(options, () => resolve(null)).on('error', reject);
   })
     .catch((error: unknown) => (error as Error).message)

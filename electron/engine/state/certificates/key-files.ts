@@ -11,16 +11,16 @@ import { decodeText } from '../../../contract/text-file.ts';
 import { syncFolder, writeDurably } from '../computer/private-files.ts';
 import { splitPemCertificates, type KeyPair } from './certificates.ts';
 
-export const CA_PAIR_NAME = 'ca';
+export const CA_KEY_PAIR_NAME = 'ca';
 
 /** The certificates in `ca.pem` of these folders, each once. */
-export async function loadAuthorities(folders: readonly string[]): Promise<string[]> {
-  const texts = await Promise.all(folders.map((folder) => loadCertificate([folder], CA_PAIR_NAME)));
+export async function loadCaCertificates(folders: readonly string[]): Promise<string[]> {
+  const texts = await Promise.all(folders.map((folder) => loadCertificate([folder], CA_KEY_PAIR_NAME)));
   return [...new Set(texts.flatMap((text) => splitPemCertificates(text ?? '')))];
 }
 
 /** Names of the certificates in a folder, which may be missing. */
-export async function pairNamesIn(folder: string): Promise<string[]> {
+export async function keyPairNamesIn(folder: string): Promise<string[]> {
   const files = await readdir(folder).catch(noneOf);
   return files.filter((file) => file.endsWith('.pem')).map((file) => file.slice(0, -'.pem'.length));
 }
@@ -39,7 +39,7 @@ export function loadCertificate(folders: readonly string[], name: string): Promi
   return readFirst(folders, `${name}.pem`);
 }
 
-export function loadKey(folders: readonly string[], name: string): Promise<string | null> {
+export function loadPrivateKey(folders: readonly string[], name: string): Promise<string | null> {
   return readFirst(folders, `${name}.key`);
 }
 

@@ -11,17 +11,17 @@ const notesSchema = z.object({
   /** Ids of the nodes that the last replacement of certificates had to leave out. */
   leftOut: z.array(z.string()).default([]),
 });
-export type KeyMetadata = z.infer<typeof notesSchema>;
+export type TlsKeyMetadata = z.infer<typeof notesSchema>;
 
 /** A missing or damaged file has no notes. */
-export function readKeyMetadata(dir: string): KeyMetadata {
+export function readTlsKeyMetadata(dir: string): TlsKeyMetadata {
   return (
     tryOrNull(() => notesSchema.parse(JSON.parse(readFileSync(join(dir, 'notes.json'), 'utf8')))) ?? { leftOut: [] }
   );
 }
 
-export async function updateKeyMetadata(dir: string, change: Partial<KeyMetadata>): Promise<void> {
-  const before = readKeyMetadata(dir);
+export async function updateTlsKeyMetadata(dir: string, change: Partial<TlsKeyMetadata>): Promise<void> {
+  const before = readTlsKeyMetadata(dir);
   const text = JSON.stringify({ ...before, ...change });
   if (text !== JSON.stringify(before)) await writeDurably(join(dir, 'notes.json'), `${text}\n`);
 }

@@ -19,16 +19,16 @@ import { syncFolder, writeDurably } from '../computer/private-files.ts';
 import type { KeyPair } from './certificates.ts';
 import type { IntermediateIssuer } from './issuer.ts';
 import {
-  CA_PAIR_NAME,
-  loadAuthorities,
+  CA_KEY_PAIR_NAME,
+  loadCaCertificates,
   moveKeyPairs,
-  pairNamesIn,
+  keyPairNamesIn,
   readTextIfExists,
   saveKeyPair,
 } from './key-files.ts';
 
-export const rotationPhaseSchema = z.enum(['trustBoth', 'handOut', 'renew', 'forgetOld', 'settle']);
-export type RotationPhase = z.infer<typeof rotationPhaseSchema>;
+export const caRotationPhaseSchema = z.enum(['trustBoth', 'handOut', 'renew', 'forgetOld', 'settle']);
+export type CaRotationPhase = z.infer<typeof caRotationPhaseSchema>;
 
 export const caRotationSchema = z.object({
   formatVersion: z.literal(1),
@@ -38,12 +38,12 @@ export const caRotationSchema = z.object({
   hold: z.boolean().optional(),
   /** The operator requested a new CA without a pause. A plain renewal must not finish that rotation. */
   isOrdered: z.literal(true).optional(),
-  phase: rotationPhaseSchema,
+  phase: caRotationPhaseSchema,
   startedAtUnixMs: z.number(),
 });
 export type CaRotation = z.infer<typeof caRotationSchema>;
 
-export const ROTATION_FILE = 'rotation.json';
+export const CA_ROTATION_FILE = 'rotation.json';
 export const ISSUER_FILE = 'issuer.json';
 const NODE_LEAF = /^(n-[a-z0-9]{8})-(peer|client)$/;
 
@@ -83,7 +83,7 @@ export class KeyRotation {
   }
 
   get #statePath(): string {
-    return join(this.#dir, ROTATION_FILE);
+    return join(this.#dir, CA_ROTATION_FILE);
   }
 
   /** null: no replacement is running. */
@@ -95,7 +95,7 @@ export class KeyRotation {
   /** Starts a replacement, in place of any that was begun. */
   async begin({ authority, issuer, hold = false, isOrdered }: Beginning): Promise<CaRotation> {
     await this.abandon();
-    if (authority !== null) await saveKeyPair(this.nextDir, CA_PAIR_NAME, authority);
+    if (authority !== null) await saveKeyPair(this.nextDir, CA_KEY_PAIR_NAME, authority);
     if (authority !== null && issuer !== undefined)
       await writeDurably(join(this.nextDir, ISSUER_FILE), JSON.stringify(issuer));
     await syncFolder(this.#dir);
@@ -112,7 +112,7 @@ export class KeyRotation {
 
   /** Enters the next phase. */
   advance(rotation: CaRotation): Promise<CaRotation> {
-    const phases: readonly RotationPhase[] = rotation.authority ? rotationPhaseSchema.options : ['renew', 'settle'];
+    const phases: readonly CaRotationPhase[] = rotation.authority ? caRotationPhaseSchema.options : ['renew', 'settle'];
     const phase = phases[phases.indexOf(rotation.phase) + 1];
     if (phase === undefined) throw new RangeError(`nothing follows ${rotation.phase}`);
     return this.#enter({ ...rotation, phase });
@@ -136,8 +136,8 @@ export class KeyRotation {
   /** Adds the new authority to the clients' `ca.pem`. Can be repeated. */
   async share({ authority, phase }: CaRotation): Promise<void> {
     if (!authority || phase === 'settle') return;
-    const all = await loadAuthorities([this.#dir, this.nextDir]);
-    await writeDurably(join(this.#dir, `${CA_PAIR_NAME}.pem`), all.join(''));
+    const all = await loadCaCertificates([this.#dir, this.nextDir]);
+    await writeDurably(join(this.#dir, `${CA_KEY_PAIR_NAME}.pem`), all.join(''));
   }
 
   /** Ends the last phase: the new certificates replace the old. Certificates of nodes not in `nodeIds` are deleted. */
@@ -145,7 +145,7 @@ export class KeyRotation {
     const issuer = join(this.nextDir, ISSUER_FILE);
     if ((await readTextIfExists(issuer)) !== null) await rename(issuer, join(this.#dir, ISSUER_FILE));
     await moveKeyPairs(this.nextDir, this.#dir);
-    for (const name of await pairNamesIn(this.#dir)) {
+    for (const name of await keyPairNamesIn(this.#dir)) {
       const nodeId = NODE_LEAF.exec(name)?.[1];
       if (nodeId === undefined || nodeIds.includes(nodeId)) continue;
       for (const end of ['pem', 'key']) await rm(join(this.#dir, `${name}.${end}`), { force: true });

@@ -5,22 +5,22 @@ import {
   type NodeAddresses,
 } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
-import { clientApiLeafRequest, isIssuedFor, type LeafRequest, peerLeafRequest } from './certificates.ts';
+import { clientApiLeafRequest, isIssuedFor, type LeafCertificateRequest, peerLeafRequest } from './certificates.ts';
 
 /** `tlsSans`: the cluster's further names. */
 export function leafRequestsOf(
   member: StoredMember,
   tlsSans: readonly string[],
-): Record<'peer' | 'client', LeafRequest> {
+): Record<'peer' | 'client', LeafCertificateRequest> {
   const { nodeId, address } = member;
   return {
     peer: peerLeafRequest(nodeId, address),
-    client: clientApiLeafRequest(nodeId, ...namesForClients(member, tlsSans)),
+    client: clientApiLeafRequest(nodeId, ...clientFacingHostNames(member, tlsSans)),
   };
 }
 
 /** The only names that an intermediate signs. A certificate for localhost would be trusted company-wide. */
-export function namesForClients(
+export function clientFacingHostNames(
   member: NodeAddresses & Pick<StoredMember, 'formerAddresses'>,
   tlsSans: readonly string[],
 ): string[] {
@@ -46,7 +46,7 @@ export function hasExactHostNames(certificate: string, hosts: readonly string[])
 }
 
 /** True if the certificate has the requested host names and addresses, and no others. */
-export function hasNamesOf(certificate: string, { hosts }: LeafRequest): boolean {
+export function hasRequestedHostNames(certificate: string, { hosts }: LeafCertificateRequest): boolean {
   const names = new X509Certificate(certificate).subjectAltName?.split(', ') ?? [];
   const found = names.filter((name) => /^(DNS|IP Address):/.test(name) && !LOCAL.test(name));
   // The first name is the node's address, even if it is local.

@@ -1,7 +1,7 @@
 /** Decides what a replacement of certificates does next, from the state of the keys and what was asked for. */
 import type { CaRotation } from './key-rotation.ts';
 
-export interface KeysCondition {
+export interface KeyRotationFacts {
   /** This console has the key of the newest CA, or of the CA that this console is currently replacing. */
   readonly hasKey: boolean;
   /** The certificate of the authority that signs, if this console has its key and it is valid now. */
@@ -17,7 +17,7 @@ export interface KeysCondition {
   readonly isExpired: boolean;
 }
 
-export interface WantedRotation {
+export interface KeyRotationRequest {
   readonly authority: boolean;
   readonly finish: boolean;
 }
@@ -29,12 +29,12 @@ export interface WantedRotation {
  * - `dropFormer`: all stages with the present one, after which no other is trusted.
  * - `keepFormer`: the nodes get the list of authorities and keep their certificates.
  */
-export type RotationRound = 'continue' | 'renew' | 'newAuthority' | 'dropFormer' | 'keepFormer';
+export type KeyRotationRound = 'continue' | 'renew' | 'newAuthority' | 'dropFormer' | 'keepFormer';
 
-export function nextRotationRound(
-  { validAuthority, rotation, former, isExpired }: KeysCondition,
-  wanted: WantedRotation,
-): RotationRound {
+export function nextKeyRotationRound(
+  { validAuthority, rotation, former, isExpired }: KeyRotationFacts,
+  wanted: KeyRotationRequest,
+): KeyRotationRound {
   if (rotation?.authority) return 'continue';
   if (validAuthority === null) return 'newAuthority';
   if (former === 'expired' || (former !== 'none' && wanted.finish)) return 'dropFormer';

@@ -1,25 +1,25 @@
 /** Which certificates a node has in each phase of a replacement, and who signs them. */
-import type { NodeTrust } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
+import type { NodeTrustStore } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
 import { splitPemCertificates, issueCertificate, type KeyPair } from './certificates.ts';
 import type { ClusterIssuers } from './cluster-issuers.ts';
-import { hasChain, issueUnderIntermediate, whyCannotSign } from './issuer.ts';
-import { loadAuthorities, loadCertificate, loadKey, saveKeyPair } from './key-files.ts';
+import { hasIntermediateChain, issueUnderIntermediate, whyCannotSign } from './issuer.ts';
+import { loadCaCertificates, loadCertificate, loadPrivateKey, saveKeyPair } from './key-files.ts';
 import type { CaRotation } from './key-rotation.ts';
-import { hasExactHostNames, hasNamesOf, leafRequestsOf, namesForClients } from './names.ts';
+import { hasExactHostNames, hasRequestedHostNames, leafRequestsOf, clientFacingHostNames } from './names.ts';
 import { isDueForRenewal, isMatchingKeyPair, isSignedBy, isValidAt } from './validity.ts';
 
-export interface NodeKeys {
+export interface NodeTlsKeys {
   /** Authorities that the node trusts: one certificate, or several while the authority is being replaced. */
   readonly authority: string;
   readonly peer: KeyPair;
   readonly client: KeyPair;
-  /** The text of `TRUST_FILE`. Missing: the cluster has no use for it. */
+  /** The text of `TRUST_STORE_FILE`. Missing: the cluster has no use for it. */
   readonly trust?: string;
 }
 
 /** Which of a node's certificates are issued again: those that are not valid now, or also those that end soon. */
-export type RenewalPolicy = 'none' | 'invalid' | 'due';
+export type CertificateRenewalPolicy = 'none' | 'invalid' | 'due';
 
 /** Which folders are used in the current phase. */
 export interface ActiveKeyFolders {
@@ -50,7 +50,7 @@ export function activeKeyFolders(
   }
 }
 
-export interface NodeKeysParts {
+export interface NodeTlsKeysDeps {
   readonly dir: string;
   readonly standing: ActiveKeyFolders;
   readonly issuers: ClusterIssuers;
@@ -59,24 +59,28 @@ export interface NodeKeysParts {
   readonly cluster: Pick<StoredCluster, 'name' | 'trust'> | null;
 }
 
-export interface IssueOptions {
+export interface CertificateIssueOptions {
   readonly authority: KeyPair;
-  readonly renews: RenewalPolicy;
+  readonly renews: CertificateRenewalPolicy;
   readonly nowUnixMs: number;
 }
 
 /** null: one of the node's certificates is missing or does not fit. */
-export async function knownKeys(parts: NodeKeysParts, member: StoredMember): Promise<NodeKeys | null> {
-  const { found, common } = await inspect(parts, member);
+export async function loadNodeTlsKeys(deps: NodeTlsKeysDeps, member: StoredMember): Promise<NodeTlsKeys | null> {
+  const { found, common } = await inspect(deps, member);
   const [peer, client] = await Promise.all([found('peer'), found('client')]);
   return peer && client && { ...common, peer, client };
 }
 
 /** Issues what is missing, does not fit or is to be renewed. Throws FailureError `caCannotSign`. */
-export async function issuedKeys(parts: NodeKeysParts, member: StoredMember, issuing: IssueOptions): Promise<NodeKeys> {
-  const { dir, standing, issuers, tlsSans, cluster } = parts;
+export async function ensureNodeTlsKeys(
+  deps: NodeTlsKeysDeps,
+  member: StoredMember,
+  issuing: CertificateIssueOptions,
+): Promise<NodeTlsKeys> {
+  const { dir, standing, issuers, tlsSans, cluster } = deps;
   const { authority, renews, nowUnixMs } = issuing;
-  const { found, common, wanted } = await inspect(parts, member);
+  const { found, common, wanted } = await inspect(deps, member);
   const stays = ({ certificate }: KeyPair) =>
     renews === 'due'
       ? !isDueForRenewal(certificate, nowUnixMs)
@@ -89,7 +93,7 @@ export async function issuedKeys(parts: NodeKeysParts, member: StoredMember, iss
   const forClients = async () => {
     const issuer = await issuers.of(standing.authorities[0]);
     if (issuer === null) return issueCertificate(authority, wanted.client, nowUnixMs);
-    const hosts = namesForClients(member, tlsSans);
+    const hosts = clientFacingHostNames(member, tlsSans);
     const failure = await whyCannotSign(issuer, { hosts, cluster: cluster?.name, nowUnixMs });
     if (failure === null) return issueUnderIntermediate(issuer, { ...wanted.client, hosts }, nowUnixMs);
     // Keep the existing certificate: it does not depend on the cluster's CA, so this failure need not block a CA rotation.
@@ -103,22 +107,22 @@ export async function issuedKeys(parts: NodeKeysParts, member: StoredMember, iss
 
 type Use = 'peer' | 'client';
 
-async function inspect({ standing, issuers, tlsSans, cluster }: NodeKeysParts, member: StoredMember) {
-  const trusted = await loadAuthorities(standing.trusted);
+async function inspect({ standing, issuers, tlsSans, cluster }: NodeTlsKeysDeps, member: StoredMember) {
+  const trusted = await loadCaCertificates(standing.trusted);
   const { roots, isOwnToo } = await issuers.rootsOf(standing.trusted);
   const signers = { peer: trusted, client: isOwnToo ? [...trusted, ...roots] : roots };
   const wanted = leafRequestsOf(member, tlsSans);
   const hasNames = (use: Use) => (certificate: string) =>
-    hasChain(certificate)
-      ? hasExactHostNames(certificate, namesForClients(member, tlsSans))
-      : hasNamesOf(certificate, wanted[use]);
+    hasIntermediateChain(certificate)
+      ? hasExactHostNames(certificate, clientFacingHostNames(member, tlsSans))
+      : hasRequestedHostNames(certificate, wanted[use]);
   const found = (use: Use, folders = standing.leaves) =>
     fittingLeaf(folders, `${member.nodeId}-${use}`, { hasNames: hasNames(use), signers: signers[use] });
   const trust = cluster?.trust && { trust: trustText({ ...cluster.trust, roots }) };
   return { found, wanted, common: { authority: trusted.join(''), ...trust } };
 }
 
-function trustText({ roots, clientCas, revoked }: NodeTrust): string {
+function trustText({ roots, clientCas, revoked }: NodeTrustStore): string {
   const trust = { roots, clientCas, revoked: revoked.map(({ serial, issuer }) => ({ serial, issuer })) };
   return `${JSON.stringify(trust, null, 2)}\n`;
 }
@@ -129,7 +133,10 @@ async function fittingLeaf(
   name: string,
   { hasNames, signers }: { hasNames: (certificate: string) => boolean; signers: readonly string[] },
 ): Promise<KeyPair | null> {
-  const pair = { certificate: (await loadCertificate(folders, name)) ?? '', key: (await loadKey(folders, name)) ?? '' };
+  const pair = {
+    certificate: (await loadCertificate(folders, name)) ?? '',
+    key: (await loadPrivateKey(folders, name)) ?? '',
+  };
   if (!isMatchingKeyPair(pair) || !hasNames(pair.certificate)) return null;
   const top = splitPemCertificates(pair.certificate).at(-1) ?? '';
   return signers.some((signer) => isSignedBy(top, signer)) ? pair : null;
@@ -139,8 +146,12 @@ async function fittingLeaf(
  * The certificate that shows whether a node works, and under which of the cluster's CAs. This is the client API
  * certificate, or the peer certificate if the former is valid and comes from an intermediate.
  */
-export async function representativeLeaf(dir: string, nodeId: string, nowUnixMs: number): Promise<string | null> {
+export async function representativeNodeCertificate(
+  dir: string,
+  nodeId: string,
+  nowUnixMs: number,
+): Promise<string | null> {
   const client = await loadCertificate([dir], `${nodeId}-client`);
-  const isSilent = client !== null && hasChain(client) && isValidAt(client, nowUnixMs);
+  const isSilent = client !== null && hasIntermediateChain(client) && isValidAt(client, nowUnixMs);
   return isSilent ? loadCertificate([dir], `${nodeId}-peer`) : client;
 }

@@ -29,7 +29,7 @@ export function isMatchingKeyPair({ certificate, key }: KeyPair): boolean {
   return tryOrNull(() => new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key))) ?? false;
 }
 
-export interface ValidityClocks {
+export interface CertificateValidityClocks {
   readonly hostUnixMs: number;
   /** On this computer, which dates the certificates. */
   readonly nowUnixMs: number;
@@ -42,7 +42,7 @@ export function validityOnHostClock({
   hostUnixMs,
   nowUnixMs,
   authority,
-}: ValidityClocks): 'notYetValid' | 'expired' | null {
+}: CertificateValidityClocks): 'notYetValid' | 'expired' | null {
   const { notBefore, notAfter } = leafValidity(nowUnixMs);
   if (hostUnixMs < notBefore.getTime()) return 'notYetValid';
   if (hostUnixMs > notAfter.getTime() - RENEW_CERTIFICATES_BEFORE_MS) return 'expired';

@@ -18,7 +18,7 @@ export type EngineCaller = z.infer<typeof engineCallerSchema>;
 
 const current = new AsyncLocalStorage<EngineCaller>();
 /** In the order of their arrival. */
-export const presentCallers = new Set<EngineCaller>();
+export const connectedCallers = new Set<EngineCaller>();
 
 export function onBehalfOf<T>(caller: EngineCaller, work: () => T): T {
   return current.run(caller, work);
@@ -27,7 +27,7 @@ export function onBehalfOf<T>(caller: EngineCaller, work: () => T): T {
 /** null: the engine works for itself, or the caller has left. */
 export function currentCaller(): EngineCaller | null {
   const caller = current.getStore();
-  return caller !== undefined && presentCallers.has(caller) ? caller : null;
+  return caller !== undefined && connectedCallers.has(caller) ? caller : null;
 }
 
 /**
@@ -37,7 +37,7 @@ export function currentCaller(): EngineCaller | null {
 export function callerEnvironment(): EngineCaller['environment'] {
   const caller = currentCaller();
   if (caller !== null) return caller.environment;
-  const all = [process.env, ...[...presentCallers].map(({ environment }) => environment)];
+  const all = [process.env, ...[...connectedCallers].map(({ environment }) => environment)];
   return all.find((environment) => environment['SSH_AUTH_SOCK']) ?? process.env;
 }
 
@@ -45,6 +45,6 @@ export function callerEnvironment(): EngineCaller['environment'] {
  * The environment of the caller that began this work, even if it has left. The work's commands must use only this
  * environment.
  */
-export function starterEnvironment(): EngineCaller['environment'] {
+export function originalCallerEnvironment(): EngineCaller['environment'] {
   return current.getStore()?.environment ?? process.env;
 }

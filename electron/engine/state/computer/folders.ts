@@ -1,24 +1,24 @@
 /** Where each system keeps what. All paths are absolute. */
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
-import { system } from './system.ts';
+import { currentOs } from './system.ts';
 
 export function defaultStateDir(): string {
-  if (system === 'mac') return join(homedir(), 'Library/Application Support/Synod');
-  if (system === 'windows') return join(folderFromEnv('LOCALAPPDATA') ?? homedir(), 'Synod');
+  if (currentOs === 'mac') return join(homedir(), 'Library/Application Support/Synod');
+  if (currentOs === 'windows') return join(folderFromEnv('LOCALAPPDATA') ?? homedir(), 'Synod');
   return join(folderFromEnv('XDG_STATE_HOME') ?? join(homedir(), '.local/state'), 'synod');
 }
 
 /** For files that can be downloaded again. */
 export function cacheDir(): string {
-  if (system === 'mac') return join(homedir(), 'Library/Caches/Synod');
-  if (system === 'windows') return join(defaultStateDir(), 'Cache');
+  if (currentOs === 'mac') return join(homedir(), 'Library/Caches/Synod');
+  if (currentOs === 'windows') return join(defaultStateDir(), 'Cache');
   return join(folderFromEnv('XDG_CACHE_HOME') ?? join(homedir(), '.cache'), 'synod');
 }
 
 /** Holds the `ssh_config` of all users. */
 export function systemSshDir(): string {
-  return system === 'windows' ? join(folderFromEnv('ProgramData') ?? 'C:\\ProgramData', 'ssh') : '/etc/ssh';
+  return currentOs === 'windows' ? join(folderFromEnv('ProgramData') ?? 'C:\\ProgramData', 'ssh') : '/etc/ssh';
 }
 
 /** The folder that a variable names. After the XDG specification, empty and relative values are ignored. */

@@ -9,7 +9,7 @@ export interface MachineIdentity {
   readonly hostname: string;
 }
 
-export function ownIdentity(): MachineIdentity {
+export function localMachineIdentity(): MachineIdentity {
   return {
     bootId: lineOf('/proc/sys/kernel/random/boot_id'),
     machineId: lineOf('/etc/machine-id'),
@@ -18,7 +18,7 @@ export function ownIdentity(): MachineIdentity {
 }
 
 /** Copies of one disk image share the machine id, so the name must match too. */
-export function isSameInstallation(
+export function isSameOsInstallation(
   one: Omit<MachineIdentity, 'bootId'>,
   other: Omit<MachineIdentity, 'bootId'>,
 ): boolean {

@@ -4,7 +4,7 @@ import { userInfo } from 'node:os';
  * The user of this process. In many containers the system does not list that user. Then the name is USER or the numeric
  * id, and the shell is null.
  */
-export function ownUser(): { readonly username: string; readonly uid: number; readonly shell: string | null } {
+export function currentOsUser(): { readonly username: string; readonly uid: number; readonly shell: string | null } {
   try {
     return userInfo();
   } catch {

@@ -5,7 +5,7 @@ import { chmodSync, closeSync, mkdirSync, openSync, renameSync, statSync, writeF
 import { type FileHandle, open, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { folderFromEnv } from './folders.ts';
-import { system } from './system.ts';
+import { currentOs } from './system.ts';
 
 /**
  * Creates the folder and its missing parents with mode 0700, or restricts an existing folder to that mode. Throws the
@@ -13,7 +13,7 @@ import { system } from './system.ts';
  */
 export function makePrivateFolder(path: string): void {
   makeLevels(path);
-  if (system === 'windows') grantOnlyToUser(path, 'folder');
+  if (currentOs === 'windows') grantOnlyToUser(path, 'folder');
   else if ((statSync(path).mode & 0o077) !== 0) chmodSync(path, 0o700);
 }
 
@@ -47,7 +47,7 @@ export function makePrivateFile(path: string): void {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     // Changes the mode by path: closing a file descriptor would release this process's locks on the file (fcntl(2)).
-    if (system !== 'windows' && (statSync(path).mode & 0o077) !== 0) chmodSync(path, 0o600);
+    if (currentOs !== 'windows' && (statSync(path).mode & 0o077) !== 0) chmodSync(path, 0o600);
   }
 }
 
@@ -55,7 +55,7 @@ export function makePrivateFile(path: string): void {
 export async function createPrivateFile(path: string): Promise<FileHandle> {
   const file = await open(path, 'wx', 0o600);
   try {
-    if (system === 'windows') grantOnlyToUser(path, 'file');
+    if (currentOs === 'windows') grantOnlyToUser(path, 'file');
     return file;
   } catch (error) {
     await file.close();
@@ -91,7 +91,7 @@ function grantOnlyToUser(path: string, kind: 'file' | 'folder'): void {
 
 /** Makes the names in a folder durable. Windows has no such call: NTFS keeps them in its journal. */
 export async function syncFolder(path: string): Promise<void> {
-  if (system === 'windows') return;
+  if (currentOs === 'windows') return;
   const folder = await open(path, 'r');
   await folder.sync().finally(() => folder.close());
 }

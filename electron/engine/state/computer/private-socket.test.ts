@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, expect, it } from 'vitest';
-import { connectWithPasswords, listenWithPasswords } from './private-socket.ts';
+import { connectToAuthenticatedPipe, listenOnAuthenticatedPipe } from './private-socket.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sy-'));
 const [path, address] = [join(folder, 'engine.sock'), join(folder, 'pipe')];
@@ -14,20 +14,20 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 it('serves who can read the file, and tells a stranger nothing', async () => {
   let served = 0;
-  const server = await listenWithPasswords(path, address, (socket) => {
+  const server = await listenOnAuthenticatedPipe(path, address, (socket) => {
     served += 1;
     socket.pipe(socket);
   });
-  expect(await text((await connectWithPasswords(path, 30_000)).end('hello'))).toBe('hello');
+  expect(await text((await connectToAuthenticatedPipe(path, 30_000)).end('hello'))).toBe('hello');
   for (const said of ['x'.repeat(32), 'short', '']) expect(await text(connect(address).end(said))).toBe('');
   expect(served).toBe(1);
   await once(server.close(), 'close');
 });
 
 it('does not take whoever has the name of an ended engine for it', async () => {
-  await once((await listenWithPasswords(path, address, () => {})).close(), 'close');
+  await once((await listenOnAuthenticatedPipe(path, address, () => {})).close(), 'close');
   const impostor = createServer((socket) => socket.on('error', () => {}).pipe(socket));
   await once(impostor.listen(address), 'listening');
-  await expect(connectWithPasswords(path, 30_000)).rejects.toMatchObject({ code: 'ECONNREFUSED' });
+  await expect(connectToAuthenticatedPipe(path, 30_000)).rejects.toMatchObject({ code: 'ECONNREFUSED' });
   impostor.close();
 });

@@ -9,10 +9,10 @@ import { chmodSync, readFileSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import * as z from 'zod';
 import { writeDurably } from './private-files.ts';
-import { system } from './system.ts';
+import { currentOs } from './system.ts';
 
 /** In bytes (unix(7), without the final zero). */
-export const MAX_SOCKET_PATH = { linux: 107, mac: 103, windows: Number.POSITIVE_INFINITY }[system];
+export const MAX_SOCKET_PATH_BYTES = { linux: 107, mac: 103, windows: Number.POSITIVE_INFINITY }[currentOs];
 
 const PASSWORD_BYTES = 32;
 /** The longest time that an unauthenticated client can delay closing the server. */
@@ -22,7 +22,7 @@ const pipeSchema = z.object({ address: z.string(), ofClient: z.string(), ofServe
 
 /** Replaces what is at the path. The sockets arrive paused. */
 export async function listenPrivately(path: string, onSocket: (socket: Socket) => void): Promise<Server> {
-  if (system === 'windows') return listenWithPasswords(path, `\\\\.\\pipe\\synod-${password()}`, onSocket);
+  if (currentOs === 'windows') return listenOnAuthenticatedPipe(path, `\\\\.\\pipe\\synod-${password()}`, onSocket);
   rmSync(path, { force: true });
   const server = createServer(SERVER_OPTIONS, onSocket);
   await once(server.listen(path), 'listening');
@@ -35,7 +35,7 @@ export async function listenPrivately(path: string, onSocket: (socket: Socket) =
  * `timeout` after a silence of `withinMs`: an HTTP request sets no timer on a socket that it is given.
  */
 export async function connectPrivately(path: string, withinMs: number): Promise<Socket> {
-  const socket = await (system === 'windows' ? connectWithPasswords(path, withinMs) : reach(path));
+  const socket = await (currentOs === 'windows' ? connectToAuthenticatedPipe(path, withinMs) : reach(path));
   return socket.setTimeout(withinMs);
 }
 
@@ -47,7 +47,7 @@ async function reach(path: string): Promise<Socket> {
 
 const password = () => randomBytes(PASSWORD_BYTES / 2).toString('hex');
 
-export async function listenWithPasswords(path: string, address: string, onSocket: (socket: Socket) => void) {
+export async function listenOnAuthenticatedPipe(path: string, address: string, onSocket: (socket: Socket) => void) {
   const pipe = { address, ofClient: password(), ofServer: password() };
   const server = createServer(SERVER_OPTIONS, async (socket) => {
     socket.on('error', () => socket.destroy());
@@ -61,7 +61,7 @@ export async function listenWithPasswords(path: string, address: string, onSocke
   return server;
 }
 
-export async function connectWithPasswords(path: string, withinMs: number): Promise<Socket> {
+export async function connectToAuthenticatedPipe(path: string, withinMs: number): Promise<Socket> {
   const pipe = pipeSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
   const socket = await reach(pipe.address);
   socket.on('error', () => socket.destroy()).write(pipe.ofClient);

@@ -6,14 +6,14 @@ import { delimiter, isAbsolute, join } from 'node:path';
 import { tryOrNull } from '../basics/attempt.ts';
 import { callerEnvironment } from './caller.ts';
 import { folderFromEnv } from './folders.ts';
-import { ownUser } from './own-user.ts';
-import { system } from './system.ts';
+import { currentOsUser } from './own-user.ts';
+import { currentOs } from './system.ts';
 
 /** The name of a program's file. */
-export const executableName = (name: string): string => (system === 'windows' ? `${name}.exe` : name);
+export const executableName = (name: string): string => (currentOs === 'windows' ? `${name}.exe` : name);
 
 /** The OpenSSH client of Windows cannot share one connection between commands. */
-export const canShareSshConnections = system !== 'windows';
+export const canShareSshConnections = currentOs !== 'windows';
 
 const userShell = () => callerEnvironment()['SHELL'] ?? '/bin/sh';
 
@@ -26,7 +26,7 @@ export function startInShell(
   { replacesShell = false, timeoutMs = 0 } = {},
 ): ChildProcessWithoutNullStreams {
   const options = { env: callerEnvironment(), timeout: timeoutMs, windowsHide: true };
-  if (system === 'windows') return spawn(command, { ...options, shell: true });
+  if (currentOs === 'windows') return spawn(command, { ...options, shell: true });
   return spawn(userShell(), ['-c', replacesShell ? `exec ${command}` : command], options);
 }
 
@@ -62,8 +62,8 @@ export function findBrowser(): string | null {
 }
 
 function installedBrowsers(): string[] {
-  if (system === 'linux') return [];
-  if (system === 'mac')
+  if (currentOs === 'linux') return [];
+  if (currentOs === 'mac')
     return BROWSERS.mac.flatMap((name) =>
       ['/', homedir()].map((top) => join(top, `Applications/${name}.app/Contents/MacOS/${name}`)),
     );
@@ -76,11 +76,11 @@ const PIPES = '\\\\.\\pipe\\';
 /** The socket of the SSH agent that ssh would ask. On Windows that is OpenSSH's service, or else Pageant. */
 export function defaultSshAgent(environment = callerEnvironment()): string | null {
   const named = environment['SSH_AUTH_SOCK'];
-  if (named || system !== 'windows') return named || null;
+  if (named || currentOs !== 'windows') return named || null;
   const pipes = tryOrNull(() => readdirSync(PIPES)) ?? [];
   const name =
     pipes.find((pipe) => pipe === 'openssh-ssh-agent') ??
-    pipes.find((pipe) => pipe.startsWith(`pageant.${ownUser().username}.`));
+    pipes.find((pipe) => pipe.startsWith(`pageant.${currentOsUser().username}.`));
   return name === undefined ? null : `${PIPES}${name}`;
 }
 
@@ -91,7 +91,7 @@ const LOGIN_SHELL_WITHIN_MS = 5000;
  * find the user's programs. This takes PATH from a login shell, or leaves it if that does not answer.
  */
 export async function adoptLoginPath(): Promise<void> {
-  if (system !== 'mac') return;
+  if (currentOs !== 'mac') return;
   const printed = await new Promise<string>((resolve) => {
     const options = { timeout: LOGIN_SHELL_WITHIN_MS, killSignal: 'SIGKILL' } as const;
     // Start-up files may print anything before it.
@@ -112,6 +112,6 @@ export function ownShellJob(): Record<'parent' | 'group' | 'foreground', number>
 }
 
 /** The window's program in a package, whose command line is in `distDir`. */
-export function packagedWindowPath(distDir: string): string {
-  return join(distDir, '../..', { linux: 'synod', mac: 'MacOS/Synod', windows: 'Synod.exe' }[system]);
+export function desktopExecutablePath(distDir: string): string {
+  return join(distDir, '../..', { linux: 'synod', mac: 'MacOS/Synod', windows: 'Synod.exe' }[currentOs]);
 }

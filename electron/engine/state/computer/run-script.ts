@@ -1,10 +1,10 @@
 /** Runs an operator's command line on this computer: with /bin/sh, on Windows with `cmd`. */
 import { execFile, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
-import { starterEnvironment } from './caller.ts';
-import { system } from './system.ts';
+import { originalCallerEnvironment } from './caller.ts';
+import { currentOs } from './system.ts';
 
-export interface ScriptResult {
+export interface LocalScriptResult {
   /** null: a signal ended it. */
   readonly exitCode: number | null;
   readonly stdout: string;
@@ -15,14 +15,14 @@ export interface ScriptResult {
 export function runLocalScript(
   command: string,
   { folder, signal, maxLength }: { folder: string; signal: AbortSignal; maxLength: number },
-): Promise<ScriptResult> {
+): Promise<LocalScriptResult> {
   return new Promise((resolve, reject) => {
     signal.throwIfAborted();
-    const hasGroup = system !== 'windows';
+    const hasGroup = currentOs !== 'windows';
     const child = spawn(command, {
       shell: true,
       cwd: folder,
-      env: starterEnvironment(),
+      env: originalCallerEnvironment(),
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: hasGroup,
       windowsHide: true,
@@ -53,7 +53,7 @@ function collect(stream: Readable, maxLength: number): () => string {
 }
 
 function killFamily(pid: number): void {
-  if (system === 'windows')
+  if (currentOs === 'windows')
     return void execFile('taskkill', ['/pid', String(pid), '/t', '/f'], { windowsHide: true }, () => {});
   try {
     process.kill(-pid, 'SIGKILL');

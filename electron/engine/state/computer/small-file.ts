@@ -21,7 +21,7 @@ export class FileNotRead extends Error {
   }
 }
 
-export const tooLargeError = (maxBytes: number) =>
+export const fileTooLargeError = (maxBytes: number) =>
   new FileNotRead('EFBIG', `it is too large: the limit is ${maxBytes.toLocaleString('en-US')} bytes`);
 
 /** `allowsPipe`: also a pipe or a device, for which it waits without a limit. Throws FileNotRead. */
@@ -30,7 +30,7 @@ export async function readSmallFile(path: string, maxBytes: number, { allowsPipe
     const found = await stat(path);
     if (found.isDirectory()) throw new FileNotRead('EISDIR');
     if (!found.isFile() && !allowsPipe) throw new FileNotRead('EFTYPE');
-    if (found.size > maxBytes) throw tooLargeError(maxBytes);
+    if (found.size > maxBytes) throw fileTooLargeError(maxBytes);
     // Pipes, devices and the files of /proc do not tell their size.
     return await readSmallStream(createReadStream(path), maxBytes);
   } catch (error) {
@@ -44,7 +44,7 @@ export async function readSmallStream(stream: AsyncIterable<Buffer>, maxBytes: n
   let bytes = 0;
   for await (const chunk of stream) {
     bytes += chunk.length;
-    if (bytes > maxBytes) throw tooLargeError(maxBytes);
+    if (bytes > maxBytes) throw fileTooLargeError(maxBytes);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

@@ -3,11 +3,11 @@
 export type OperatingSystem = 'linux' | 'mac' | 'windows';
 
 /** Other systems of the Unix family are treated like Linux. */
-export const system: OperatingSystem =
+export const currentOs: OperatingSystem =
   process.platform === 'win32' ? 'windows' : process.platform === 'darwin' ? 'mac' : 'linux';
 
 /** System and architecture of the running Node, in its own names: `linux-x64`. */
-export const nodeTarget = `${process.platform}-${process.arch}`;
+export const currentPlatformArch = `${process.platform}-${process.arch}`;
 
 /** Why this computer cannot run nodes itself, and what to do instead. null: it can. */
 export const whyCannotHostNodes: { readonly message: string; readonly nextStep: string } | null =
@@ -16,22 +16,22 @@ export const whyCannotHostNodes: { readonly message: string; readonly nextStep: 
     : {
         message: 'This computer cannot be a host, because nodes run only on Linux.',
         nextStep:
-          system === 'windows'
+          currentOs === 'windows'
             ? 'Run Synod inside WSL 2 for a trial, or add Linux machines as hosts.'
             : 'Run Synod on a Linux machine, which may be virtual, or add Linux machines as hosts.',
       };
 
 export const desktopConventions = {
   /** A Mac's menu begins with the application's own, and closing the window does not quit. */
-  hasApplicationMenu: system === 'mac',
+  hasApplicationMenu: currentOs === 'mac',
   /** The keyring is a service that may be missing. Windows and macOS always have theirs. */
-  usesSecretService: system === 'linux',
+  usesSecretService: currentOs === 'linux',
   /** The installer for Windows does not register the application's links. */
-  registersOwnLinks: system === 'windows',
-  hasDisplay: (): boolean => system !== 'linux' || displays().length > 0,
+  registersOwnLinks: currentOs === 'windows',
+  hasDisplay: (): boolean => currentOs !== 'linux' || displays().length > 0,
   /** For Electron and Chromium. They go by XDG_SESSION_TYPE, and give up if that names a display that is not there. */
   displaySwitches: (): string[] => {
-    const present = system === 'linux' ? displays() : [];
+    const present = currentOs === 'linux' ? displays() : [];
     return present.length === 1 ? [`--ozone-platform=${present[0]}`] : [];
   },
 };

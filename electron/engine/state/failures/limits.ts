@@ -1,5 +1,5 @@
 /** How long the engine waits without any progress, in milliseconds. `cluster-node/shared/basics/progress-timeout.ts` counts that time. */
-export const timeoutsMs = {
+export const progressTimeoutsMs = {
   /** For the next sample of each host, which comes once a second. */
   nextSample: 1500,
   /** For all hosts to report their current state, also right after the engine's start. */

@@ -9,7 +9,7 @@ import type { Logger } from 'pino';
 import type { Operation, OperationStep } from '../../../contract/model.ts';
 import { tryOrNull } from '../basics/attempt.ts';
 import { type Remedy } from '../../../contract/remedies.ts';
-import { latest } from '../basics/latest.ts';
+import { streamLatestValues } from '../basics/latest.ts';
 import { FailureError, failureOf, isAbort } from '../failures/failure.ts';
 import { remediesOf } from '../failures/pure/advice.ts';
 import { newId } from '../store/ids.ts';
@@ -17,7 +17,7 @@ import type { FleetStore } from '../store/store.ts';
 
 const PROGRESS_INTERVAL_MS = 100;
 
-export interface StepName {
+export interface OperationStepName {
   /** null: the step concerns the whole operation. */
   readonly hostId: string | null;
   readonly host: string | null;
@@ -28,12 +28,12 @@ export interface StepName {
   readonly runsAfterStop?: true;
 }
 
-export interface StepResult {
+export interface OperationStepResult {
   readonly state: 'succeeded' | 'unchanged' | 'skipped' | 'unknown';
   readonly detail: string | null;
 }
 
-export interface StepReport {
+export interface StepProgressReporter {
   /** `ratio` is from 0 to 1. Shown at most ten times a second. */
   progress(ratio: number, detail?: string): void;
 }
@@ -48,14 +48,17 @@ export interface OperationRun {
   /** Adds remedies for the operation's outcome or failure. */
   recommend(remedies: readonly Remedy[] | undefined): void;
   /** Adds future steps as `pending`, so that the operator sees them. Existing steps stay. */
-  announce(steps: readonly StepName[]): void;
+  announce(steps: readonly OperationStepName[]): void;
   /** Runs one step. An error is recorded as the step's failure and thrown again as a FailureError. */
-  step<R extends StepResult>(name: StepName, action: (report: StepReport) => Promise<R>): Promise<R>;
+  step<R extends OperationStepResult>(
+    name: OperationStepName,
+    action: (report: StepProgressReporter) => Promise<R>,
+  ): Promise<R>;
 }
 
 /** `members`: which nodes there are, and what is installed. `nodes`: whether they run. `node ID`: whether one runs. */
-export type ClusterPart = 'members' | 'nodes' | `node ${string}` | 'leader' | 'data';
-export const ALL_BUT_DATA: readonly ClusterPart[] = ['members', 'nodes', 'leader'];
+export type ClusterResource = 'members' | 'nodes' | `node ${string}` | 'leader' | 'data';
+export const NON_DATA_RESOURCES: readonly ClusterResource[] = ['members', 'nodes', 'leader'];
 
 export interface OperationSpec {
   readonly kind: Operation['kind'];
@@ -65,7 +68,7 @@ export interface OperationSpec {
   /** Ids of additional hosts and clusters on which the operation blocks other changes. */
   readonly reserves?: readonly string[];
   /** What the operation changes. Default: everything except the data. */
-  readonly changes?: readonly ClusterPart[];
+  readonly changes?: readonly ClusterResource[];
   /** The running parent operation, which keeps the cluster reserved until it ends. */
   readonly partOf?: string | undefined;
 }
@@ -75,7 +78,7 @@ export type RunningOperation = Operation & Pick<Entry, 'reserves' | 'changes' | 
 interface Entry extends Pick<OperationSpec, 'partOf'> {
   readonly operation: Operation;
   readonly reserves: string[];
-  readonly changes: readonly ClusterPart[];
+  readonly changes: readonly ClusterResource[];
   readonly abort: AbortController;
   done: Promise<void>;
 }
@@ -120,7 +123,7 @@ export class OperationManager {
     };
     this.#store.putOperation(operation);
     const abort = new AbortController();
-    const { partOf, reserves = [], changes = ALL_BUT_DATA } = spec;
+    const { partOf, reserves = [], changes = NON_DATA_RESOURCES } = spec;
     const entry = { operation, partOf, changes, reserves: [...reserves], abort, done: Promise.resolve() };
     if (partOf && spec.clusterId) this.#running.get(partOf)?.reserves.push(spec.clusterId);
     this.#running.set(operation.operationId, entry);
@@ -185,9 +188,9 @@ export class OperationManager {
     };
   }
 
-  async #runStep<R extends StepResult>(
-    at: { operation: Operation; signal: AbortSignal; name: StepName },
-    action: (report: StepReport) => Promise<R>,
+  async #runStep<R extends OperationStepResult>(
+    at: { operation: Operation; signal: AbortSignal; name: OperationStepName },
+    action: (report: StepProgressReporter) => Promise<R>,
   ): Promise<R> {
     const step = this.#stepOf(at.operation, at.name);
     if (!at.name.runsAfterStop) at.signal.throwIfAborted();
@@ -211,7 +214,7 @@ export class OperationManager {
     }
   }
 
-  #reportOf(operation: Operation, step: OperationStep): StepReport {
+  #reportOf(operation: Operation, step: OperationStep): StepProgressReporter {
     let shownAt = Number.NEGATIVE_INFINITY;
     return {
       progress: (ratio, detail) => {
@@ -225,7 +228,7 @@ export class OperationManager {
     };
   }
 
-  #stepOf(operation: Operation, name: StepName): OperationStep {
+  #stepOf(operation: Operation, name: OperationStepName): OperationStep {
     const known = operation.steps.find((step) => step.hostId === name.hostId && step.step === name.step);
     if (known) return known;
     const step: OperationStep = {
@@ -275,7 +278,7 @@ export class OperationManager {
 
   /** Yields the operation now and after each change, until it ends. Throws FailureError `notFound`. */
   watch(operationId: string, signal?: AbortSignal): AsyncGenerator<Operation, void, void> {
-    return latest({
+    return streamLatestValues({
       read: () => this.get(operationId),
       subscribe: (onChange) => this.onChange((operation) => operation.operationId === operationId && onChange()),
       isLast: (operation) => operation.endedAtUnixMs !== null,

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import { transferReport } from './transfer.ts';
+import { createTransferReporter } from './transfer.ts';
 
 const MIB = 1 << 20;
 
 function reported(totalBytes: number | null, seen: readonly (readonly [atMs: number, sentBytes: number])[]): string[] {
   let nowMs = 0;
   const details: string[] = [];
-  const tell = transferReport({ progress: (_ratio, detail) => details.push(detail ?? '') }, () => nowMs);
+  const tell = createTransferReporter({ progress: (_ratio, detail) => details.push(detail ?? '') }, () => nowMs);
   for (const [atMs, sentBytes] of seen) {
     nowMs = atMs;
     tell({ sentBytes, totalBytes });
@@ -30,7 +30,7 @@ it('forgets a fast beginning', () => {
 
 it('says that a total is an estimate, and forgets it once more has come', () => {
   const details: string[] = [];
-  const tell = transferReport({ progress: (_ratio, detail) => details.push(detail ?? '') }, () => 0);
+  const tell = createTransferReporter({ progress: (_ratio, detail) => details.push(detail ?? '') }, () => 0);
   for (const sentBytes of [40 * MIB, 101 * MIB]) tell({ sentBytes, totalBytes: 100 * MIB, isAbout: true });
   expect(details).toEqual(['40 MiB of about 100 MiB', '101 MiB']);
 });

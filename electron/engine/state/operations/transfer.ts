@@ -1,7 +1,7 @@
 /** Reports the progress of a transfer: "34 MiB of 121 MiB, 8 MiB/s, 11 s left". */
 
 import { formatBytes, formatTimeLeft } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { StepReport } from './operations.ts';
+import type { StepProgressReporter } from './operations.ts';
 
 export interface TransferProgress {
   readonly sentBytes: number;
@@ -20,7 +20,10 @@ const RECENT_MS = 20_000;
  * Returns a function to call whenever bytes arrive. Bytes from an earlier, interrupted transfer do not count for the
  * rate.
  */
-export function transferReport(report: StepReport, nowMs = () => performance.now()): (seen: TransferProgress) => void {
+export function createTransferReporter(
+  report: StepProgressReporter,
+  nowMs = () => performance.now(),
+): (seen: TransferProgress) => void {
   const marks: { readonly atMs: number; readonly sentBytes: number }[] = [];
   return ({ sentBytes, totalBytes: total, isAbout = false }) => {
     const totalBytes = isAbout && total !== null && total < sentBytes ? null : total;

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { makePrivateFile } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
-import { migrate } from './migrations.ts';
+import { migrateFleetFile } from './migrations.ts';
 
 /** Files that the engine creates in the same folder after the store. */
 const MADE_LATER = ['clusters', 'history.db', 'known_hosts'];
@@ -19,12 +19,12 @@ export function openFleetFile(path: string): DatabaseSync {
     database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA foreign_keys = ON');
     const verdict = database.prepare('PRAGMA quick_check(1)').get()?.['quick_check'];
     if (verdict !== 'ok') throw new Error(String(verdict));
-    migrate(database, path);
+    migrateFleetFile(database, path);
     return database;
   } catch (error) {
     database?.close();
     if (error instanceof FailureError) throw error;
-    throw corruptFile(path, 'cannot be read as a database', error);
+    throw corruptFleetFileError(path, 'cannot be read as a database', error);
   }
 }
 
@@ -32,7 +32,11 @@ export function openFleetFile(path: string): DatabaseSync {
 function refuseEmptied(path: string): void {
   const isEmpty = statSync(path, { throwIfNoEntry: false })?.size === 0;
   if (isEmpty && MADE_LATER.some((name) => existsSync(join(dirname(path), name))))
-    throw corruptFile(path, 'has lost its content', 'it has 0 bytes, but its directory previously held a fleet');
+    throw corruptFleetFileError(
+      path,
+      'has lost its content',
+      'it has 0 bytes, but its directory previously held a fleet',
+    );
 }
 
 function keepPrivate(path: string): void {
@@ -41,7 +45,7 @@ function keepPrivate(path: string): void {
   for (const beside of [`${path}-wal`, `${path}-shm`]) if (existsSync(beside)) makePrivateFile(beside);
 }
 
-export function corruptFile(path: string, what: string, cause: unknown): FailureError {
+export function corruptFleetFileError(path: string, what: string, cause: unknown): FailureError {
   return new FailureError(
     {
       kind: 'storeCorrupt',

@@ -13,27 +13,27 @@ const knownRecordSchema = z.object({
   /** Ids of the nodes whose certificates and duties have not been read since the record's operation ended. */
   unread: z.array(z.string()).optional(),
 });
-export type KnownRecord = z.infer<typeof knownRecordSchema>;
+export type KnownClusterRecord = z.infer<typeof knownRecordSchema>;
 
 const KNOWN = 'sharedRecord';
 
 /** null: no record was written or adopted yet. */
-export function knownRecord(store: FleetStore, clusterId: string): KnownRecord | null {
+export function knownClusterRecord(store: FleetStore, clusterId: string): KnownClusterRecord | null {
   return store.getDocument(KNOWN, clusterId, knownRecordSchema);
 }
 
 /** Returns a function that tells whether the known record of a cluster, or of any for null, has changed since this call. */
-export function watchKnownRecords(store: FleetStore): (clusterId: string | null) => boolean {
-  const digestOf = (clusterId: string) => knownRecord(store, clusterId)?.digest;
+export function watchKnownClusterRecords(store: FleetStore): (clusterId: string | null) => boolean {
+  const digestOf = (clusterId: string) => knownClusterRecord(store, clusterId)?.digest;
   const before = new Map(store.listClusters().map(({ clusterId }) => [clusterId, digestOf(clusterId)]));
   return (asked) =>
     [...before].some(([clusterId, digest]) => (asked ?? clusterId) === clusterId && digestOf(clusterId) !== digest);
 }
 
-export function saveKnownRecord(store: FleetStore, clusterId: string, known: KnownRecord): void {
+export function saveKnownClusterRecord(store: FleetStore, clusterId: string, known: KnownClusterRecord): void {
   store.putDocument(KNOWN, clusterId, known);
 }
 
-export function forgetKnownRecord(store: FleetStore, clusterId: string): void {
+export function forgetKnownClusterRecord(store: FleetStore, clusterId: string): void {
   store.removeDocument(KNOWN, clusterId);
 }

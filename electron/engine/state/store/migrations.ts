@@ -45,7 +45,7 @@ const pruning = `
   DELETE FROM events WHERE event_id <= (SELECT max(event_id) FROM events) - 100000;`;
 
 /** Updates the schema. Throws FailureError `storeTooNew` if a later version of Synod wrote the file. */
-export function migrate(database: DatabaseSync, path: string): void {
+export function migrateFleetFile(database: DatabaseSync, path: string): void {
   const version = Number(database.prepare('PRAGMA user_version').get()?.['user_version']);
   if (version > steps.length)
     throw new FailureError({

@@ -13,7 +13,7 @@ import {
   type MemberAddress,
   memberAddressSchema,
 } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { revocationSchema } from '../../../contract/cas.ts';
+import { certificateRevocationSchema } from '../../../contract/cas.ts';
 import { engineConsentSchema } from '../../../contract/consent.ts';
 import { hostFactsSchema } from '../../../contract/host-facts.ts';
 import {
@@ -51,7 +51,7 @@ export const storedHostSchema = hostAddressSchema.extend({
 export type StoredHost = z.infer<typeof storedHostSchema>;
 
 /** The snapshot that the first members begin with. */
-export const seedSchema = z.object({
+export const seedSnapshotSchema = z.object({
   slot: z.number().int(),
   sha256: z.string(),
   bytes: z.number().int(),
@@ -66,7 +66,7 @@ const generationStartSchema = z.object({
   generation: z.number().int(),
   kind: z.enum(['restore', 'undoRestore', 'recover']),
   beganAtUnixMs: z.number(),
-  seed: seedSchema,
+  seed: seedSnapshotSchema,
   /** The revision that the generation begins with. */
   revision: z.number().int(),
   /** How many members the previous generation had at its end. */
@@ -140,7 +140,7 @@ const oneOrderSchema = z.object({
 });
 /** `replaced`: the unfinished requests that this request replaced, newest first. Abandoning it reinstates them. */
 const reseedOrderSchema = oneOrderSchema.extend({ replaced: z.array(oneOrderSchema).optional() });
-export type ReseedOrder = z.infer<typeof reseedOrderSchema>;
+export type StoredReseedRequest = z.infer<typeof reseedOrderSchema>;
 
 export const storedClusterSchema = z.object({
   clusterId: clusterIdSchema,
@@ -181,7 +181,7 @@ export const storedClusterSchema = z.object({
   /** Members that an etcd client has added and that no console has installed. */
   unmanaged: z.array(memberAddressSchema).optional(),
   /** Further authorities for clients, as PEM, and the revoked certificates. Absent: it never had any. */
-  trust: z.object({ clientCas: z.array(z.string()), revoked: z.array(revocationSchema) }).optional(),
+  trust: z.object({ clientCas: z.array(z.string()), revoked: z.array(certificateRevocationSchema) }).optional(),
   /** One for each generation after the first, in order. */
   beginnings: z.array(generationStartSchema).optional(),
   order: reseedOrderSchema.optional(),
@@ -245,7 +245,7 @@ export function loggedAddressOf(member: StoredMember): MemberAddress {
 }
 
 /** True if the member's current addresses differ from its addresses in the log. */
-export function hasMoved({ loggedAddress, loggedClientAddress }: StoredMember): boolean {
+export function hasAddressChanged({ loggedAddress, loggedClientAddress }: StoredMember): boolean {
   return loggedAddress !== null || loggedClientAddress !== undefined;
 }
 

@@ -14,7 +14,7 @@ import { type FaultView, faultViewSchema, type Operation, operationSchema } from
 import { type TimelineEvent, timelineEventSchema } from '../../../contract/timeline-event.ts';
 import { Listeners } from '../basics/listeners.ts';
 import { FailureError } from '../failures/failure.ts';
-import { corruptFile, openFleetFile } from './fleet-file.ts';
+import { corruptFleetFileError, openFleetFile } from './fleet-file.ts';
 import {
   type StoredCluster,
   type StoredHost,
@@ -29,9 +29,9 @@ import {
 /** Earlier releases stored actions and reboots as kinds of their own. */
 const UNFINISHED = "FROM documents WHERE kind IN ('unfinishedChange', 'actionProgress', 'reboot') AND key = ?";
 
-export type NewEvent = Omit<TimelineEvent, 'eventId' | 'atUnixMs'> & { atUnixMs?: number };
+export type NewTimelineEvent = Omit<TimelineEvent, 'eventId' | 'atUnixMs'> & { atUnixMs?: number };
 
-export interface EventQuery {
+export interface TimelineEventQuery {
   /** null: of all clusters. */
   readonly clusterId: string | null;
   /** Only events before this one. null: start with the newest. */
@@ -317,7 +317,7 @@ export class FleetStore {
   // Timeline
 
   /** Newest first. */
-  listEvents(query: EventQuery): TimelineEvent[] {
+  listEvents(query: TimelineEventQuery): TimelineEvent[] {
     return this.#read(
       timelineEventSchema,
       `SELECT json_set(doc, '$.eventId', event_id) AS doc FROM events
@@ -338,7 +338,7 @@ export class FleetStore {
   }
 
   /** `atUnixMs` defaults to now. */
-  appendEvent(event: NewEvent): TimelineEvent {
+  appendEvent(event: NewTimelineEvent): TimelineEvent {
     const dated = { ...event, atUnixMs: event.atUnixMs ?? this.#clock() };
     const added = this.#run('INSERT INTO events (cluster_id, doc) VALUES (?, ?)', [
       dated.clusterId,
@@ -368,7 +368,7 @@ export class FleetStore {
     try {
       return schema.parse(JSON.parse(String(row['doc'])));
     } catch (error) {
-      throw corruptFile(this.#path, 'holds a record that this version does not understand', error);
+      throw corruptFleetFileError(this.#path, 'holds a record that this version does not understand', error);
     }
   }
 

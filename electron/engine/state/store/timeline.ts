@@ -1,6 +1,6 @@
 /** A subscription to the timeline: first the last events, then each new one. */
 import type { TimelineEvent } from '../../../contract/timeline-event.ts';
-import { latest } from '../basics/latest.ts';
+import { streamLatestValues } from '../basics/latest.ts';
 import type { FleetStore } from './store.ts';
 
 /** A reader that is further behind gets only the newest events. */
@@ -28,5 +28,5 @@ export function watchTimeline(store: FleetStore, { clusterId, limit, signal }: T
       if (waiting.push(event) > MAX_WAITING) waiting.shift();
       onChange();
     });
-  return latest({ read, subscribe, signal });
+  return streamLatestValues({ read, subscribe, signal });
 }

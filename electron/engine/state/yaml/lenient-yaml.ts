@@ -1,6 +1,6 @@
 /** What the readers of Synod's own YAML files share: they take words as people write them. */
 import { isScalar, type Node } from 'yaml';
-import { MAX_NESTING, type YamlProblem, yamlTree } from './yaml-tree.ts';
+import { MAX_YAML_DEPTH, type YamlProblem, parseYamlTree } from './yaml-tree.ts';
 
 /** The maximum number of values after aliases are expanded. */
 const MAX_YAML_VALUES = 100_000;
@@ -13,7 +13,7 @@ export function parseLenientYaml(
 ): Node | null {
   if (text.startsWith('```')) refuse(0, 'remove the ``` that Markdown puts around code.');
   // Text that was copied from a web page or a chat is indented with no-break spaces.
-  return yamlTree(text.replaceAll('\u00a0', ' '), {
+  return parseYamlTree(text.replaceAll('\u00a0', ' '), {
     maxValues: MAX_YAML_VALUES,
     uniqueKeys: true,
     refuse: (offset, problem) => refuse(offset, described(problem, what)),
@@ -29,7 +29,7 @@ function described(problem: YamlProblem, what: string): string {
     case 'secondDocument':
       return `a file can contain only one ${what}.`;
     case 'tooDeep':
-      return `lists and maps can be nested at most ${MAX_NESTING} levels deep.`;
+      return `lists and maps can be nested at most ${MAX_YAML_DEPTH} levels deep.`;
     case 'tooManyValues':
       return `with its aliases expanded, a ${what} can have at most ${MAX_YAML_VALUES} values.`;
   }

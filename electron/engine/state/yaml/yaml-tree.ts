@@ -14,7 +14,7 @@ import {
 } from 'yaml';
 
 /** Lists and maps within each other. */
-export const MAX_NESTING = 64;
+export const MAX_YAML_DEPTH = 64;
 
 /** `message` and `name` quote the file. */
 export type YamlProblem =
@@ -36,7 +36,7 @@ export interface YamlOptions {
 type Entry = Pair<Node | null, Node | null>;
 
 /** null: there is no content. Empty documents, such as the one after a final "---", are ignored. */
-export function yamlTree(text: string, options: YamlOptions): Node | null {
+export function parseYamlTree(text: string, options: YamlOptions): Node | null {
   const { uniqueKeys, refuse } = options;
   const documents = [...new Composer({ uniqueKeys }).compose(tokensOf(text, options), true, text.length)];
   const [error] = documents.flatMap(({ errors }) => errors);
@@ -51,7 +51,7 @@ function* tokensOf(text: string, { refuse }: YamlOptions) {
   const parser = new Parser();
   for (const lexeme of new Lexer().lex(text)) {
     yield* parser.next(lexeme);
-    if (parser.stack.length > 2 * MAX_NESTING) refuse(parser.offset, { kind: 'tooDeep' });
+    if (parser.stack.length > 2 * MAX_YAML_DEPTH) refuse(parser.offset, { kind: 'tooDeep' });
   }
   yield* parser.end();
 }
@@ -72,7 +72,7 @@ function withoutAliases(root: Node | null, { maxValues, visited, refuse }: YamlO
     const node = targets.get(given) ?? given;
     if (node === null) return null;
     if (++values > maxValues) fail(node, { kind: 'tooManyValues' });
-    if (depth > MAX_NESTING && !isScalar(node)) fail(node, { kind: 'tooDeep' });
+    if (depth > MAX_YAML_DEPTH && !isScalar(node)) fail(node, { kind: 'tooDeep' });
     if (isSeq<Node | null>(node)) node.items = node.items.map((item) => expand(item, depth + 1));
     if (isMap<Node | null, Node | null>(node)) {
       for (const pair of node.items)

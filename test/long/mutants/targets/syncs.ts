@@ -5,7 +5,7 @@ import { descendants } from '../mutants.ts';
 import type { Target } from './target.ts';
 
 const FS = "process.getBuiltinModule('node:fs/promises')";
-const ONLY_SYNCS = /^(.+\.(data)?sync|f(data)?syncSync|syncFolder(Sync)?|syncAncestors)$/;
+const ONLY_SYNCS = /^(.+\.(data)?sync|f(data)?syncSync|syncFolder(Sync)?|syncAncestorFolders)$/;
 
 export const syncs: Target = {
   sources: ['cluster-node/*.ts', 'cluster-node/!(simulator)/**/*.ts'],

@@ -1,12 +1,12 @@
 /** Follows the first advice of the status and of the explanation, by running the printed commands in a shell. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hintsFor } from '../../../../electron/cli/hints.ts';
-import { probedClusters } from '../../../../electron/cli/observed.ts';
+import { remedyHintsFor } from '../../../../electron/cli/hints.ts';
+import { awaitProbedClusters } from '../../../../electron/cli/observed.ts';
 import type { IncidentExplanation } from '../../../../electron/contract/causes.ts';
-import { withoutUndoRemedies, type Remedy } from '../../../../electron/contract/remedies.ts';
+import { withoutStartOrHealRemedies, type Remedy } from '../../../../electron/contract/remedies.ts';
 import { sh } from '../../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import { openEngineSocket } from '../../../../electron/serve/socket-server.ts';
-import { findingsIn } from '../../../../electron/shared/post-mortem.ts';
+import { incidentFindingsByRole } from '../../../../electron/shared/post-mortem.ts';
 import { synodArguments } from '../../../fixtures/built.ts';
 import { attempt } from '../../../lab/command.ts';
 import type { ObservedChange } from './harm.ts';
@@ -76,13 +76,13 @@ export async function removeLimits(testbed: Testbed, followed: readonly Followed
 }
 
 async function firstAdvice(testbed: Testbed, explanation: IncidentExplanation): Promise<Advice[]> {
-  const [cluster] = await probedClusters(await testbed.console(), testbed.clusterId);
-  const [finding] = findingsIn(explanation).todo;
+  const [cluster] = await awaitProbedClusters(await testbed.console(), testbed.clusterId);
+  const [finding] = incidentFindingsByRole(explanation).todo;
   const all: Advice[] = [
     {
       source: 'status',
       text: cluster?.wayOut?.nextStep ?? '',
-      remedies: [...(cluster?.wayOut?.remedies ?? []), ...withoutUndoRemedies(cluster?.health.remedies)],
+      remedies: [...(cluster?.wayOut?.remedies ?? []), ...withoutStartOrHealRemedies(cluster?.health.remedies)],
     },
     { source: 'explanation', text: finding?.nextStep ?? '', remedies: finding?.remedies ?? [] },
   ];
@@ -113,7 +113,7 @@ async function follow(testbed: Testbed, advice: Advice): Promise<FollowedAdvice>
 }
 
 function commandOf(remedy: Remedy): string {
-  const [hint = ''] = hintsFor({ remedies: [remedy] }, []);
+  const [hint = ''] = remedyHintsFor({ remedies: [remedy] }, []);
   return hint.slice(hint.indexOf('synod '));
 }
 

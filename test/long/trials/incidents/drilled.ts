@@ -1,6 +1,6 @@
 /** Runs the drill that Synod writes from an incident, and compares incident, drill and simulator. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { periodAround } from '../../../../electron/contract/incidents.ts';
+import { periodAroundIncident } from '../../../../electron/contract/incidents.ts';
 import type { Period } from '../../../../electron/contract/period.ts';
 import { until } from '../../../fixtures/until.ts';
 import { hasCauses, isNear, writeGapOf } from './judge.ts';
@@ -47,7 +47,7 @@ export async function drillOf(testbed: Testbed, trial: Trial): Promise<Drilled> 
   const { drills, causes, incidents } = await testbed.console();
   // A short trouble opens no incident. The console's button then takes the period that is shown.
   const incident = trial.incidents.find(({ beganAtUnixMs }) => beganAtUnixMs >= trial.whole.fromUnixMs);
-  const period: Period = incident ? periodAround(incident, Date.now(), await incidents.list()) : trial.whole;
+  const period: Period = incident ? periodAroundIncident(incident, Date.now(), await incidents.list()) : trial.whole;
   const { text, sentence, speed } = await drills.imitate({
     period: { clusterId, ...period },
     incidentId: incident?.incidentId ?? null,

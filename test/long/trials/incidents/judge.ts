@@ -6,8 +6,8 @@ import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { Period } from '../../../../electron/contract/period.ts';
 import type { Call } from './witness.ts';
 
-export const LONGEST_GREEN_MS = 10_000;
-export const LONGEST_RED_MS = 5000;
+export const MAX_GREEN_MS = 10_000;
+export const MAX_RED_MS = 5000;
 /** With a longer time between two acknowledged puts, the client is not served. */
 const SERVED_EVERY_MS = 1500;
 /** A record lags, so an outage that goes on may be told as this much shorter. */

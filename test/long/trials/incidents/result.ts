@@ -1,7 +1,7 @@
 /** The verdict on one trial, as figures and as text. */
 import { type FollowedAdvice, USAGE_EXIT_CODE } from './advice.ts';
 import { harmOf } from './harm.ts';
-import { contradictionsOf, LONGEST_GREEN_MS, LONGEST_RED_MS, outcomeOf, writeGapOf } from './judge.ts';
+import { contradictionsOf, MAX_GREEN_MS, MAX_RED_MS, outcomeOf, writeGapOf } from './judge.ts';
 import { kinds } from './kinds.ts';
 import { causeScoreOf, isAlertRight, isStatusRight, OUTAGE_MS } from './scores.ts';
 import type { Trial } from './trial.ts';
@@ -13,7 +13,7 @@ export function resultOf(trial: Trial) {
   const kind = kinds.find(({ name }) => name === trial.kind);
   const outcome = outcomeOf(trial);
   const times = contradictionsOf(trial);
-  const hasFailed = times.failedMs > LONGEST_GREEN_MS;
+  const hasFailed = times.failedMs > MAX_GREEN_MS;
   // Crashes of one node in several trials add up to a series, which is an incident of its own.
   const own = incidents.filter(
     ({ crashes, beganAtUnixMs }) => !crashes || beganAtUnixMs >= trial.whole.fromUnixMs || incidents.length === 1,
@@ -37,8 +37,8 @@ export function resultOf(trial: Trial) {
     cause: causeScoreOf(trial),
     writeGapMs,
     onlyStarved: outcome === 'wrongBlame' && outcomeOf(withoutStarved(trial)) === 'explained',
-    greenWhileFailing: times.greenMs > LONGEST_GREEN_MS,
-    redWhileServing: times.redMs > LONGEST_RED_MS,
+    greenWhileFailing: times.greenMs > MAX_GREEN_MS,
+    redWhileServing: times.redMs > MAX_RED_MS,
     miscounted: opened !== wanted,
     ineffective: lacksOutage || (!hasFailed && kind?.parts.some(({ trouble }) => trouble.failsClient) === true),
     adviceRun: advice.some(({ commands }) => commands.length > 0),

@@ -4,8 +4,8 @@ import {
   contradictionsOf,
   type Evidence,
   type Glance,
-  LONGEST_GREEN_MS,
-  LONGEST_RED_MS,
+  MAX_GREEN_MS,
+  MAX_RED_MS,
   outcomeOf,
   writeGapOf,
 } from './judge.ts';
@@ -24,14 +24,14 @@ export type ExitCode = (typeof EXIT_CODES)[Glance['level']];
 export function isStatusRight(evidence: Evidence, trouble: Period, expected: readonly ExitCode[] = []): boolean | null {
   if (evidence.glances === null) return null;
   const { greenMs, redMs } = contradictionsOf({ ...evidence, incidents: [] });
-  if (greenMs > LONGEST_GREEN_MS || redMs > LONGEST_RED_MS) return false;
+  if (greenMs > MAX_GREEN_MS || redMs > MAX_RED_MS) return false;
   const acknowledged = evidence.calls.filter(({ method, error }) => method === 'put' && !error);
   const whileServed: readonly ExitCode[] = expected.filter((code) => code !== EXIT_CODES.bad);
   const isRight = ({ atUnixMs, level }: Glance) => {
     const isServedWithin = (ms: number) =>
       acknowledged.some(({ toUnixMs }) => toUnixMs <= atUnixMs && toUnixMs > atUnixMs - ms);
     if (!isServedWithin(OUTAGE_MS)) return level === 'bad';
-    return !isServedWithin(LONGEST_RED_MS) || whileServed.length === 0 || whileServed.includes(EXIT_CODES[level]);
+    return !isServedWithin(MAX_RED_MS) || whileServed.length === 0 || whileServed.includes(EXIT_CODES[level]);
   };
   const settled = evidence.glances.filter(
     ({ atUnixMs }) => atUnixMs >= trouble.fromUnixMs + OUTAGE_MS && atUnixMs <= trouble.toUnixMs,
@@ -46,7 +46,7 @@ export function isAlertRight(calls: readonly Call[], pages: readonly Page[], sen
   // A receiver merges the alerts of isolated nodes by fingerprint. If no node ran, one message afterwards is enough.
   const firing = pages.slice(0, -1);
   return (
-    gapMs > LONGEST_RED_MS &&
+    gapMs > MAX_RED_MS &&
     pages.at(-1)?.status === 'resolved' &&
     firing.every(({ status, fingerprint }) => status === 'firing' && fingerprint === pages.at(-1)?.fingerprint) &&
     firing.length >= Math.min(1, senders) &&

@@ -5,7 +5,7 @@ import type { IncidentExplanation } from '../../../../electron/contract/causes.t
 import type { Period } from '../../../../electron/contract/period.ts';
 import { succeeded } from '../../../fixtures/engine/engine-under-test.ts';
 import { type FollowedAdvice, followAdvice, removeLimits } from './advice.ts';
-import { type Evidence, type Glance, LONGEST_GREEN_MS, LONGEST_RED_MS } from './judge.ts';
+import { type Evidence, type Glance, MAX_GREEN_MS, MAX_RED_MS } from './judge.ts';
 import type { Kind } from './kinds.ts';
 import type { Page } from './pager.ts';
 import type { Testbed, TestbedNode } from './testbed.ts';
@@ -112,7 +112,7 @@ async function pagesSince({ pager }: Testbed, fromUnixMs: number, { laterWarning
 /** A trouble lasts longer than Synod may be wrong about it. */
 function lengthOf({ parts, lastsMs }: Kind, random: Random): number {
   const lengths = parts.map(
-    ({ trouble }) => trouble.lastsMs ?? (trouble.failsClient ? LONGEST_GREEN_MS + 5000 : LONGEST_RED_MS + 1500),
+    ({ trouble }) => trouble.lastsMs ?? (trouble.failsClient ? MAX_GREEN_MS + 5000 : MAX_RED_MS + 1500),
   );
   return (lastsMs ?? Math.max(...lengths)) * random.between(1, 1.15);
 }

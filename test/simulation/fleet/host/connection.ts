@@ -1,5 +1,5 @@
 /** A console's connection to a simulated host. It fails with the kinds of SshError that the real one has. */
-import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
+import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import type { SshErrorKind } from '../../../../electron/contract/failure-kinds.ts';
 import { SshError } from '../../../../electron/engine/hosts/ssh/basics/ssh-error.ts';
 import type { HostConnectionState } from '../../../../electron/engine/hosts/ssh/connection.ts';
@@ -36,7 +36,7 @@ interface Sending {
 export class SimulatedConnection {
   state: HostConnectionState = { kind: 'idle' };
   readonly listeners = new Set<(state: HostConnectionState) => void>();
-  readonly #scheduler: Scheduler;
+  readonly #scheduler: VirtualTimeScheduler;
   readonly #caller: Caller;
   readonly #label: string;
   readonly #find: () => SimulatedHost | undefined;
@@ -44,7 +44,11 @@ export class SimulatedConnection {
   #link: { readonly host: SimulatedHost; readonly cuts: number; readonly waiting: Set<() => void> } | null = null;
   #connecting: Promise<void> | null = null;
 
-  constructor(scheduler: Scheduler, caller: Caller, to: { label: string; find: () => SimulatedHost | undefined }) {
+  constructor(
+    scheduler: VirtualTimeScheduler,
+    caller: Caller,
+    to: { label: string; find: () => SimulatedHost | undefined },
+  ) {
     this.#scheduler = scheduler;
     this.#caller = caller;
     this.#label = to.label;

@@ -1,54 +1,61 @@
 /** The simulated scripts of restores and recoveries, as `generations/fence.ts` and `set-aside-data.ts` have them. */
 import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import {
+  FORMER_SUPERBLOCK_FILE,
+  SUPERSEDED_MARKER_FILE,
+} from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import {
   firstStartPathOf,
-  SET_ASIDE_PREFIX,
-  setAsideFolder,
+  OLD_GENERATION_PREFIX,
+  oldGenerationFolder,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
-  fenceData,
+  fenceNodeData,
   lostDiskStartRecord,
-  stopGeneration,
-  rollBackData,
+  revertConfigAndStopNode,
+  rollBackNodeGeneration,
 } from '../../../../electron/engine/changes/generations/fence.ts';
 import { seedPath } from '../../../../electron/engine/changes/install/plan/desired.ts';
 import { generationInConfig } from '../../../../electron/engine/changes/install/plan/set-aside.ts';
-import { listSetAside, removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-data.ts';
+import {
+  listOldGenerations,
+  removeOldGenerations,
+} from '../../../../electron/engine/changes/restore/set-aside-data.ts';
 import type { HostFiles } from './files.ts';
 import { checkFence, exclusive, type ScriptRun, simulated } from './script-run.ts';
 import { doSteps, outlastsGenerations } from './steps.ts';
 
 const generationAt = (files: HostFiles, config: string) => generationInConfig(files.text(config)) ?? 1;
-const noteIn = (files: HostFiles, folder: string) => files.text(`${folder}/${SUPERSEDED_FILE}`)?.trim();
+const noteIn = (files: HostFiles, folder: string) => files.text(`${folder}/${SUPERSEDED_MARKER_FILE}`)?.trim();
 
 function renameIfThere(files: HostFiles, from: string, to: string): void {
   if (files.exists(from)) files.rename(from, to);
 }
 
 function hideSuperblock(files: HostFiles, dataDir: string): void {
-  renameIfThere(files, `${dataDir}/superblock`, `${dataDir}/${FORMER_SUPERBLOCK}`);
+  renameIfThere(files, `${dataDir}/superblock`, `${dataDir}/${FORMER_SUPERBLOCK_FILE}`);
 }
 
-export const fence = exclusive(fenceData, async ({ files, stopNode }, { node, generationId, ...guards }) => {
+export const fence = exclusive(fenceNodeData, async ({ files, stopNode }, { node, generationId, ...guards }) => {
   const { place, member, dataDir } = node;
   checkFence(files, guards.fence);
   if (generationAt(files, place.node(member.nodeId).config) >= (guards.onlyBelow ?? Number.POSITIVE_INFINITY))
     return false;
-  if (files.isFolder(dataDir)) files.write(`${dataDir}/${SUPERSEDED_FILE}`, `${generationId}\n`, { mode: 0o644 });
+  if (files.isFolder(dataDir))
+    files.write(`${dataDir}/${SUPERSEDED_MARKER_FILE}`, `${generationId}\n`, { mode: 0o644 });
   await stopNode(member.nodeId);
   hideSuperblock(files, dataDir);
   return true;
 });
 
-export const stop = exclusive(stopGeneration, async (run, { node, steps, fence: lock, votedIn }) => {
+export const stop = exclusive(revertConfigAndStopNode, async (run, { node, steps, fence: lock, votedIn }) => {
   const { files } = run;
   const { place, member, dataDir } = node;
   checkFence(files, lock);
   if (votedIn !== undefined) {
     const birth = firstStartPathOf(place.node(member.nodeId), votedIn.number);
-    const asides = files.list(dataDir).filter((name) => name.startsWith(SET_ASIDE_PREFIX));
-    const kept = [birth, `${dataDir}/${FORMER_SUPERBLOCK}`, ...asides.map((name) => `${dataDir}/${name}/log`)];
+    const asides = files.list(dataDir).filter((name) => name.startsWith(OLD_GENERATION_PREFIX));
+    const kept = [birth, `${dataDir}/${FORMER_SUPERBLOCK_FILE}`, ...asides.map((name) => `${dataDir}/${name}/log`)];
     if (!kept.some((path) => files.exists(path)))
       files.write(birth, lostDiskStartRecord(member.nodeId, votedIn.startedAtUnixMs), { mode: 0o644 });
   }
@@ -58,37 +65,42 @@ export const stop = exclusive(stopGeneration, async (run, { node, steps, fence: 
   await run.stopNode(member.nodeId);
 });
 
-export const takeBack = exclusive(rollBackData, async (run, { node, generationId, fence: lock, staysFenced }) => {
-  const { files, pause } = run;
-  const { place, member, dataDir } = node;
-  checkFence(files, lock);
-  if (!files.isFolder(dataDir)) return;
-  const { number } = parseGenerationId(generationId);
-  const folders = files.list(dataDir).filter((name) => name.startsWith(SET_ASIDE_PREFIX));
-  const noted = folders.map((name) => `${dataDir}/${name}`).findLast((one) => noteIn(files, one) === generationId);
-  const aside = (noted ?? setAsideFolder(dataDir, number - 1)).replace(/\.part$/, '');
-  const isOnlyAside = () =>
-    files.isFolder(aside) &&
-    !['superblock', FORMER_SUPERBLOCK, SUPERSEDED_FILE].some((name) => files.exists(`${dataDir}/${name}`));
-  if (files.text(`${dataDir}/superblock`)?.includes(`"${generationId}"`) || isOnlyAside()) {
-    for (const name of files.list(dataDir))
-      if (name !== 'superblock' && !outlastsGenerations(name)) files.remove(`${dataDir}/${name}`);
-    await pause();
-    files.remove(`${dataDir}/superblock`);
-  }
-  files.remove(firstStartPathOf(place.node(member.nodeId), number));
-  files.remove(seedPath(place, member.nodeId));
-  if (isOnlyAside()) files.rename(aside, `${aside}.part`);
-  await putBack(run, `${aside}.part`, dataDir);
-  if (staysFenced) return hideSuperblock(files, dataDir);
-  if ((noteIn(files, dataDir) || generationId) !== generationId) return;
-  renameIfThere(files, `${dataDir}/${FORMER_SUPERBLOCK}`, `${dataDir}/superblock`);
-  files.remove(`${dataDir}/${SUPERSEDED_FILE}`);
-});
+export const takeBack = exclusive(
+  rollBackNodeGeneration,
+  async (run, { node, generationId, fence: lock, staysFenced }) => {
+    const { files, pause } = run;
+    const { place, member, dataDir } = node;
+    checkFence(files, lock);
+    if (!files.isFolder(dataDir)) return;
+    const { number } = parseGenerationId(generationId);
+    const folders = files.list(dataDir).filter((name) => name.startsWith(OLD_GENERATION_PREFIX));
+    const noted = folders.map((name) => `${dataDir}/${name}`).findLast((one) => noteIn(files, one) === generationId);
+    const aside = (noted ?? oldGenerationFolder(dataDir, number - 1)).replace(/\.part$/, '');
+    const isOnlyAside = () =>
+      files.isFolder(aside) &&
+      !['superblock', FORMER_SUPERBLOCK_FILE, SUPERSEDED_MARKER_FILE].some((name) =>
+        files.exists(`${dataDir}/${name}`),
+      );
+    if (files.text(`${dataDir}/superblock`)?.includes(`"${generationId}"`) || isOnlyAside()) {
+      for (const name of files.list(dataDir))
+        if (name !== 'superblock' && !outlastsGenerations(name)) files.remove(`${dataDir}/${name}`);
+      await pause();
+      files.remove(`${dataDir}/superblock`);
+    }
+    files.remove(firstStartPathOf(place.node(member.nodeId), number));
+    files.remove(seedPath(place, member.nodeId));
+    if (isOnlyAside()) files.rename(aside, `${aside}.part`);
+    await putBack(run, `${aside}.part`, dataDir);
+    if (staysFenced) return hideSuperblock(files, dataDir);
+    if ((noteIn(files, dataDir) || generationId) !== generationId) return;
+    renameIfThere(files, `${dataDir}/${FORMER_SUPERBLOCK_FILE}`, `${dataDir}/superblock`);
+    files.remove(`${dataDir}/${SUPERSEDED_MARKER_FILE}`);
+  },
+);
 
 async function putBack({ files, pause }: ScriptRun, part: string, dataDir: string): Promise<void> {
   if (!files.isFolder(part)) return;
-  const last = ['superblock', SUPERSEDED_FILE];
+  const last = ['superblock', SUPERSEDED_MARKER_FILE];
   for (const name of [...files.list(part).filter((one) => !last.includes(one)), ...last]) {
     renameIfThere(files, `${part}/${name}`, `${dataDir}/${name}`);
     await pause();
@@ -96,10 +108,10 @@ async function putBack({ files, pause }: ScriptRun, part: string, dataDir: strin
   files.removeEmpty(part);
 }
 
-export const list = simulated(listSetAside, ({ files }, { dataDir, config }) => {
+export const list = simulated(listOldGenerations, ({ files }, { dataDir, config }) => {
   const copies = files.list(dataDir).flatMap((name) => {
-    if (files.list(`${dataDir}/${name}`).join() === SUPERSEDED_FILE) return [];
-    const [, number] = new RegExp(`^${SET_ASIDE_PREFIX}([1-9]\\d*)$`).exec(name) ?? [];
+    if (files.list(`${dataDir}/${name}`).join() === SUPERSEDED_MARKER_FILE) return [];
+    const [, number] = new RegExp(`^${OLD_GENERATION_PREFIX}([1-9]\\d*)$`).exec(name) ?? [];
     return number ? [{ generation: Number(number), isOwn: false, bytes: files.bytes(`${dataDir}/${name}`) }] : [];
   });
   const own = ['log', 'snapshots'].map((name) => `${dataDir}/${name}`).filter((path) => files.isFolder(path));
@@ -108,7 +120,8 @@ export const list = simulated(listSetAside, ({ files }, { dataDir, config }) => 
   return [...copies, { generation: generationAt(files, config), isOwn: true, bytes }];
 });
 
-export const remove = simulated(removeSetAside, ({ files }, { dataDir, fence: lock }) => {
+export const remove = simulated(removeOldGenerations, ({ files }, { dataDir, fence: lock }) => {
   checkFence(files, lock);
-  for (const name of files.list(dataDir)) if (name.startsWith(SET_ASIDE_PREFIX)) files.remove(`${dataDir}/${name}`);
+  for (const name of files.list(dataDir))
+    if (name.startsWith(OLD_GENERATION_PREFIX)) files.remove(`${dataDir}/${name}`);
 });

@@ -1,6 +1,6 @@
 /** One simulated host: files, power, network, and the service manager of its nodes. */
-import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
-import type { GatheredFacts } from '../../../../electron/engine/hosts/registry/facts.ts';
+import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
+import type { GatheredHostFacts } from '../../../../electron/engine/hosts/registry/facts.ts';
 import type { Keeper } from '../node/keeper.ts';
 import type { Machine } from '../node/machine.ts';
 import type { SimulatedNodes } from '../node/nodes.ts';
@@ -11,8 +11,8 @@ const BOOT_MS = 20_000;
 /** Folders of a fresh installation. */
 const SYSTEM_FOLDERS = ['/etc/systemd/system/multi-user.target.wants', '/opt', '/run', '/srv', '/var/lib'];
 
-export interface HostParts {
-  readonly scheduler: Scheduler;
+export interface HostDeps {
+  readonly scheduler: VirtualTimeScheduler;
   readonly nodes: SimulatedNodes;
 }
 
@@ -36,7 +36,7 @@ export class SimulatedHost implements Machine {
   cuts = 0;
   /** Grows at each loss of power. */
   boots = 0;
-  readonly #scheduler: Scheduler;
+  readonly #scheduler: VirtualTimeScheduler;
   readonly #number: number;
   readonly #onCut = new Set<() => void>();
   #isPluggedIn = true;
@@ -44,7 +44,7 @@ export class SimulatedHost implements Machine {
   #installations = 0;
 
   /** `number` tells it from the other hosts. */
-  constructor({ scheduler, nodes }: HostParts, name: string, number: number) {
+  constructor({ scheduler, nodes }: HostDeps, name: string, number: number) {
     this.name = name;
     this.address = `192.0.2.${number}`;
     this.addresses = [this.address, `198.51.100.${number}`];
@@ -114,13 +114,13 @@ export class SimulatedHost implements Machine {
   }
 
   /** The file system of all its folders. */
-  disk(): NonNullable<GatheredFacts['homeDisk']> {
+  disk(): NonNullable<GatheredHostFacts['homeDisk']> {
     const { freeBytes } = this;
     return { totalBytes: 100 * GIB, freeBytes, freeInodes: 1e6, mountPoint: '/', type: 'ext4', options: ['rw'] };
   }
 
   /** `listensAt`: the address that a node would use. */
-  facts(listensAt: string): GatheredFacts {
+  facts(listensAt: string): GatheredHostFacts {
     const machineId = `${this.#number}0${this.#installations}`.padStart(32, 'a');
     const state = this.addresses.includes(listensAt) ? 'usable' : 'foreign';
     return {

@@ -5,18 +5,18 @@ import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { listenAddressesOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { nodeAddressesOf } from '../../../../electron/contract/host-network.ts';
-import type { Script, ScriptName } from '../../../../electron/engine/hosts/port/script.ts';
+import type { HostShellScript, HostScriptName } from '../../../../electron/engine/hosts/port/script.ts';
 import type {
   HostSession,
   HostTransport,
-  RunOptions,
-  Upload,
+  HostRunOptions,
+  FileUpload,
 } from '../../../../electron/engine/hosts/port/transport.ts';
-import type { HostLink } from '../../../../electron/engine/hosts/registry/host-link.ts';
-import { timeoutsMs } from '../../../../electron/engine/state/failures/limits.ts';
+import type { HostConnector } from '../../../../electron/engine/hosts/registry/host-link.ts';
+import { progressTimeoutsMs } from '../../../../electron/engine/state/failures/limits.ts';
 import type { StoredHost } from '../../../../electron/engine/state/store/records.ts';
 import { type Caller, type Fate, SimulatedConnection } from './connection.ts';
-import { type HostParts, SimulatedHost } from './host.ts';
+import { type HostDeps, SimulatedHost } from './host.ts';
 import { digestOf, identityOf } from './looking.ts';
 import { ScriptExit, type ScriptRun } from './script-run.ts';
 import { simulatedScripts } from './scripts.ts';
@@ -29,7 +29,7 @@ export interface SimulatedCall {
   readonly caller: Caller;
   /** The name under which the console knows the host. */
   readonly host: string;
-  readonly name: ScriptName | 'facts' | 'upload';
+  readonly name: HostScriptName | 'facts' | 'upload';
   readonly effect: 'reads' | 'changes';
 }
 
@@ -43,16 +43,16 @@ export class SimulatedHosts {
   readonly all: SimulatedHost[] = [];
   /** Is told of each call before it is sent, and may change what happens to it. */
   onCall: (call: SimulatedCall) => Partial<Fate> | undefined = () => undefined;
-  readonly #parts: HostParts & { readonly random: Random };
+  readonly #deps: HostDeps & { readonly random: Random };
   /** For each boot of a host, the end of the last exclusive script. */
   readonly #flocks = new Map<string, Promise<unknown>>();
 
-  constructor(parts: HostParts & { readonly random: Random }) {
-    this.#parts = parts;
+  constructor(deps: HostDeps & { readonly random: Random }) {
+    this.#deps = deps;
   }
 
   add(name: string): SimulatedHost {
-    const host = new SimulatedHost(this.#parts, name, this.all.length + 1);
+    const host = new SimulatedHost(this.#deps, name, this.all.length + 1);
     this.all.push(host);
     return host;
   }
@@ -62,7 +62,7 @@ export class SimulatedHosts {
   }
 
   /** For one console: the `link` of its `Hosts`, and the transport of its port. */
-  transportFor(caller: Caller): HostTransport & HostLink {
+  transportFor(caller: Caller): HostTransport & HostConnector {
     const ways = new Map<string, Way>();
     const wayTo = (hostId: string): Way => {
       const way = ways.get(hostId);
@@ -71,12 +71,12 @@ export class SimulatedHosts {
     };
     const newWay = ({ name, address }: StoredHost): Way => {
       const to = { label: `${name} (${address})`, find: () => this.at(address) };
-      return { caller, name, connection: new SimulatedConnection(this.#parts.scheduler, caller, to) };
+      return { caller, name, connection: new SimulatedConnection(this.#deps.scheduler, caller, to) };
     };
     const reach = async (way: Way, stored: StoredHost, signal?: AbortSignal) => {
       await way.connection.connect(signal);
       const { peer } = listenAddressesOf(nodeAddressesOf(stored));
-      const call = { name: 'facts', effect: 'reads', timeoutMs: timeoutsMs.script, signal } as const;
+      const call = { name: 'facts', effect: 'reads', timeoutMs: progressTimeoutsMs.script, signal } as const;
       return { state: () => way.connection.state, facts: () => this.#send(way, call, (host) => host.facts(peer)) };
     };
     return {
@@ -101,11 +101,11 @@ export class SimulatedHosts {
   #session(way: Way, asRoot: boolean): HostSession {
     const userOn = (host: SimulatedHost) => (asRoot ? 'root' : host.user);
     return {
-      run: async <Input, Output>(script: Script<Input, Output>, input: Input, options: RunOptions) => {
+      run: async <Input, Output>(script: HostShellScript<Input, Output>, input: Input, options: HostRunOptions) => {
         const { name, effect } = script;
         const { act, isExclusive, script: implemented } = simulatedScripts[name];
         if (implemented !== script) throw new Error(`two scripts are named ${name}`);
-        const { signal, stdoutTo, patienceMs = timeoutsMs.script, timeoutMs = patienceMs } = options;
+        const { signal, stdoutTo, patienceMs = progressTimeoutsMs.script, timeoutMs = patienceMs } = options;
         const printed: (string | Uint8Array)[] = [];
         const output = await this.#send(way, { name, effect, timeoutMs, signal }, (host, isHeard) => {
           const print = (bytes: string | Uint8Array) => void printed.push(bytes);
@@ -117,7 +117,7 @@ export class SimulatedHosts {
         return output as Output;
       },
       upload: (file, signal) => {
-        const call = { name: 'upload', effect: 'changes', timeoutMs: timeoutsMs.script, signal } as const;
+        const call = { name: 'upload', effect: 'changes', timeoutMs: progressTimeoutsMs.script, signal } as const;
         const content = file.bytes <= MOST_KEPT_BYTES ? readFileSync(file.localPath) : '';
         return this.#send(way, call, (host) =>
           receive(host, file, { content, user: file.asNode ? SYSTEM_USER : userOn(host) }),
@@ -132,7 +132,7 @@ export class SimulatedHosts {
     act: (host: SimulatedHost, isHeard: () => boolean) => T | Promise<T>,
   ): Promise<T> {
     const { name, effect, timeoutMs, signal } = call;
-    const { random } = this.#parts;
+    const { random } = this.#deps;
     const usual = { arrivesAfterMs: random.between(1, 10), answersAfterMs: random.between(1, 10), isAnswerLost: false };
     const fate = { ...usual, ...this.onCall({ caller, host, name, effect }) };
     return connection.send({ command: name, fate, timeoutMs, signal }, act);
@@ -142,7 +142,7 @@ export class SimulatedHosts {
   #waitsOn(host: SimulatedHost, isHeard: () => boolean): Pick<ScriptRun, 'pause' | 'report' | 'stopNode'> {
     const { boots } = host;
     const pause = () =>
-      new Promise<void>((resolve) => this.#parts.scheduler.after(PAUSE_MS, () => host.boots === boots && resolve()));
+      new Promise<void>((resolve) => this.#deps.scheduler.after(PAUSE_MS, () => host.boots === boots && resolve()));
     return {
       pause,
       report: async () => {
@@ -166,7 +166,7 @@ export class SimulatedHosts {
 
 function receive(
   { files }: SimulatedHost,
-  file: Upload,
+  file: FileUpload,
   { content, user }: { content: string | Uint8Array; user: string },
 ) {
   const { remotePath, mode, sha256, bytes } = file;

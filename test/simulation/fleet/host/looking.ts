@@ -1,16 +1,21 @@
 /** The simulated scripts that examine a host. */
 import { createHash } from 'node:crypto';
+import { PEER_DISKS_FILE, nodeLayout, SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { FORMER_SUPERBLOCK_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import {
-  KNOWN_DISKS_FILE,
-  nodeLayout,
-  SYSTEM_USER,
-} from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { FORMER_SUPERBLOCK } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { type DataOwner, parseOwnerJson } from '../../../../cluster-node/shared/formats/superblock-format.ts';
+  type DataFolderOwner,
+  parseDataFolderOwner,
+} from '../../../../cluster-node/shared/formats/superblock-format.ts';
 import { findClusters } from '../../../../electron/engine/changes/adoption/found-on-host.ts';
-import { captureHost } from '../../../../electron/engine/changes/install/host/baseline.ts';
-import { type ObserveRequest, observeHost } from '../../../../electron/engine/changes/install/host/observe-script.ts';
-import type { ObservedEntry, ObservedService } from '../../../../electron/engine/changes/install/plan/observed-host.ts';
+import { listHostBaseline } from '../../../../electron/engine/changes/install/host/baseline.ts';
+import {
+  type ObserveHostRequest,
+  observeHost,
+} from '../../../../electron/engine/changes/install/host/observe-script.ts';
+import type {
+  ObservedFileEntry,
+  ObservedService,
+} from '../../../../electron/engine/changes/install/plan/observed-host.ts';
 import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { resourceUnitsOf } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { type FileEntry, type HostFiles, parentOf } from './files.ts';
@@ -36,7 +41,7 @@ export function identityOf(entry: FileEntry | undefined): string | undefined {
   return entry?.type === 'file' ? `changed at ${entry.changedAtUnixMs}` : undefined;
 }
 
-function entryOf(files: HostFiles, path: string): ObservedEntry | undefined {
+function entryOf(files: HostFiles, path: string): ObservedFileEntry | undefined {
   const entry = files.entry(path);
   if (entry === undefined) return undefined;
   const { type, mode, owner, group, changedAtUnixMs } = entry;
@@ -45,10 +50,13 @@ function entryOf(files: HostFiles, path: string): ObservedEntry | undefined {
 }
 
 /** A simulated superblock is plain JSON. */
-export function dataOwnerIn(files: HostFiles, dataDir: string): DataOwner | null {
+export function dataOwnerIn(files: HostFiles, dataDir: string): DataFolderOwner | null {
   const parts = files.list(dataDir).flatMap((name) => (name.endsWith('.part') ? `${dataDir}/${name}` : []));
-  const paths = [dataDir, ...parts].flatMap((folder) => [`${folder}/superblock`, `${folder}/${FORMER_SUPERBLOCK}`]);
-  return parseOwnerJson(paths.map((path) => files.text(path)).find((text) => text !== undefined));
+  const paths = [dataDir, ...parts].flatMap((folder) => [
+    `${folder}/superblock`,
+    `${folder}/${FORMER_SUPERBLOCK_FILE}`,
+  ]);
+  return parseDataFolderOwner(paths.map((path) => files.text(path)).find((text) => text !== undefined));
 }
 
 export const observe = exclusive(observeHost, ({ host, files }, request) => {
@@ -63,7 +71,7 @@ export const observe = exclusive(observeHost, ({ host, files }, request) => {
     ...pathsOf((one) => one.kind === 'file' && !one.secret),
     ...files.list(place.nodesDir).map((name) => `${place.nodesDir}/${name}/${nodeLayout.launch}`),
     place.node(nodeId).config,
-    ...(isRemoval ? [] : [`${dataDir}/${KNOWN_DISKS_FILE}`]),
+    ...(isRemoval ? [] : [`${dataDir}/${PEER_DISKS_FILE}`]),
   ];
   const comment = place.name === 'system' ? host.users.get(SYSTEM_USER) : undefined;
   const diskOf = (folders: readonly string[]) => (folders.some((one) => files.exists(one)) ? host.disk() : null);
@@ -93,7 +101,7 @@ function targetOf(files: HostFiles, path: string): string | undefined {
   return entry?.type === 'link' ? entry.to : undefined;
 }
 
-function servicesOf(host: SimulatedHost, { place, nodeId, resources }: ObserveRequest, isRemoval: boolean) {
+function servicesOf(host: SimulatedHost, { place, nodeId, resources }: ObserveHostRequest, isRemoval: boolean) {
   const service = (isRunning: boolean): ObservedService => {
     return { isRunning, hasProcess: isRunning, hasFailed: false, needsReload: false, startedAtUnixSeconds: null };
   };
@@ -109,7 +117,7 @@ function servicesOf(host: SimulatedHost, { place, nodeId, resources }: ObserveRe
   return new Map([[nodeId, node], ...timers.map((name) => [name, service(host.activeTimers.has(name))] as const)]);
 }
 
-export const capture = simulated(captureHost, ({ host, files }, { whole, folders }) => {
+export const capture = simulated(listHostBaseline, ({ host, files }, { whole, folders }) => {
   const isSystem = whole?.place.name === 'system';
   const ofPlace = (home: string) =>
     isSystem

@@ -2,8 +2,8 @@
 import { posix } from 'node:path';
 import {
   checkFreeSpace,
-  type MoveFolders,
-  moveFolder,
+  type DataMoveFolders,
+  moveDataFolder,
   NO_SPACE_EXIT_CODE,
   TARGET_EXISTS_EXIT_CODE,
 } from '../../../../electron/engine/changes/members/move-scripts.ts';
@@ -20,7 +20,7 @@ export function configuredIn(files: HostFiles, config: string): string {
 }
 
 /** Returns the folder that has the valid data. */
-function validFolder(files: HostFiles, { old, new: wanted, config }: MoveFolders): string {
+function validFolder(files: HostFiles, { old, new: wanted, config }: DataMoveFolders): string {
   const moved = `${old}.moved`;
   if (configuredIn(files, config) === wanted) throw something(`the node already uses ${wanted}`);
   if (files.isFolder(moved) && files.exists(`${old}/superblock`))
@@ -41,7 +41,7 @@ export const room = simulated(checkFreeSpace, ({ host, files }, folders) => {
   return `${Math.floor(bytes / MIB)} MiB, ${free} MiB free`;
 });
 
-export const move = simulated(moveFolder, (run, { folders, action, fence }) => {
+export const move = simulated(moveDataFolder, (run, { folders, action, fence }) => {
   const { files } = run;
   const { old, new: wanted } = folders;
   checkFence(files, fence);
@@ -61,7 +61,7 @@ export const move = simulated(moveFolder, (run, { folders, action, fence }) => {
   return `the data is in ${old}`;
 });
 
-async function copy({ files, pause }: ScriptRun, folders: MoveFolders): Promise<string> {
+async function copy({ files, pause }: ScriptRun, folders: DataMoveFolders): Promise<string> {
   const { old, new: wanted, isBegun } = folders;
   const valid = validFolder(files, folders);
   if (isBegun) files.remove(wanted);

@@ -1,12 +1,12 @@
 /** A cluster's lock and record on a simulated host, in the files that `host-scripts.ts` writes. */
 import {
-  changeRecord,
+  changeLockOrClusterRecord,
   type HostRecordReply,
-  type LockAndRecord,
-  readRecord,
+  type LockAndClusterRecord,
+  readLockAndClusterRecord,
 } from '../../../../electron/engine/changes/cluster-record/ask-host.ts';
-import type { RecordLocation } from '../../../../electron/engine/changes/cluster-record/host-scripts.ts';
-import { parseLockOwner } from '../../../../electron/engine/changes/cluster-record/lock-file.ts';
+import type { ClusterRecordLocation } from '../../../../electron/engine/changes/cluster-record/host-scripts.ts';
+import { parseOperationLockOwner } from '../../../../electron/engine/changes/cluster-record/lock-file.ts';
 import { parentOf } from './files.ts';
 import { exclusive, inTheWay, type ScriptRun } from './script-run.ts';
 
@@ -17,11 +17,11 @@ function field(text: string | undefined, name: string): string {
 
 const isNumber = (text: string) => /^\d+$/.test(text);
 
-function keptOn({ host, files }: ScriptRun, { place, clusterId, holder }: RecordLocation): LockAndRecord {
+function keptOn({ host, files }: ScriptRun, { place, clusterId, holder }: ClusterRecordLocation): LockAndClusterRecord {
   const path = place.operationLock(clusterId);
   const text = files.text(path);
   const found = {
-    owner: text ? parseLockOwner(text) : null,
+    owner: text ? parseOperationLockOwner(text) : null,
     recordText: files.text(place.clusterRecord(clusterId)) || null,
   };
   const [until, ttl] = [field(text, 'expiresUptimeSeconds'), field(text, 'ttlSeconds')];
@@ -33,9 +33,9 @@ function keptOn({ host, files }: ScriptRun, { place, clusterId, holder }: Record
   return { ...found, lock: field(text, 'holder') === holder ? 'own' : ofOther, leftSeconds };
 }
 
-export const read = exclusive(readRecord, (run, at) => ({ kept: keptOn(run, at), made: [], done: null }));
+export const read = exclusive(readLockAndClusterRecord, (run, at) => ({ kept: keptOn(run, at), made: [], done: null }));
 
-export const change = exclusive(changeRecord, (run, { change: asked, ...at }): HostRecordReply => {
+export const change = exclusive(changeLockOrClusterRecord, (run, { change: asked, ...at }): HostRecordReply => {
   const { host, files } = run;
   const [lock, record] = [at.place.operationLock(at.clusterId), at.place.clusterRecord(at.clusterId)];
   const kept = keptOn(run, at);
@@ -72,7 +72,7 @@ export const change = exclusive(changeRecord, (run, { change: asked, ...at }): H
 });
 
 /** The file's folder and its parent. Returns those that were missing. */
-function makeFolders({ files, user }: ScriptRun, { place }: RecordLocation, path: string): string[] {
+function makeFolders({ files, user }: ScriptRun, { place }: ClusterRecordLocation, path: string): string[] {
   const folder = parentOf(path);
   const missing = [parentOf(folder), folder].filter((one) => !files.isFolder(one));
   for (const one of missing) {

@@ -2,7 +2,7 @@
 
 import { LOCK_LOST_EXIT_CODE, type LockFence } from '../../../../electron/engine/changes/install/host/lock-fence.ts';
 import { FOREIGN_FILE_EXIT_CODE } from '../../../../electron/engine/changes/install/host/step-script.ts';
-import type { Script } from '../../../../electron/engine/hosts/port/script.ts';
+import type { HostShellScript } from '../../../../electron/engine/hosts/port/script.ts';
 import type { HostFiles } from './files.ts';
 import type { SimulatedHost } from './host.ts';
 
@@ -42,14 +42,14 @@ type Act<Input, Output> = (run: ScriptRun, input: Input) => Output | Promise<Out
 
 /** The types hold the implementation to the script's input and output. */
 export function simulated<Input, Output>(
-  script: Script<Input, Output>,
+  script: HostShellScript<Input, Output>,
   act: NoInfer<Act<Input, Output>>,
 ): SimulatedScript {
   return { script, act, isExclusive: false };
 }
 
 export function exclusive<Input, Output>(
-  script: Script<Input, Output>,
+  script: HostShellScript<Input, Output>,
   act: NoInfer<Act<Input, Output>>,
 ): SimulatedScript {
   return { script, act, isExclusive: true };

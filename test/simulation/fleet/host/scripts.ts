@@ -1,9 +1,18 @@
 /** Each script of the engine on a simulated host. A new script does not compile until it is listed here. */
-import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { SET_ASIDE_PREFIX, setAsideFolder } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { METADATA_SUFFIX, parseBackupMetadata } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import { segmentFolderOf } from '../../../../cluster-node/shared/contract/services/segments.ts';
-import { FILE_END_MARKER, partHeader } from '../../../../cluster-node/shared/formats/file-stream.ts';
+import {
+  FORMER_SUPERBLOCK_FILE,
+  SUPERSEDED_MARKER_FILE,
+} from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import {
+  OLD_GENERATION_PREFIX,
+  oldGenerationFolder,
+} from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import {
+  BACKUP_METADATA_SUFFIX,
+  parseBackupMetadata,
+} from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { archivedSegmentFolderOf } from '../../../../cluster-node/shared/contract/services/segments.ts';
+import { FILE_END_MARKER, fileStreamPartHeader } from '../../../../cluster-node/shared/formats/file-stream.ts';
 import {
   backupJob,
   listBackups,
@@ -13,19 +22,19 @@ import {
 } from '../../../../electron/engine/changes/backup/place-scripts.ts';
 import {
   listDataFolders,
-  readEntries,
+  readPaxosLogEntries,
   readHostFile,
   type SalvageInput,
   snapshotRevisions,
-  surveyData,
+  surveyNodeData,
 } from '../../../../electron/engine/changes/data-folders/salvage-scripts.ts';
 import { checkFolderAccess } from '../../../../electron/engine/changes/install/host/folder-access.ts';
-import { applySteps } from '../../../../electron/engine/changes/install/host/step-script.ts';
-import { rebootOnce, runCommand } from '../../../../electron/engine/changes/maintenance/reboot-host.ts';
+import { applyHostSteps } from '../../../../electron/engine/changes/install/host/step-script.ts';
+import { rebootOnce, runOperatorCommand } from '../../../../electron/engine/changes/maintenance/reboot-host.ts';
 import { probeDisks } from '../../../../electron/engine/changes/members/check-in-place.ts';
 import { configuredDataDir, removeEmptyFolders } from '../../../../electron/engine/changes/members/move-scripts.ts';
-import { pingHost, hasFolder } from '../../../../electron/engine/hosts/port/probes.ts';
-import type { ScriptName } from '../../../../electron/engine/hosts/port/script.ts';
+import { pingHostScript, hasFolderScript } from '../../../../electron/engine/hosts/port/probes.ts';
+import type { HostScriptName } from '../../../../electron/engine/hosts/port/script.ts';
 import { textAt } from '../node/machine.ts';
 import * as salvage from '../node/salvage.ts';
 import * as auditLog from './audit-log.ts';
@@ -37,10 +46,10 @@ import * as record from './record.ts';
 import { exclusive, ScriptExit, type ScriptRun, type SimulatedScript, simulated } from './script-run.ts';
 import { doSteps } from './steps.ts';
 
-export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
-  answer: simulated(pingHost, () => undefined),
+export const simulatedScripts: Readonly<Record<HostScriptName, SimulatedScript>> = {
+  answer: simulated(pingHostScript, () => undefined),
   observe: looking.observe,
-  applySteps: exclusive(applySteps, doSteps),
+  applySteps: exclusive(applyHostSteps, doSteps),
   capture: looking.capture,
   closedFolder: simulated(checkFolderAccess, () => null),
   readRecord: record.read,
@@ -48,7 +57,7 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
   readAuditLog: auditLog.read,
   changeAuditLog: auditLog.change,
   findClusters: looking.clusters,
-  hasFolder: simulated(hasFolder, ({ files }, path) => files.isFolder(path)),
+  hasFolder: simulated(hasFolderScript, ({ files }, path) => files.isFolder(path)),
   probeDisks: simulated(probeDisks, ({ files }, { folders, oldDataDir }) => ({
     hanging: null,
     isNewWritable: true,
@@ -61,10 +70,12 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
   checkRoom: moving.room,
   moveFolder: moving.move,
   listDataFolders: simulated(listDataFolders, ({ files }, { place, dataDir, generation, withSetAside }) => {
-    const all = files.list(dataDir).flatMap((name) => (name.startsWith(SET_ASIDE_PREFIX) ? `${dataDir}/${name}` : []));
-    const own = all.filter((folder) => `${folder}.`.startsWith(`${setAsideFolder(dataDir, generation)}.`));
+    const all = files
+      .list(dataDir)
+      .flatMap((name) => (name.startsWith(OLD_GENERATION_PREFIX) ? `${dataDir}/${name}` : []));
+    const own = all.filter((folder) => `${folder}.`.startsWith(`${oldGenerationFolder(dataDir, generation)}.`));
     const paths = [dataDir, `${dataDir}.moved`, ...(withSetAside ? all : own)].filter((folder) =>
-      ['superblock', FORMER_SUPERBLOCK, 'log', 'snapshots'].some((name) => files.exists(`${folder}/${name}`)),
+      ['superblock', FORMER_SUPERBLOCK_FILE, 'log', 'snapshots'].some((name) => files.exists(`${folder}/${name}`)),
     );
     return {
       paths,
@@ -72,14 +83,14 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
       closed: undefined,
       withoutRuntime: hasRuntime(files, place) ? null : { owner: looking.dataOwnerIn(files, dataDir) },
       supersededBy: [dataDir, ...own]
-        .map((folder) => textAt(files, `${folder}/${SUPERSEDED_FILE}`)?.trim())
+        .map((folder) => textAt(files, `${folder}/${SUPERSEDED_MARKER_FILE}`)?.trim())
         .find(Boolean),
     };
   }),
-  surveyData: simulated(surveyData, ({ files }, input) =>
+  surveyData: simulated(surveyNodeData, ({ files }, input) =>
     withRuntime(files, input, () => salvage.survey(files, input.source)),
   ),
-  readEntries: simulated(readEntries, ({ files, print }, input) =>
+  readEntries: simulated(readPaxosLogEntries, ({ files, print }, input) =>
     withRuntime(files, input, () => print(salvage.entries(files, input.source, input.slots))),
   ),
   readFile: simulated(readHostFile, printFile),
@@ -90,7 +101,7 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
   takeBackData: generations.takeBack,
   stopGeneration: generations.stop,
   // The only command that fails here is the one that always does.
-  runCommand: simulated(runCommand, (_, command) => {
+  runCommand: simulated(runOperatorCommand, (_, command) => {
     if (command === 'false') throw new ScriptExit(1, '');
   }),
   reboot: simulated(rebootOnce, ({ host }, bootId) => {
@@ -101,12 +112,12 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
     return files
       .list(path)
       .filter((name) => name.includes(clusterId === null ? '.c-' : `.${clusterId}.`))
-      .flatMap((name) => parseBackupMetadata(files.text(`${path}/${name}${METADATA_SUFFIX}`) ?? '') ?? []);
+      .flatMap((name) => parseBackupMetadata(files.text(`${path}/${name}${BACKUP_METADATA_SUFFIX}`) ?? '') ?? []);
   }),
   readBackup: simulated(readBackupFile, (run, { path }) => printFile(run, path)),
   listPieces: simulated(listSegmentFiles, ({ files, print }, { path, clusterId }) => {
     if (!files.isFolder(path)) throw new ScriptExit(1, 'the directory cannot be opened');
-    const folder = segmentFolderOf(clusterId);
+    const folder = archivedSegmentFolderOf(clusterId);
     print(
       files
         .list(`${path}/${folder}`)
@@ -119,7 +130,7 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
       const content = files.read(`${path}/${name}`);
       if (content === undefined) throw new ScriptExit(1, `${name} is missing, or is not a plain file`);
       const bytes = Buffer.from(content);
-      print(Buffer.concat([...(bytes.length > 0 ? [partHeader(bytes.length), bytes] : []), FILE_END_MARKER]));
+      print(Buffer.concat([...(bytes.length > 0 ? [fileStreamPartHeader(bytes.length), bytes] : []), FILE_END_MARKER]));
     }
   }),
   backupJob: simulated(backupJob, () => {

@@ -1,15 +1,15 @@
 /** The steps of a host's plan on a simulated host, as `step-script.ts` does them. */
 import { BACKUP_FOLDER } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import { SET_ASIDE_PREFIX, unitWantsLinkOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { FORMER_SUPERBLOCK } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import type { StepsInput } from '../../../../electron/engine/changes/install/host/step-script.ts';
-import { USER_COMMENT } from '../../../../electron/engine/changes/install/host/system-user.ts';
+import { OLD_GENERATION_PREFIX, unitWantsLinkOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { FORMER_SUPERBLOCK_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import type { HostStepsInput } from '../../../../electron/engine/changes/install/host/step-script.ts';
+import { SYSTEM_USER_COMMENT } from '../../../../electron/engine/changes/install/host/system-user.ts';
 import type { HostStep } from '../../../../electron/engine/changes/install/plan/host-plan.ts';
-import type { FileAccess } from '../../../../electron/engine/changes/install/plan/resources.ts';
+import type { FileOwnerAndMode } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { nameOf } from './files.ts';
 import { checkFence, inTheWay, type ScriptRun } from './script-run.ts';
 
-export async function doSteps(run: ScriptRun, { steps, fence, onlyWith }: StepsInput): Promise<void> {
+export async function doSteps(run: ScriptRun, { steps, fence, onlyWith }: HostStepsInput): Promise<void> {
   checkFence(run.files, fence);
   if (onlyWith !== undefined && run.files.read(onlyWith) === undefined) throw inTheWay(`${onlyWith} is missing`);
   for (const step of steps) {
@@ -22,10 +22,10 @@ async function doStep(run: ScriptRun, { resource, to = '' }: HostStep): Promise<
   const { host, files, user } = run;
   const path = 'path' in resource ? resource.path : '';
   const type = files.entry(path)?.type;
-  const owned = ({ owner, group, mode }: FileAccess) => ({ owner: owner ?? user, group: group ?? user, mode });
+  const owned = ({ owner, group, mode }: FileOwnerAndMode) => ({ owner: owner ?? user, group: group ?? user, mode });
   switch (resource.kind) {
     case 'user':
-      return host.users.has(resource.name) || host.users.set(resource.name, USER_COMMENT);
+      return host.users.has(resource.name) || host.users.set(resource.name, SYSTEM_USER_COMMENT);
     case 'noUser':
       return host.users.delete(resource.name);
     case 'folder':
@@ -67,7 +67,7 @@ async function doStep(run: ScriptRun, { resource, to = '' }: HostStep): Promise<
 
 /** These stay in the data folder through all generations. */
 export function outlastsGenerations(name: string): boolean {
-  return ['recorder', BACKUP_FOLDER, 'lost+found'].includes(name) || name.startsWith(SET_ASIDE_PREFIX);
+  return ['recorder', BACKUP_FOLDER, 'lost+found'].includes(name) || name.startsWith(OLD_GENERATION_PREFIX);
 }
 
 async function setAside({ files, pause }: ScriptRun, dataDir: string, to: string): Promise<void> {
@@ -83,6 +83,7 @@ async function setAside({ files, pause }: ScriptRun, dataDir: string, to: string
     await pause();
   }
   if (!files.isFolder(part)) return;
-  if (files.exists(`${part}/${FORMER_SUPERBLOCK}`)) files.rename(`${part}/${FORMER_SUPERBLOCK}`, `${part}/superblock`);
+  if (files.exists(`${part}/${FORMER_SUPERBLOCK_FILE}`))
+    files.rename(`${part}/${FORMER_SUPERBLOCK_FILE}`, `${part}/superblock`);
   files.rename(part, files.exists(to) ? `${to}.${Date.now()}` : to);
 }

@@ -2,9 +2,9 @@
 import { globSync, lstatSync, mkdtempSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type HostPaths, hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
-import type { Script } from '../../../../electron/engine/hosts/port/script.ts';
-import type { HostSession, RunOptions } from '../../../../electron/engine/hosts/port/transport.ts';
+import { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
+import type { HostShellScript } from '../../../../electron/engine/hosts/port/script.ts';
+import type { HostSession, HostRunOptions } from '../../../../electron/engine/hosts/port/transport.ts';
 import { SshError } from '../../../../electron/engine/hosts/ssh/basics/ssh-error.ts';
 import type { StoredHost } from '../../../../electron/engine/state/store/records.ts';
 import { SimulatedNodes } from '../node/nodes.ts';
@@ -22,9 +22,9 @@ export interface Stage {
   readonly session: HostSession;
   /** Runs the script, and notes its output or failure, and the files that it leaves. */
   readonly run: <Input, Output>(
-    script: Script<Input, Output>,
+    script: HostShellScript<Input, Output>,
     input: Input,
-    options?: RunOptions,
+    options?: HostRunOptions,
   ) => Promise<Output | Failed>;
   readonly note: (value: unknown) => void;
 }
@@ -92,7 +92,7 @@ export function playOverSsh(story: Story, { folder, ...host }: { session: HostSe
 
 /** `setUp` may change what happens to the calls. */
 export async function playSimulated(story: Story, setUp?: (hosts: SimulatedHosts) => void) {
-  const scheduler = new Scheduler(1);
+  const scheduler = new VirtualTimeScheduler(1);
   const time = new VirtualTime(scheduler);
   try {
     const world = { scheduler, random: scheduler.stream(1) };

@@ -9,7 +9,7 @@ import {
   agentRequestSchema,
 } from '../../../../cluster-node/shared/contract/calls/agent.ts';
 import type { InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
+import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import { CallFailedError } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import type { AgentChannel } from '../../../../electron/engine/hosts/agents/agent-link.ts';
 import { SimulatedAgent } from './agent.ts';
@@ -31,7 +31,11 @@ export interface ChannelOptions {
   readonly sampleEveryMs?: number;
 }
 
-export function openAgentChannel(scheduler: Scheduler, keeper: Keeper, options: ChannelOptions): AgentChannel {
+export function openAgentChannel(
+  scheduler: VirtualTimeScheduler,
+  keeper: Keeper,
+  options: ChannelOptions,
+): AgentChannel {
   const { machine, powerCuts } = keeper;
   const { isAlive, carries = () => machine.isReachable, asConsole = (receive) => receive() } = options;
   const { delayMs = () => 1, sampleEveryMs = 1000 } = options;

@@ -13,7 +13,7 @@ import {
   unitWantsLinkOf,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { HostSample, AgentSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { failCall } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
+import { callFailedError } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import { readInstalled } from './data-folder.ts';
 import type { Keeper } from './keeper.ts';
 import type { NodeProcess } from './process.ts';
@@ -59,12 +59,12 @@ export class SimulatedAgent {
     const pushes: Push[] = [];
     const nodes = this.#keeper.nodeIdsIn(this.#place).map((nodeId) => {
       const process = this.#keeper.process(nodeId);
-      const events = process?.parts.eventLog.after(this.#sent.get(process) ?? 0) ?? [];
+      const events = process?.deps.eventLog.after(this.#sent.get(process) ?? 0) ?? [];
       if (process && events.length > 0) {
         this.#sent.set(process, events.at(-1)?.sequence ?? 0);
         pushes.push({ kind: 'nodeEvents', nodeId, boot: process.boot, events });
       }
-      const node = process && { ...process.glance(), ...process.parts.meters.takePercentiles() };
+      const node = process && { ...process.glance(), ...process.deps.meters.takePercentiles() };
       const log = this.#keeper.machine.files.read(auditLogPathOf(this.#keeper.place(this.#place).node(nodeId)));
       const auditBytes = Buffer.byteLength(log ?? '');
       return { service: this.#keeper.state(nodeId), node, auditBytes, hostFaults: [] };
@@ -92,11 +92,13 @@ export class SimulatedAgent {
       ) =>
       (params: Params): Promise<Result> => {
         const { process } = keeper.service(params.nodeId);
-        if (process === null) throw failCall('notRunning', `node ${params.nodeId} is not running`);
-        return process.whileAlive(ask(process, params), () => failCall('failed', 'the node ended before it answered'));
+        if (process === null) throw callFailedError('notRunning', `node ${params.nodeId} is not running`);
+        return process.whileAlive(ask(process, params), () =>
+          callFailedError('failed', 'the node ended before it answered'),
+        );
       };
     const notSimulated = () => {
-      throw failCall('failed', 'a simulated host does not have this call');
+      throw callFailedError('failed', 'a simulated host does not have this call');
     };
     return {
       clock: () => ({ unixMs: Date.now() }),
@@ -114,23 +116,23 @@ export class SimulatedAgent {
       listFaults: ({ nodeId }) => ({ faults: [], isComplete: keeper.isRunning(nodeId) }),
       healFault: () => ({ healed: false }),
       glance: ofNode((process) => process.glance()),
-      transferLeadership: ofNode(({ parts }, { target, timeoutMs, isPassing }) => {
-        if (!parts.membership.slots.includes(target)) throw failCall('notFound', `there is no member ${target}`);
-        if (!isPassing) parts.placement.choose(target);
-        return parts.handover.to(target, timeoutMs);
+      transferLeadership: ofNode(({ deps }, { target, timeoutMs, isPassing }) => {
+        if (!deps.membership.slots.includes(target)) throw callFailedError('notFound', `there is no member ${target}`);
+        if (!isPassing) deps.placement.choose(target);
+        return deps.handover.to(target, timeoutMs);
       }),
-      holdLeader: ofNode(({ parts }, { ms }) => {
-        parts.placement.hold(ms);
+      holdLeader: ofNode(({ deps }, { ms }) => {
+        deps.placement.hold(ms);
         return {};
       }),
-      configuration: ofNode(({ parts }) => ({ configuration: parts.membership.configuration })),
-      reconfigure: ofNode(({ parts }, { change, timeoutMs }) => parts.reconfiguring.change(change, timeoutMs)),
-      takeTurn: ofNode(({ parts }, wish) => parts.turns.take(wish.forNodeId, wish)),
-      releaseTurn: ofNode(({ parts }, { forNodeId, isForced, turnId }) =>
-        parts.turns.release(forNodeId, isForced, turnId),
+      configuration: ofNode(({ deps }) => ({ configuration: deps.membership.configuration })),
+      reconfigure: ofNode(({ deps }, { change, timeoutMs }) => deps.reconfiguring.change(change, timeoutMs)),
+      takeTurn: ofNode(({ deps }, wish) => deps.turns.take(wish.forNodeId, wish)),
+      releaseTurn: ofNode(({ deps }, { forNodeId, isForced, turnId }) =>
+        deps.turns.release(forNodeId, isForced, turnId),
       ),
       unwatchPorts: ofNode(() => ({ memberSlots: [] })),
-      traffic: ofNode(({ parts }) => parts.port.meter.traffic(Date.now())),
+      traffic: ofNode(({ deps }) => deps.port.meter.traffic(Date.now())),
       limitClient: notSimulated,
       testAlerts: notSimulated,
       testBackup: notSimulated,
@@ -148,7 +150,7 @@ export class SimulatedAgent {
     if (!keeper.nodeIdsIn(this.#place).includes(nodeId)) return false;
     const { state } = keeper.state(nodeId);
     if (state !== 'stopped' && state !== 'failed')
-      throw failCall('refused', `node ${nodeId} is not stopped (${state})`, 'stop it first');
+      throw callFailedError('refused', `node ${nodeId} is not stopped (${state})`, 'stop it first');
     const { files } = keeper.machine;
     const { config, configDir, stateDir, runDir, versionLinks, unit } = keeper.place(this.#place).node(nodeId);
     const { dataDir } = readInstalled(files, config);

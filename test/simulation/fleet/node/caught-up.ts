@@ -1,8 +1,8 @@
 /** The one thing that a recovery reads in a node's flight record: when the node had every acknowledged write. */
-import type { DiskSurvey } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import type { SalvageSurvey } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { type Files, textAt } from './machine.ts';
 
-type Time = DiskSurvey['caughtUp'][number];
+type Time = SalvageSurvey['caughtUp'][number];
 
 /** The record stays in place when the rest of a data folder is set aside. */
 const pathOf = (dataDir: string) => `${dataDir}/recorder/caught-up`;

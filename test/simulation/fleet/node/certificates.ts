@@ -3,11 +3,11 @@ import { createHash, createPrivateKey, type X509Certificate } from 'node:crypto'
 import { posix } from 'node:path';
 import type { LoadedCertificates } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import {
-  isRevoked,
-  NO_TRUST,
-  type NodeTrust,
-  nodeTrustSchema,
-  TRUST_FILE,
+  isCertificateRevoked,
+  EMPTY_TRUST_STORE,
+  type NodeTrustStore,
+  nodeTrustStoreSchema,
+  TRUST_STORE_FILE,
 } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
 import { parseCertificates } from '../../../../cluster-node/server/net/current-tls.ts';
 import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/server/startup/node-certificates.ts';
@@ -23,7 +23,7 @@ export interface Tls {
 export interface Certificates {
   readonly peer: Tls;
   readonly client: Tls | null;
-  readonly trust: NodeTrust;
+  readonly trust: NodeTrustStore;
   readonly loaded: LoadedCertificates;
   /** The texts of all files, to notice a change. */
   readonly texts: readonly string[];
@@ -68,7 +68,7 @@ export function clientTlsErrorOf({ client, trust }: Certificates, caller: Tls, a
   const isNamed = /^[\d.]+$|:/.test(address) ? own?.checkIP(address) : own?.checkHost(address);
   const isAdmitted =
     tlsErrorOf(caller.cert, [client.ca, ...trust.clientCas].join('\n')) === null &&
-    !(shown && isRevoked(trust.revoked, shown));
+    !(shown && isCertificateRevoked(trust.revoked, shown));
   if (!isNamed) return 'ERR_TLS_CERT_ALTNAME_INVALID';
   return tlsErrorOf(client.cert, caller.ca) ?? (isAdmitted ? null : 'ERR_SSL_TLSV1_ALERT_UNKNOWN_CA');
 }
@@ -87,14 +87,14 @@ export function readCertificates({ files, config, at }: Installed, before?: Cert
   const { ca, peerCert, peerKey, client: named } = config.tls;
   const peer = { ca: read(ca), cert: read(peerCert), key: read(peerKey) };
   const client = named && { ca: read(named.ca), cert: read(named.cert), key: read(named.key) };
-  const trustText = (named && textAt(files, at(`${posix.dirname(named.ca)}/${TRUST_FILE}`))) ?? '';
+  const trustText = (named && textAt(files, at(`${posix.dirname(named.ca)}/${TRUST_STORE_FILE}`))) ?? '';
   const texts = [...Object.values(peer), ...Object.values(client ?? {}), trustText];
   if (before?.texts.every((text, index) => text === texts[index])) return before;
   for (const { cert, key } of [peer, client ?? peer])
     if (!hasKey(cert, key)) throw new CertificateError(`a key of ${config.nodeId} is not that of its certificate`);
   if (before && endOf(peer.cert, peer.ca) === null)
     throw new CertificateError(`no CA in ${at(ca)} has signed ${at(peerCert)}`);
-  const trust = trustText === '' ? NO_TRUST : nodeTrustSchema.parse(JSON.parse(trustText));
+  const trust = trustText === '' ? EMPTY_TRUST_STORE : nodeTrustStoreSchema.parse(JSON.parse(trustText));
   const ends = [peer, client ?? peer].map(
     (one) => endOf(one.cert, one.ca) ?? parsed(one.cert)[0]?.validToDate.getTime() ?? 0,
   );

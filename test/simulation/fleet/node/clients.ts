@@ -2,7 +2,7 @@
  * Clients of a simulated cluster, with their own record: which writes were acknowledged, when nobody served them, and
  * who believed to hold the lock. They know every node that runs, of any generation, as a stale list of endpoints would.
  */
-import { LeaseRenewals } from '../../../../cluster-node/server/api/lease-renewals.ts';
+import { LeaseRenewalBatcher } from '../../../../cluster-node/server/api/lease-renewals.ts';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
 import { Compare_CompareTarget, PutRequest, TxnRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { KvOperation } from '../../../../cluster-node/kv/command.ts';
@@ -134,7 +134,7 @@ export class Clients {
       const toMs = scheduler.nowMs + leaseSeconds * 1000;
       const ID = (lease ??= await this.#grant(session, leaseSeconds));
       if (ID === null) return;
-      const renewal = await this.#call(session, ({ parts }) => new LeaseRenewals(parts.port).renew(ID));
+      const renewal = await this.#call(session, ({ deps }) => new LeaseRenewalBatcher(deps.port).renew(ID));
       if (renewal === null) return;
       if (hold !== null && hold.toMs <= scheduler.nowMs) hold = null;
       if (renewal.seconds === null) {
@@ -194,7 +194,7 @@ export class Clients {
   }
 
   #propose(session: Session, operation: KvOperation) {
-    return this.#call(session, ({ parts }) => parts.port.propose(operation, CALL_MS));
+    return this.#call(session, ({ deps }) => deps.port.propose(operation, CALL_MS));
   }
 
   /** Tries the next node after one that has certainly done nothing. null: no node has answered. */

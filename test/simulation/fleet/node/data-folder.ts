@@ -17,18 +17,22 @@ import {
   type NodeConfig,
   nodeConfigSchema,
 } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { SUPERSEDED_MARKER_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { KeyValueMachine } from '../../../../cluster-node/kv/machine.ts';
-import type { RecoveredState } from '../../../../cluster-node/paxos/interface.ts';
+import type { RecoveredPaxosState } from '../../../../cluster-node/paxos/interface.ts';
 import { ConfigError } from '../../../../cluster-node/server/startup/load-config.ts';
 import { assertSeedApplied } from '../../../../cluster-node/server/startup/seed.ts';
-import { prepareSeedMachine, leaveSlotZero } from '../../../../cluster-node/server/startup/seed-content.ts';
+import { prepareSeedMachine, advancePastSlotZero } from '../../../../cluster-node/server/startup/seed-content.ts';
 import { configurationAfter } from '../../../../cluster-node/server/members/membership.ts';
-import type { InstalledState } from '../../../../cluster-node/server/state/snapshots.ts';
-import { type FirstStartRecord, checkFirstStart } from '../../../../cluster-node/storage/first-start.ts';
+import type { ReplicatedState } from '../../../../cluster-node/server/state/snapshots.ts';
+import { type FirstStartRecord, checkFirstStartRecord } from '../../../../cluster-node/storage/first-start.ts';
 import { DataDamagedError } from '../../../../cluster-node/storage/errors.ts';
 import { SYNC_MARK_FILE } from '../../../../cluster-node/storage/log/commands.ts';
-import { checkIdentity, STORAGE_FORMAT, type Superblock } from '../../../../cluster-node/storage/superblock.ts';
+import {
+  checkSuperblockIdentity,
+  STORAGE_FORMAT,
+  type Superblock,
+} from '../../../../cluster-node/storage/superblock.ts';
 import { checkSupersededMarker } from '../../../../cluster-node/storage/superseded.ts';
 import { LOG_FILE, LogContent } from './log-file.ts';
 import { bytesAt, type Files, textAt } from './machine.ts';
@@ -46,12 +50,12 @@ export interface Installed {
   readonly at: (path: string) => string;
 }
 
-export interface Recovered extends InstalledState {
+export interface Recovered extends ReplicatedState {
   readonly superblock: Superblock;
   readonly log: LogContent;
   readonly snapshot: Snapshot | null;
   readonly configurationFrom: number;
-  readonly core: RecoveredState;
+  readonly core: RecoveredPaxosState;
 }
 
 /** Throws ConfigError. */
@@ -78,7 +82,7 @@ export function jsonAt(files: Files, path: string): unknown {
 /** Throws SupersededError, DataMismatchError or DataDamagedError. */
 export async function openDataFolder(node: Installed, random: Random): Promise<Recovered> {
   const { files, config, dataDir } = node;
-  checkSupersededMarker(textAt(files, `${dataDir}/${SUPERSEDED_FILE}`), node.generationId);
+  checkSupersededMarker(textAt(files, `${dataDir}/${SUPERSEDED_MARKER_FILE}`), node.generationId);
   const superblock = openIdentity(node, random);
   const text = textAt(files, `${dataDir}/${LOG_FILE}`);
   if (text === null) throw new DataDamagedError(`${dataDir} has lost its log`);
@@ -90,7 +94,7 @@ export async function openDataFolder(node: Installed, random: Random): Promise<R
   return { ...state, superblock, log, snapshot, core: log.recover(state.machine.appliedUpTo) };
 }
 
-export async function stateOf(snapshot: Snapshot | null, config: NodeConfig): Promise<InstalledState> {
+export async function stateOf(snapshot: Snapshot | null, config: NodeConfig): Promise<ReplicatedState> {
   const rule = config.snapshotRule ?? undefined;
   if (snapshot === null)
     return { machine: new KeyValueMachine(rule), configuration: firstConfiguration(config.members) };
@@ -102,9 +106,9 @@ function openIdentity({ files, self, dataDir, firstStartPath, generationId }: In
   const path = `${dataDir}/superblock`;
   const identity = { clusterId: generationId, nodeId: self.nodeId, memberSlot: self.memberSlot };
   let superblock = jsonAt(files, path) as Superblock | null;
-  if (superblock !== null) checkIdentity(path, superblock, identity);
+  if (superblock !== null) checkSuperblockIdentity(path, superblock, identity);
   const birth = jsonAt(files, firstStartPath) as FirstStartRecord | null;
-  if (birth !== null) checkFirstStart(birth, dataDir, superblock);
+  if (birth !== null) checkFirstStartRecord(birth, dataDir, superblock);
   if (superblock === null) {
     if (textAt(files, `${dataDir}/${LOG_FILE}`))
       throw new DataDamagedError(`${dataDir} has a log with records but no superblock`);
@@ -132,7 +136,7 @@ async function plantSeed({ files, config, dataDir, generationId, at }: Installed
     if (bytes === null) throw unusable('it cannot be read');
     if (createHash('sha256').update(bytes).digest('hex') !== seed.sha256) throw unusable('its SHA-256 differs');
     const machine = prepareSeedMachine(await KeyValueMachine.restore(parseSnapshot(bytes).chunks), seed.revisionBump);
-    if (seed.slot === 1) leaveSlotZero(machine);
+    if (seed.slot === 1) advancePastSlotZero(machine);
     if (machine.appliedUpTo !== seed.slot) throw unusable(`it is at slot ${machine.appliedUpTo}, not ${seed.slot}`);
     const first = firstConfiguration(config.members);
     const nextMemberSlot = Math.max(first.nextMemberSlot, config.generation?.nextMemberSlot ?? 0);
@@ -142,7 +146,7 @@ async function plantSeed({ files, config, dataDir, generationId, at }: Installed
   files.remove(path);
 }
 
-function replay({ machine, configuration: first }: InstalledState, log: LogContent) {
+function replay({ machine, configuration: first }: ReplicatedState, log: LogContent) {
   let configuration: Configuration = first;
   let configurationFrom = machine.appliedUpTo + 1;
   for (const { slot, value } of log.read(machine.appliedUpTo + 1, Number.POSITIVE_INFINITY)) {

@@ -1,10 +1,10 @@
 /** Stands in for the engine's gRPC channel. It calls the real methods of a simulated node's client API, without HTTP/2. */
 import { alarmMethods } from '../../../../cluster-node/server/api/alarm-service.ts';
 import { ApiCaller } from '../../../../cluster-node/server/api/caller.ts';
-import { defaultClientBounds } from '../../../../cluster-node/server/api/client-server.ts';
+import { defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
 import { clusterMethods } from '../../../../cluster-node/server/api/cluster-service.ts';
 import { GrpcError } from '../../../../cluster-node/server/api/grpc-frame.ts';
-import { guardMethods } from '../../../../cluster-node/server/api/guard.ts';
+import { withPermissionChecks } from '../../../../cluster-node/server/api/guard.ts';
 import { inspectionMethods } from '../../../../cluster-node/server/api/inspection/inspection-service.ts';
 import { writeIfUnchangedMethod } from '../../../../cluster-node/server/api/write-unchanged.ts';
 import { kvMethods } from '../../../../cluster-node/server/api/kv-service.ts';
@@ -17,11 +17,11 @@ import {
   ETCD_SNAPSHOT_METHOD,
   SYNOD_SNAPSHOT_METHOD,
 } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
-import { authorText } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
+import { encodeAuthor } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { grpcCode } from '../../../../cluster-node/kv/errors.ts';
-import { CountedCall } from '../../../../cluster-node/monitoring/metrics/clients/counted-call.ts';
-import { MethodMeter } from '../../../../cluster-node/monitoring/metrics/clients/method-meter.ts';
-import { EtcdCallError, errorOfStatus } from '../../../../electron/engine/hosts/etcd/call-error.ts';
+import { MeteredCall } from '../../../../cluster-node/monitoring/metrics/clients/counted-call.ts';
+import { GrpcMethodMeter } from '../../../../cluster-node/monitoring/metrics/clients/method-meter.ts';
+import { EtcdCallError, errorOfGrpcStatus } from '../../../../electron/engine/hosts/etcd/call-error.ts';
 import type { EtcdChannel } from '../../../../electron/engine/hosts/etcd/client.ts';
 import type { EtcdTimeouts } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import type { EtcdEndpoint } from '../../../../electron/engine/hosts/etcd/open-session.ts';
@@ -32,7 +32,7 @@ import type { NodeProcess, World } from './process.ts';
 
 const DELAY_MS = 1;
 const STREAM_SILENCE_MS = 20_000;
-const NOT_COUNTED = new CountedCall(null, new MethodMeter('/', { type: 'unary', isTimed: false }), {
+const NOT_COUNTED = new MeteredCall(null, new GrpcMethodMeter('/', { type: 'unary', isTimed: false }), {
   key: '',
   client: { address: '', certificate: null, user: null },
 });
@@ -42,7 +42,7 @@ export interface Origin extends Location {
   readonly isAlive: () => boolean;
 }
 
-type Service = ReturnType<typeof guardMethods> & { readonly caller: ApiCaller };
+type Service = ReturnType<typeof withPermissionChecks> & { readonly caller: ApiCaller };
 
 interface Connection {
   readonly process: NodeProcess;
@@ -141,7 +141,7 @@ export class SimulatedEtcdChannel implements EtcdChannel {
   #asCallError(error: unknown): unknown {
     if (!(error instanceof GrpcError)) return error;
     const trailers = { 'grpc-status': String(error.code), 'grpc-message': encodeURIComponent(error.message) };
-    return errorOfStatus(trailers, this.#to.endpoint);
+    return errorOfGrpcStatus(trailers, this.#to.endpoint);
   }
 
   #error(kind: EtcdCallError['kind'], text: string, code?: string): EtcdCallError {
@@ -150,21 +150,21 @@ export class SimulatedEtcdChannel implements EtcdChannel {
   }
 }
 
-function serviceOf({ parts: { port } }: NodeProcess, commonName: () => string): Service {
-  const methods = guardMethods(port, {
+function serviceOf({ deps: { port } }: NodeProcess, commonName: () => string): Service {
+  const methods = withPermissionChecks(port, {
     methods: new Map([
-      ...kvMethods(port, defaultClientBounds),
+      ...kvMethods(port, defaultClientServerLimits),
       ...leaseMethods(port),
       ...clusterMethods(port),
       ...memberMethods(port, 'https'),
       ...alarmMethods(port),
       ...inspectionMethods(port),
-      writeIfUnchangedMethod(port, defaultClientBounds),
+      writeIfUnchangedMethod(port, defaultClientServerLimits),
     ]),
     streams: new Map(snapshotMethods(port)),
     conversations: new Map(),
   });
-  const authorOf = (user: string | null) => authorText({ address: '', certificate: commonName(), user });
+  const authorOf = (user: string | null) => encodeAuthor({ address: '', certificate: commonName(), user });
   const caller = new ApiCaller({ port, tokens: new AuthTokens(port, Date.now), commonName, authorOf }, null, false);
   return { ...methods, caller };
 }

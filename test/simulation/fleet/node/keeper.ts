@@ -7,7 +7,7 @@ import {
   unitWantsLinkOf,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { failCall } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
+import { callFailedError } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import type { Machine } from './machine.ts';
 import type { Binding } from './network.ts';
 import type { NodeProcess, World } from './process.ts';
@@ -45,7 +45,7 @@ export class Keeper {
     const { machine } = this;
     const placeOf = () => PLACES.find((name) => this.nodeIdsIn(name).includes(nodeId));
     if (!this.isRunning(nodeId) && placeOf() === undefined)
-      throw failCall('notFound', `there is no node ${nodeId} on ${machine.name}`);
+      throw callFailedError('notFound', `there is no node ${nodeId} on ${machine.name}`);
     const place = () => this.place(placeOf() ?? 'home').node(nodeId);
     const service = this.#services.get(nodeId) ?? new Service({ ...this.#world, machine, nodeId, place });
     this.#services.set(nodeId, service);
@@ -66,7 +66,7 @@ export class Keeper {
 
   /** null: it does not run. */
   startedAtUnixMs(nodeId: string): number | null {
-    return this.process(nodeId)?.parts.meters.startedAtUnixMs ?? null;
+    return this.process(nodeId)?.deps.meters.startedAtUnixMs ?? null;
   }
 
   listeners(): (Binding & { readonly nodeId: string; readonly pid: number })[] {

@@ -1,16 +1,16 @@
 /** The disks that a node's peers had when it met them. A member that returns with another or an older one is refused. */
-import { KNOWN_DISKS_FILE } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { PEER_DISKS_FILE } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   type DisksByMember,
-  encodeKnownDisks,
-  type KnownDisk,
-  parseKnownDisks,
+  encodePeerDisks,
+  type KnownPeerDisk,
+  parsePeerDisks,
 } from '../../../../cluster-node/storage/notes.ts';
 import { type Files, textAt } from './machine.ts';
 
 export function knownDisksIn(files: Files, dataDir: string): DisksByMember {
-  const text = textAt(files, `${dataDir}/${KNOWN_DISKS_FILE}`);
-  return text === null ? {} : parseKnownDisks(text);
+  const text = textAt(files, `${dataDir}/${PEER_DISKS_FILE}`);
+  return text === null ? {} : parsePeerDisks(text);
 }
 
 export class KnownDisks {
@@ -25,7 +25,7 @@ export class KnownDisks {
   }
 
   /** The kind of alarm that the disk raises. null: it is the member's own, and complete. */
-  meet(member: number, disk: KnownDisk): 'peerDisk' | 'peerLog' | null {
+  meet(member: number, disk: KnownPeerDisk): 'peerDisk' | 'peerLog' | null {
     const known = this.#disks[member];
     if (known !== undefined && known.incarnation !== disk.incarnation) return 'peerDisk';
     if (known !== undefined && known.syncedUpTo > disk.syncedUpTo) return 'peerLog';
@@ -45,6 +45,6 @@ export class KnownDisks {
   }
 
   save(): void {
-    this.#files.write(`${this.#dataDir}/${KNOWN_DISKS_FILE}`, encodeKnownDisks(this.#disks).toString());
+    this.#files.write(`${this.#dataDir}/${PEER_DISKS_FILE}`, encodePeerDisks(this.#disks).toString());
   }
 }

@@ -6,13 +6,13 @@ import type { Configuration } from '../../../../cluster-node/shared/contract/clu
 import { isLaterGeneration } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { MemberCall } from '../../../../cluster-node/shared/contract/calls/member-call.ts';
 import type { PeerMessage } from '../../../../cluster-node/shared/contract/cluster/peer.ts';
-import { OWN_RELEASE } from '../../../../cluster-node/shared/contract/cluster/peer-release.ts';
+import { OWN_PEER_RELEASE } from '../../../../cluster-node/shared/contract/cluster/peer-release.ts';
 import type { PeerAddress } from '../../../../cluster-node/server/peer/outbound-link.ts';
-import type { Alarms } from '../../../../cluster-node/server/events/alarms.ts';
-import { FormerQuorum } from '../../../../cluster-node/server/members/former-quorum.ts';
+import type { AlarmRegistry } from '../../../../cluster-node/server/events/alarms.ts';
+import { FormerQuorumDetector } from '../../../../cluster-node/server/members/former-quorum.ts';
 import type { NodeMembership } from '../../../../cluster-node/server/members/membership.ts';
-import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
-import type { KnownDisk } from '../../../../cluster-node/storage/notes.ts';
+import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
+import type { KnownPeerDisk } from '../../../../cluster-node/storage/notes.ts';
 import { type Tls, tlsErrorOf } from './certificates.ts';
 import type { Installed } from './data-folder.ts';
 import { KnownDisks } from './known-disks.ts';
@@ -28,17 +28,17 @@ export interface Peer extends Listener {
   readonly snapshotBytes: Buffer | null;
 }
 
-interface LinksParts {
-  readonly scheduler: Scheduler;
+interface LinksDeps {
+  readonly scheduler: VirtualTimeScheduler;
   readonly network: Network<Peer>;
   readonly machine: Machine;
   readonly node: Installed;
   readonly membership: NodeMembership;
-  readonly alarms: Alarms;
+  readonly alarms: AlarmRegistry;
   /** The same for every message that this node sends, so that they keep their order. */
   readonly delayMs: number;
   readonly tls: () => Tls;
-  readonly disk: () => KnownDisk;
+  readonly disk: () => KnownPeerDisk;
   readonly hasServed: () => boolean;
   readonly onLink: (member: number, isUp: boolean) => void;
   readonly onMessage: (from: number, message: PeerMessage) => void;
@@ -55,8 +55,8 @@ interface Link {
 }
 
 export class Links {
-  readonly #parts: LinksParts;
-  readonly #former: FormerQuorum;
+  readonly #deps: LinksDeps;
+  readonly #former: FormerQuorumDetector;
   readonly #disks: KnownDisks;
   readonly #links = new Map<number, Link>();
   readonly #strangers = new Map<number, PeerAddress>();
@@ -64,26 +64,26 @@ export class Links {
   /** `vanished`: its host has lost power, so the peers hear nothing of the end. */
   #state: 'open' | 'closed' | 'vanished' = 'open';
 
-  constructor(parts: LinksParts) {
-    this.#parts = parts;
-    this.#former = new FormerQuorum(parts.node.config.generation);
-    this.#disks = new KnownDisks(parts.node);
+  constructor(deps: LinksDeps) {
+    this.#deps = deps;
+    this.#former = new FormerQuorumDetector(deps.node.config.generation);
+    this.#disks = new KnownDisks(deps.node);
     this.#reach();
   }
 
   get isOvertaken(): boolean {
-    return this.#former.isBack(performance.now()) && !this.#parts.hasServed();
+    return this.#former.isBack(performance.now()) && !this.#deps.hasServed();
   }
 
   releaseOf() {
-    return OWN_RELEASE;
+    return OWN_PEER_RELEASE;
   }
 
   /** Only etcd's own calls for members give such addresses, and the engine makes none of them. */
   expectAt(): void {}
 
   isConnected(member: number): boolean {
-    return member === this.#parts.node.self.memberSlot || (this.#links.get(member)?.to ?? null) !== null;
+    return member === this.#deps.node.self.memberSlot || (this.#links.get(member)?.to ?? null) !== null;
   }
 
   /** null: there is no way to the member now. */
@@ -105,7 +105,7 @@ export class Links {
   }
 
   flush(): void {
-    const { scheduler, delayMs, node } = this.#parts;
+    const { scheduler, delayMs, node } = this.#deps;
     for (const link of this.#links.values()) {
       const { to, queued } = link;
       if (queued.length === 0) continue;
@@ -115,7 +115,7 @@ export class Links {
   }
 
   onConfiguration(configuration: Configuration, fromSlot: number): void {
-    const { membership, alarms } = this.#parts;
+    const { membership, alarms } = this.#deps;
     membership.change({ configuration, fromSlot }, performance.now());
     for (const memberSlot of this.#disks.keep(membership.slots))
       for (const kind of ['peerDisk', 'peerLog'] as const)
@@ -132,10 +132,10 @@ export class Links {
       } else if (this.#carries(to)) link.heardAtMs = nowMs;
       else if (
         nowMs - heardAtMs > SILENCE_MS ||
-        (to.links.#state === 'closed' && reaches(this.#parts.machine, to.machine))
+        (to.links.#state === 'closed' && reaches(this.#deps.machine, to.machine))
       ) {
         link.to = null;
-        this.#parts.onLink(member, false);
+        this.#deps.onLink(member, false);
       }
     }
   }
@@ -149,11 +149,11 @@ export class Links {
   }
 
   #carries(to: Peer): boolean {
-    return this.#state === 'open' && to.links.#state === 'open' && reaches(this.#parts.machine, to.machine);
+    return this.#state === 'open' && to.links.#state === 'open' && reaches(this.#deps.machine, to.machine);
   }
 
   #receive(from: number, messages: Link['queued']): void {
-    const { onMessage, onCall, membership } = this.#parts;
+    const { onMessage, onCall, membership } = this.#deps;
     if (this.#state !== 'open') return;
     for (const message of messages)
       if ('kind' in message) onMessage(from, message);
@@ -161,7 +161,7 @@ export class Links {
   }
 
   #reach(): void {
-    const { membership, node, onLink } = this.#parts;
+    const { membership, node, onLink } = this.#deps;
     this.#wanted = membership.reachable(performance.now());
     const wanted = new Map([...this.#strangers.values(), ...this.#wanted].map((peer) => [peer.memberSlot, peer]));
     wanted.delete(node.self.memberSlot);
@@ -176,7 +176,7 @@ export class Links {
   }
 
   #connect(link: Link, nowMs: number): void {
-    const { network, machine, onLink } = this.#parts;
+    const { network, machine, onLink } = this.#deps;
     const { peer } = link;
     link.retryAtMs = nowMs + RETRY_MS;
     for (const { address, peerPort: port } of peer.before ? [peer, peer.before] : [peer]) {
@@ -191,7 +191,7 @@ export class Links {
 
   /** TLS, then the hellos in both directions. */
   #greets(other: Links, { nodeId, memberSlot }: PeerAddress): boolean {
-    const [own, theirs] = [this.#parts, other.#parts];
+    const [own, theirs] = [this.#deps, other.#deps];
     if (theirs.node.self.nodeId !== nodeId) return false;
     if (tlsErrorOf(theirs.tls().cert, own.tls().ca) ?? tlsErrorOf(own.tls().cert, theirs.tls().ca)) return false;
     other.#hear(own.node);
@@ -203,7 +203,7 @@ export class Links {
   }
 
   #hear({ generationId, self: { nodeId } }: Installed): void {
-    const { node, onSuperseded } = this.#parts;
+    const { node, onSuperseded } = this.#deps;
     if (isLaterGeneration(node.generationId, generationId))
       this.#former.hear({ nodeId, clusterId: generationId }, performance.now());
     const isMember = this.#wanted.some((peer) => peer.nodeId === nodeId);
@@ -211,8 +211,8 @@ export class Links {
   }
 
   #admits(other: Links): boolean {
-    const { node, membership } = this.#parts;
-    const caller = other.#parts.node.self;
+    const { node, membership } = this.#deps;
+    const caller = other.#deps.node.self;
     const known = this.#wanted.find(({ nodeId }) => nodeId === caller.nodeId);
     const isSlotTaken = [...this.#wanted, node.self].some(({ memberSlot }) => memberSlot === caller.memberSlot);
     if (known ? known.memberSlot !== caller.memberSlot : isSlotTaken) return false;
@@ -225,10 +225,10 @@ export class Links {
   }
 
   #checkDisk(memberSlot: number, other: Links): boolean {
-    const { membership, alarms } = this.#parts;
+    const { membership, alarms } = this.#deps;
     if (!membership.slots.includes(memberSlot)) return true;
     const name = membership.nameOf(memberSlot);
-    const flaw = this.#disks.meet(memberSlot, other.#parts.disk());
+    const flaw = this.#disks.meet(memberSlot, other.#deps.disk());
     if (flaw !== null) alarms.raise({ kind: flaw, memberSlot, text: `${name} has lost what it promised` });
     else
       for (const kind of ['peerDisk', 'peerLog'] as const) alarms.clear({ kind, memberSlot, text: `${name} is back` });

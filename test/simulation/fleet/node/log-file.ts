@@ -1,13 +1,13 @@
 /** A node's log: the simulator's disk, whose synced records are also the lines of a file in the data folder. */
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import type { DurableRecord } from '../../../../cluster-node/paxos/interface.ts';
-import type { CoreParts } from '../../../../cluster-node/server/loop/core-loop.ts';
+import type { DurablePaxosRecord } from '../../../../cluster-node/paxos/interface.ts';
+import type { CoreLoopDeps } from '../../../../cluster-node/server/loop/core-loop.ts';
 import { MemoryDisk } from '../../../../cluster-node/programs/simulator/memory-disk.ts';
-import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
-import { segmentFile } from '../../../../cluster-node/storage/log/commands.ts';
+import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
+import { logSegmentPath } from '../../../../cluster-node/storage/log/commands.ts';
 import { type Files, textAt } from './machine.ts';
 
-export const LOG_FILE = segmentFile(1);
+export const LOG_FILE = logSegmentPath(1);
 const MEAN_SYNC_MS = 2;
 
 /** What a log's text holds. */
@@ -33,21 +33,21 @@ export class LogContent extends MemoryDisk {
     return this.decidedUpTo;
   }
 
-  protected override keep(record: DurableRecord): void {
+  protected override keep(record: DurablePaxosRecord): void {
     super.keep(record);
     this.text += `${lineOf(record)}\n`;
     this.syncedUpTo += 1;
   }
 }
 
-function lineOf(record: DurableRecord): string {
+function lineOf(record: DurablePaxosRecord): string {
   if (record.kind === 'promised') return `promised ${record.ballot}`;
   if (record.kind === 'decided') return `decided ${record.upTo}`;
   const { slot, ballot, digest, value } = record.entry;
   return `accepted ${slot} ${ballot} ${digest} ${Buffer.from(value).toString('base64')}`;
 }
 
-function recordIn(line: string): DurableRecord {
+function recordIn(line: string): DurablePaxosRecord {
   const [kind, first, ballot, digest, value = ''] = line.split(' ');
   if (kind === 'promised') return { kind, ballot: Number(first) };
   if (kind === 'decided') return { kind, upTo: Number(first) };
@@ -55,10 +55,10 @@ function recordIn(line: string): DurableRecord {
   return { kind: 'accepted', entry: { ...entry, value: Buffer.from(value, 'base64') } };
 }
 
-interface LogFileParts {
+interface LogFileDeps {
   /** A factor for the time of a sync. */
   readonly slowness: number;
-  readonly scheduler: Scheduler;
+  readonly scheduler: VirtualTimeScheduler;
   readonly random: Random;
   readonly files: Files;
   readonly dataDir: string;
@@ -69,7 +69,7 @@ interface LogFileParts {
   readonly onLost: () => void;
 }
 
-type Log = CoreParts['log'];
+type Log = CoreLoopDeps['log'];
 
 /** Syncs one batch at a time, as the real disk thread does. */
 export class LogFile implements Log {
@@ -78,49 +78,49 @@ export class LogFile implements Log {
   readonly foundUpTo: number;
   /** No sync ends before this time. */
   hangsUntilMs = 0;
-  readonly #parts: LogFileParts;
+  readonly #deps: LogFileDeps;
   readonly #path: string;
   #isSyncing = false;
   #syncBeganAtMs = 0;
   #isClosed = false;
 
-  constructor(parts: LogFileParts) {
-    this.#parts = parts;
-    this.#path = `${parts.dataDir}/${LOG_FILE}`;
-    this.foundUpTo = parts.content.syncedUpTo;
+  constructor(deps: LogFileDeps) {
+    this.#deps = deps;
+    this.#path = `${deps.dataDir}/${LOG_FILE}`;
+    this.foundUpTo = deps.content.syncedUpTo;
   }
 
   get syncedUpTo(): number {
-    return this.#parts.content.syncedUpTo;
+    return this.#deps.content.syncedUpTo;
   }
 
   get unsyncedRecords(): number {
-    return this.#parts.content.unsyncedCount;
+    return this.#deps.content.unsyncedCount;
   }
 
   get dataBytes(): number {
-    return this.#parts.content.text.length;
+    return this.#deps.content.text.length;
   }
 
   writingForMs(): number {
-    return this.#isSyncing ? this.#parts.scheduler.nowMs - this.#syncBeganAtMs : 0;
+    return this.#isSyncing ? this.#deps.scheduler.nowMs - this.#syncBeganAtMs : 0;
   }
 
   attend(): void {}
 
   append(records: Parameters<Log['append']>[0]): void {
     if (this.#isClosed) return;
-    for (const { sequence, record } of records) this.#parts.content.write(sequence, record);
+    for (const { sequence, record } of records) this.#deps.content.write(sequence, record);
   }
 
   flush(): void {
-    const { scheduler, random, content, onDurable, onLost } = this.#parts;
+    const { scheduler, random, content, onDurable, onLost } = this.#deps;
     const count = content.unsyncedCount;
     if (this.#isSyncing || this.#isClosed || count === 0) return;
     this.#isSyncing = true;
     this.#syncBeganAtMs = scheduler.nowMs;
     scheduler.after(
-      Math.max(random.gap(MEAN_SYNC_MS * this.#parts.slowness), this.hangsUntilMs - scheduler.nowMs),
+      Math.max(random.gap(MEAN_SYNC_MS * this.#deps.slowness), this.hangsUntilMs - scheduler.nowMs),
       () => {
         if (this.#isClosed) return;
         this.#isSyncing = false;
@@ -133,7 +133,7 @@ export class LogFile implements Log {
   }
 
   readEntries(fromSlot: number, maxBytes: number): ReturnType<Log['readEntries']> {
-    const { content, snapshotSlot } = this.#parts;
+    const { content, snapshotSlot } = this.#deps;
     return Promise.resolve(fromSlot <= snapshotSlot() ? [] : content.read(fromSlot, maxBytes));
   }
 
@@ -141,14 +141,14 @@ export class LogFile implements Log {
   close(how: 'sync' | 'crash'): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    const { content, random } = this.#parts;
+    const { content, random } = this.#deps;
     if (how === 'sync') content.sync(content.unsyncedCount);
     else content.crash(random);
     this.#save();
   }
 
   #save(): boolean {
-    const { files, content } = this.#parts;
+    const { files, content } = this.#deps;
     const isThere = textAt(files, this.#path) !== null;
     if (isThere) files.write(this.#path, content.text);
     return isThere;

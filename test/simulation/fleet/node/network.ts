@@ -1,5 +1,5 @@
 /** Who listens at which address and port, and who reaches whom. */
-import { isWildcard } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { isWildcardAddress } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { Location, Machine } from './machine.ts';
 
 export interface Binding {
@@ -29,7 +29,11 @@ export class Network<Process extends Listener> {
     const isThere = (machine: Machine) => machine.addresses.includes(address) && reaches(from, machine);
     for (const process of this.processes) {
       const bound = process.ports[kind];
-      if (bound.port === port && (bound.address === address || isWildcard(bound.address)) && isThere(process.machine))
+      if (
+        bound.port === port &&
+        (bound.address === address || isWildcardAddress(bound.address)) &&
+        isThere(process.machine)
+      )
         return process;
     }
     return [...this.machines].some(isThere) ? 'refused' : 'silent';
@@ -38,10 +42,11 @@ export class Network<Process extends Listener> {
   /** False if the machine lacks the address, or one of its processes has the port. */
   isFree(machine: Machine, { address, port }: Binding): boolean {
     const overlaps = (bound: Binding) =>
-      bound.port === port && (bound.address === address || isWildcard(bound.address) || isWildcard(address));
+      bound.port === port &&
+      (bound.address === address || isWildcardAddress(bound.address) || isWildcardAddress(address));
     const isTaken = [...this.processes].some(
       (one) => one.machine === machine && Object.values(one.ports).some(overlaps),
     );
-    return !isTaken && (isWildcard(address) || machine.addresses.includes(address));
+    return !isTaken && (isWildcardAddress(address) || machine.addresses.includes(address));
   }
 }

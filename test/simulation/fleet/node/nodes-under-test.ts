@@ -15,7 +15,7 @@ import type { NodeObservation } from '../../../../electron/engine/monitoring/sta
 import { nodeIdOf, observedExample } from '../../../../electron/engine/monitoring/status/observed-under-test.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   operatorLeafRequest,
   peerLeafRequest,
@@ -45,7 +45,7 @@ export function memberOf(memberSlot: number): MemberAddress {
 export const placeOf = (slot: number) => place.node(nodeIdOf(slot));
 
 async function createKeys() {
-  const authority = await createAuthority(CLUSTER.clusterId, BEGIN_UNIX_MS);
+  const authority = await createCertificateAuthority(CLUSTER.clusterId, BEGIN_UNIX_MS);
   const keysOf = async ({ nodeId, address }: MemberAddress) => ({
     authority: authority.certificate,
     peer: await issueCertificate(authority, peerLeafRequest(nodeId, address), BEGIN_UNIX_MS),

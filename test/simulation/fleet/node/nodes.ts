@@ -3,7 +3,7 @@
  * be virtual, and follow the scheduler.
  */
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
+import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import type { AgentChannel } from '../../../../electron/engine/hosts/agents/agent-link.ts';
 import type { EtcdChannel } from '../../../../electron/engine/hosts/etcd/client.ts';
 import type { EtcdTimeouts } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
@@ -19,7 +19,7 @@ export class SimulatedNodes {
   readonly world: World;
   readonly #keepers = new Map<Machine, Keeper>();
 
-  constructor({ scheduler, random }: { readonly scheduler: Scheduler; readonly random: Random }) {
+  constructor({ scheduler, random }: { readonly scheduler: VirtualTimeScheduler; readonly random: Random }) {
     this.world = { scheduler, random, network: new Network() };
   }
 

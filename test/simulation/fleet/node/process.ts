@@ -7,12 +7,12 @@ import { RangeRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.
 import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { listenAddressesOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { SUPERSEDED_MARKER_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { BriefNodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { CertificateError } from '../../../../cluster-node/server/startup/node-certificates.ts';
-import { StallDetector } from '../../../../cluster-node/server/clients/stall.ts';
+import { CommitStallDetector } from '../../../../cluster-node/server/clients/stall.ts';
 import { briefNodeSample } from '../../../../cluster-node/server/telemetry/sample.ts';
-import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
+import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import { noteCaughtUp } from './caught-up.ts';
 import { type Certificates, readCertificates } from './certificates.ts';
 import type { Installed, Recovered } from './data-folder.ts';
@@ -27,12 +27,12 @@ const FAILED_LOOKS_TOLERATED = 2;
 const RESIDENT_BYTES = 80 << 20;
 
 export interface World {
-  readonly scheduler: Scheduler;
+  readonly scheduler: VirtualTimeScheduler;
   readonly random: Random;
   readonly network: Network<NodeProcess>;
 }
 
-interface ProcessParts extends World {
+interface ProcessDeps extends World {
   readonly machine: Machine;
   readonly node: Installed;
   readonly recovered: Recovered;
@@ -55,19 +55,19 @@ export class NodeProcess implements Peer {
   readonly ports: Listener['ports'];
   readonly pid: number;
   readonly boot: number;
-  readonly parts: Wiring;
+  readonly deps: Wiring;
   certificates: Certificates;
   isAlive = true;
-  readonly #given: ProcessParts;
+  readonly #given: ProcessDeps;
   /** Rejects the calls that wait for an answer. */
   readonly #waiting = new Set<() => void>();
-  readonly #stall = new StallDetector();
+  readonly #stall = new CommitStallDetector();
   #isStopping = false;
   #lookAtMs = 0;
   #failedLooks = 0;
   #duties: { readonly text: string | null; readonly revision: number } = { text: null, revision: 0 };
 
-  constructor(given: ProcessParts) {
+  constructor(given: ProcessDeps) {
     const { node, random, network, recovered } = given;
     this.#given = given;
     this.machine = given.machine;
@@ -76,40 +76,40 @@ export class NodeProcess implements Peer {
     this.pid = given.pid;
     this.boot = random.integer(1, 2 ** 32 - 1);
     this.certificates = given.certificates;
-    this.parts = new Wiring({
+    this.deps = new Wiring({
       ...given,
       boot: this.boot,
       tls: () => this.certificates.peer,
       isAlive: () => this.isAlive,
       isStopping: () => this.#isStopping,
       onSuperseded: (generationId) => {
-        node.files.write(`${node.dataDir}/${SUPERSEDED_FILE}`, `${generationId}\n`);
+        node.files.write(`${node.dataDir}/${SUPERSEDED_MARKER_FILE}`, `${generationId}\n`);
         this.#exit('superseded');
       },
       exit: (reason) => this.#exit(reason),
     });
     network.processes.add(this);
     const text = `started ${VERSION} with ${recovered.core.decidedUpTo} decided slots`;
-    this.parts.eventLog.record({ kind: 'started', text });
+    this.deps.eventLog.record({ kind: 'started', text });
     this.#tick();
   }
 
   get links(): Links {
-    return this.parts.links;
+    return this.deps.links;
   }
 
   get snapshotBytes(): Buffer | null {
-    return this.parts.snapshot?.bytes ?? null;
+    return this.deps.snapshot?.bytes ?? null;
   }
 
   /** From 1. */
   get generation(): number {
-    return this.parts.port.generation;
+    return this.deps.port.generation;
   }
 
   /** The value that this node has applied. null: it has no such key. */
   valueOf(key: string): string | null {
-    const { machine } = this.parts.state;
+    const { machine } = this.deps.state;
     const read = machine.range(RangeRequest.fromPartial({ key: Buffer.from(key) }));
     const value = read.kind === 'error' ? undefined : read.response.kvs[0]?.value;
     return value === undefined ? null : Buffer.from(value).toString();
@@ -127,7 +127,7 @@ export class NodeProcess implements Peer {
   }
 
   glance(): BriefNodeSample {
-    const { meters, loop, state, log, alarms, pending, links, turns, placement, snapshot } = this.parts;
+    const { meters, loop, state, log, alarms, pending, links, turns, placement, snapshot } = this.deps;
     const { config, self } = this.node;
     const glance = briefNodeSample({
       loaded: { config, certificates: this.certificates },
@@ -163,7 +163,7 @@ export class NodeProcess implements Peer {
     return {
       ...glance,
       clients: undefined,
-      store: { bytes: this.#held.totalBytes, quotaBytes: this.parts.memory.quotaBytes },
+      store: { bytes: this.#held.totalBytes, quotaBytes: this.deps.memory.quotaBytes },
       certificates: this.#given.reloadsCertificates ? glance.certificates : undefined,
     };
   }
@@ -171,13 +171,13 @@ export class NodeProcess implements Peer {
   /** SIGTERM: hands over leadership, and syncs the log. */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    await this.parts.handOverToBest(HANDOVER_ON_STOP_MS);
+    await this.deps.handOverToBest(HANDOVER_ON_STOP_MS);
     this.end('stopped');
   }
 
   end(how: 'stopped' | 'killed' | 'vanished'): void {
     if (!this.isAlive) return;
-    const { log, loop, links, pending, port } = this.parts;
+    const { log, loop, links, pending, port } = this.deps;
     this.isAlive = false;
     port.isStopping = true;
     this.#given.network.processes.delete(this);
@@ -196,7 +196,7 @@ export class NodeProcess implements Peer {
   }
 
   readonly #tick = (): void => {
-    const { links, loop, port, placement, turns } = this.parts;
+    const { links, loop, port, placement, turns } = this.deps;
     const nowMs = performance.now();
     // A peer's hello may end the process.
     links.tick(nowMs);
@@ -209,7 +209,7 @@ export class NodeProcess implements Peer {
       this.#lookAtMs = nowMs + LOOK_EVERY_MS;
       if (this.#given.reloadsCertificates) this.#followCertificates();
       this.#followDuties();
-      this.parts.memory.poll(this.#held, nowMs);
+      this.deps.memory.poll(this.#held, nowMs);
       this.#record();
       this.#stall.poll(loop.status(), LOOK_EVERY_MS);
     }
@@ -217,12 +217,12 @@ export class NodeProcess implements Peer {
   };
 
   get #held() {
-    const { held } = this.parts.state.machine;
+    const { held } = this.deps.state.machine;
     return { ...held, totalBytes: held.totalBytes + this.#given.network.ballastBytes };
   }
 
   #followCertificates(): void {
-    const { alarms } = this.parts;
+    const { alarms } = this.deps;
     const kind = 'certificatesUnusable';
     try {
       this.certificates = readCertificates(this.node, this.certificates);
@@ -245,8 +245,8 @@ export class NodeProcess implements Peer {
 
   #record(): void {
     const { files, dataDir } = this.node;
-    const { caughtUpAtUnixMs: atUnixMs, generation } = this.parts.port.takeFigures();
-    const { decidedUpTo } = this.parts.port.status();
+    const { caughtUpAtUnixMs: atUnixMs, generation } = this.deps.port.takeFigures();
+    const { decidedUpTo } = this.deps.port.status();
     if (atUnixMs !== null) noteCaughtUp(files, dataDir, { generation, atUnixMs, decidedUpTo });
   }
 }

@@ -9,19 +9,19 @@ import {
 } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
-  addSlot,
+  addSlotToRanges,
   type SalvageBuildRequest,
-  type DiskSurvey,
-  FORMER_SUPERBLOCK,
+  type SalvageSurvey,
+  FORMER_SUPERBLOCK_FILE,
   type SalvagedSnapshot,
   type SalvageSource,
   type SlotRange,
 } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { snapshotRevisionIn } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
-import { encodeEntries } from '../../../../cluster-node/programs/inspect/salvage/entries.ts';
+import { encodeSalvagedEntries } from '../../../../cluster-node/programs/inspect/salvage/entries.ts';
 import { KeyValueMachine } from '../../../../cluster-node/kv/machine.ts';
 import { toDisplayValue } from '../../../../cluster-node/server/admin/shown-value.ts';
-import { prepareSeedMachine, leaveSlotZero } from '../../../../cluster-node/server/startup/seed-content.ts';
+import { prepareSeedMachine, advancePastSlotZero } from '../../../../cluster-node/server/startup/seed-content.ts';
 import { readSafeInteger } from '../../../../cluster-node/storage/safe-integer.ts';
 import type { Superblock } from '../../../../cluster-node/storage/superblock.ts';
 import { caughtUpTimes } from './caught-up.ts';
@@ -38,14 +38,14 @@ function logIn(files: Files, dataDir: string): LogContent | null {
   return text === null ? null : new LogContent(text);
 }
 
-export function survey(files: Files, { dataDir }: SalvageSource): DiskSurvey {
+export function survey(files: Files, { dataDir }: SalvageSource): SalvageSurvey {
   const superblockAt = (name: string) => jsonAt(files, `${dataDir}/${name}`) as Superblock | null;
-  const identity = superblockAt('superblock') ?? superblockAt(FORMER_SUPERBLOCK);
+  const identity = superblockAt('superblock') ?? superblockAt(FORMER_SUPERBLOCK_FILE);
   const log = logIn(files, dataDir);
   const snapshot = snapshotsIn(files, dataDir).at(-1);
   const chosenUpTo = Math.max(log?.knownDecidedUpTo ?? 0, snapshot?.slot ?? 0);
   const generationId = identity?.clusterId ?? snapshot?.clusterId ?? null;
-  const found: DiskSurvey = {
+  const found: SalvageSurvey = {
     generationId,
     nodeId: identity?.nodeId ?? null,
     snapshot: snapshot ? { slot: snapshot.slot, file: snapshotFile(snapshot.slot) } : null,
@@ -68,8 +68,8 @@ export function survey(files: Files, { dataDir }: SalvageSource): DiskSurvey {
   if (inSnapshot) found.barriers?.push({ slot: snapshot.slot, ballot: inSnapshot });
   for (const { slot, ballot, value } of log?.recover(snapshot?.slot ?? 0).accepted ?? []) {
     const isChosen = slot <= chosenUpTo;
-    if (isChosen) addSlot(found.chosen, slot, {});
-    else addSlot(found.accepted, slot, { ballot });
+    if (isChosen) addSlotToRanges(found.chosen, slot, {});
+    else addSlotToRanges(found.accepted, slot, { ballot });
     if (!isChosen) found.shown.push({ slot, ballot, value: toDisplayValue(value) });
     const barrier = decodeBarrier(value);
     if (barrier !== null) found.barriers?.push({ slot, ballot: barrier.ballot });
@@ -81,7 +81,7 @@ export function survey(files: Files, { dataDir }: SalvageSource): DiskSurvey {
 /** Throws if the log lacks one of the slots. */
 export function entries(files: Files, { dataDir }: SalvageSource, slots: readonly SlotRange[]): Buffer {
   const log = logIn(files, dataDir);
-  return Buffer.concat([...encodeEntries({ entry: (slot) => log?.entry(slot) ?? null }, slots)]);
+  return Buffer.concat([...encodeSalvagedEntries({ entry: (slot) => log?.entry(slot) ?? null }, slots)]);
 }
 
 export function snapshotRevisions(files: Files, dataDir: string): number[] {
@@ -101,7 +101,7 @@ export async function build({
     snapshot === null
       ? new KeyValueMachine()
       : await KeyValueMachine.restore(parseSnapshot(readFileSync(snapshot)).chunks);
-  if (snapshot !== null && revisionBump !== undefined) leaveSlotZero(prepareSeedMachine(machine, revisionBump));
+  if (snapshot !== null && revisionBump !== undefined) advancePastSlotZero(prepareSeedMachine(machine, revisionBump));
   const values = new Map(order.entries.flatMap((path) => [...valuesIn(readFileSync(path))]));
   for (let slot = machine.appliedUpTo + 1; slot <= upTo; slot++) {
     const isEmpty = empty.some((range) => range.from <= slot && slot <= range.upTo);
@@ -109,7 +109,7 @@ export async function build({
     if (value === null) throw new Error(`the value of slot ${slot} is missing`);
     machine.apply(slot, value);
   }
-  leaveSlotZero(machine);
+  advancePastSlotZero(machine);
   const bytes = encodeSnapshot(machine, null);
   writeFileSync(to, bytes, { mode: 0o600 });
   const { appliedUpTo: slot, revision, keyCount: keys } = machine;

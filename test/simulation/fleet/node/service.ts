@@ -7,7 +7,7 @@ import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/s
 import { DataDamagedError, DataMismatchError } from '../../../../cluster-node/storage/errors.ts';
 import { SupersededError } from '../../../../cluster-node/storage/superseded.ts';
 import { decideRestart, defaultRestartPolicy } from '../../../../cluster-node/programs/supervisor/restart-policy.ts';
-import { CallFailedError, failCall } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
+import { CallFailedError, callFailedError } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import { readCertificates } from './certificates.ts';
 import { openDataFolder, readInstalled } from './data-folder.ts';
 import type { Machine } from './machine.ts';
@@ -18,7 +18,7 @@ const STOP_MS = 20;
 /** The agent answers a start by then, even if the node still loads. */
 const START_ANSWERED_MS = 20_000;
 
-interface ServiceParts extends World {
+interface ServiceDeps extends World {
   readonly machine: Machine;
   readonly nodeId: string;
   readonly place: () => NodePaths;
@@ -26,7 +26,7 @@ interface ServiceParts extends World {
 
 export class Service {
   process: NodeProcess | null = null;
-  readonly #parts: ServiceParts;
+  readonly #deps: ServiceDeps;
   #state: Omit<ServiceState, 'nodeId' | 'pid'> = { state: 'stopped', restarts: 0, reason: null };
   #fastExits = 0;
   #isFailing = false;
@@ -40,12 +40,12 @@ export class Service {
   /** Changes are carried out in the order of their requests. */
   #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(parts: ServiceParts) {
-    this.#parts = parts;
+  constructor(deps: ServiceDeps) {
+    this.#deps = deps;
   }
 
   get state(): ServiceState {
-    const { nodeId, scheduler } = this.#parts;
+    const { nodeId, scheduler } = this.#deps;
     if (this.#loading !== this.#attempt) return { nodeId, pid: this.process?.pid ?? null, ...this.#state };
     const work = { kind: 'load', done: Math.floor(scheduler.nowMs - this.#launchedAtMs), total: null } as const;
     return { nodeId, pid: 1, state: 'running', restarts: this.#state.restarts, reason: 'it is starting', work };
@@ -66,7 +66,8 @@ export class Service {
 
   kill(): { killedPid: number } {
     const { process } = this;
-    if (process === null) throw failCall('notRunning', `node ${this.#parts.nodeId} is not running`, 'start it first');
+    if (process === null)
+      throw callFailedError('notRunning', `node ${this.#deps.nodeId} is not running`, 'start it first');
     process.end('killed');
     this.#onExit('signal', null);
     return { killedPid: process.pid };
@@ -91,8 +92,9 @@ export class Service {
 
   /** The work begins in an event of its own, so that the timers which it sets do not belong to the caller's console. */
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const { scheduler, machine } = this.#parts;
-    const begin = () => (machine.isUp ? work() : Promise.reject(failCall('failed', `${machine.name} has lost power`)));
+    const { scheduler, machine } = this.#deps;
+    const begin = () =>
+      machine.isUp ? work() : Promise.reject(callFailedError('failed', `${machine.name} has lost power`));
     const done = this.#queue.then(() => new Promise<T>((resolve) => scheduler.after(0, () => resolve(begin()))));
     this.#queue = done.catch(() => undefined);
     return done;
@@ -119,16 +121,16 @@ export class Service {
     this.process = null;
     this.#state = { state: 'stopped', restarts: 0, reason: null };
     await new Promise<void>((resolve) =>
-      this.#parts.scheduler.after(STOP_MS * this.#parts.network.slowness.hosts, resolve),
+      this.#deps.scheduler.after(STOP_MS * this.#deps.network.slowness.hosts, resolve),
     );
     return this.state;
   }
 
   #launchAfter(pauseMs: number): void {
-    const { scheduler, random } = this.#parts;
+    const { scheduler, random } = this.#deps;
     const attempt = ++this.#attempt;
     this.#launchedAtMs = scheduler.nowMs + pauseMs;
-    const { machine, network } = this.#parts;
+    const { machine, network } = this.#deps;
     const loadMs = (machine.loadMs ?? 0) + random.between(START_MS.from, START_MS.end) * network.slowness.hosts;
     if (loadMs > START_ANSWERED_MS)
       scheduler.after(pauseMs + START_ANSWERED_MS, () => {
@@ -145,7 +147,7 @@ export class Service {
 
   /** Takes no virtual time. */
   async #run(): Promise<void> {
-    const { machine, network, random, place } = this.#parts;
+    const { machine, network, random, place } = this.#deps;
     const node = readInstalled(machine.files, place().config);
     const certificates = readCertificates(node);
     const recovered = await openDataFolder(node, random);
@@ -154,7 +156,7 @@ export class Service {
     this.#state = { state: 'running', restarts: this.#state.restarts, reason: null };
     const reloadsCertificates = !/-0(\/|$)/.test(machine.files.target(place().versionLinks.release) ?? '');
     const own = { reloadsCertificates, node, recovered, certificates, pid: random.integer(100, 4_000_000) };
-    const process = new NodeProcess({ ...this.#parts, ...own, onExit: (reason) => this.#onExit(reason, null) });
+    const process = new NodeProcess({ ...this.#deps, ...own, onExit: (reason) => this.#onExit(reason, null) });
     if (!process.isAlive) return;
     this.process = process;
     this.#tellStarters();
@@ -164,7 +166,7 @@ export class Service {
     const reason = exitReasonFor(error);
     if (reason !== null) return this.#onExit(reason, (error as Error).message);
     // A bug must end the simulation, not look like a node that crashes.
-    this.#parts.scheduler.after(0, () => {
+    this.#deps.scheduler.after(0, () => {
       throw error;
     });
   }
@@ -174,7 +176,7 @@ export class Service {
     const decision = decideRestart(defaultRestartPolicy, this.#fastExits, {
       code: isKill ? null : nodeExitCodes[exitReason as keyof typeof nodeExitCodes],
       signal: isKill ? 'SIGKILL' : null,
-      livedMs: this.#parts.scheduler.nowMs - this.#launchedAtMs,
+      livedMs: this.#deps.scheduler.nowMs - this.#launchedAtMs,
       onRequest: isKill,
     });
     const reason = lastWords === null ? decision.why : `${decision.why}: ${lastWords}`;

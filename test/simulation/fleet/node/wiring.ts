@@ -11,27 +11,27 @@ import { generationHasServed } from '../../../../cluster-node/shared/contract/cl
 import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { membersInConfig } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import {
-  LOCK_REPLY_TIMEOUT_MS,
+  MAINTENANCE_REPLY_TIMEOUT_MS,
   MaintenanceLockManager,
 } from '../../../../cluster-node/programs/maintenance/lock-manager.ts';
 import { MaintenanceLockFile } from '../../../../cluster-node/programs/maintenance/lock-file.ts';
-import type { CoreEvent, CoreInput } from '../../../../cluster-node/paxos/interface.ts';
-import { createCore } from '../../../../cluster-node/server/startup/create-core.ts';
-import { ClientPort } from '../../../../cluster-node/server/clients/client-port.ts';
-import { PendingCalls } from '../../../../cluster-node/server/clients/pending.ts';
-import { Alarms } from '../../../../cluster-node/server/events/alarms.ts';
-import { EventLog } from '../../../../cluster-node/server/events/event-log.ts';
+import type { PaxosCoreEvent, PaxosCoreInput } from '../../../../cluster-node/paxos/interface.ts';
+import { createPaxosCore } from '../../../../cluster-node/server/startup/create-core.ts';
+import { NodeClientApiBackend } from '../../../../cluster-node/server/clients/client-port.ts';
+import { PendingClientCalls } from '../../../../cluster-node/server/clients/pending.ts';
+import { AlarmRegistry } from '../../../../cluster-node/server/events/alarms.ts';
+import { NodeEventLog } from '../../../../cluster-node/server/events/event-log.ts';
 import { CoreLoop } from '../../../../cluster-node/server/loop/core-loop.ts';
-import { LogDisk } from '../../../../cluster-node/server/loop/log-disk.ts';
-import { bestSuccessor, Handover } from '../../../../cluster-node/server/members/handover.ts';
+import { LogDiskMonitor } from '../../../../cluster-node/server/loop/log-disk.ts';
+import { bestLeaderSuccessor, LeaderHandover } from '../../../../cluster-node/server/members/handover.ts';
 import { LeaderPlacement } from '../../../../cluster-node/server/members/leader-placement.ts';
-import { MemberChanges } from '../../../../cluster-node/server/members/member-changes.ts';
+import { MemberChangeForwarder } from '../../../../cluster-node/server/members/member-changes.ts';
 import { NodeMembership } from '../../../../cluster-node/server/members/membership.ts';
 import { Reconfigurer } from '../../../../cluster-node/server/members/reconfiguring.ts';
 import { StateManager } from '../../../../cluster-node/server/state/state-manager.ts';
 import { MemoryMonitor } from '../../../../cluster-node/server/telemetry/memory-monitor.ts';
 import { NodeMeters } from '../../../../cluster-node/server/telemetry/sample.ts';
-import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
+import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import type { Tls } from './certificates.ts';
 import { type Installed, type Recovered, stateOf } from './data-folder.ts';
 import { Links, type Peer } from './links.ts';
@@ -45,8 +45,8 @@ const MEMORY = { heapBytes: 2 ** 32, machineBytes: 2 ** 33, takenBytes: 0 };
 const logger = pino({ enabled: false });
 const nothing = () => undefined;
 
-export interface WiringParts {
-  readonly scheduler: Scheduler;
+export interface WiringDeps {
+  readonly scheduler: VirtualTimeScheduler;
   readonly random: Random;
   readonly network: Network<Peer>;
   readonly machine: Machine;
@@ -63,28 +63,28 @@ export interface WiringParts {
 export class Wiring {
   readonly meters = new NodeMeters();
   readonly membership: NodeMembership;
-  readonly eventLog: EventLog;
-  readonly alarms: Alarms;
+  readonly eventLog: NodeEventLog;
+  readonly alarms: AlarmRegistry;
   readonly memory: MemoryMonitor;
   readonly log: LogFile;
   readonly links: Links;
-  readonly pending: PendingCalls;
+  readonly pending: PendingClientCalls;
   readonly state: StateManager;
   readonly loop: CoreLoop;
-  readonly handover: Handover;
+  readonly handover: LeaderHandover;
   readonly placement: LeaderPlacement;
   readonly reconfiguring: Reconfigurer;
-  readonly port: ClientPort;
+  readonly port: NodeClientApiBackend;
   readonly turns: MaintenanceLockManager;
   snapshot: Snapshot | null;
-  readonly #parts: WiringParts;
-  readonly #submit = (input: CoreInput) => this.loop.submit(input);
+  readonly #deps: WiringDeps;
+  readonly #submit = (input: PaxosCoreInput) => this.loop.submit(input);
 
-  constructor(parts: WiringParts) {
-    const { node, recovered, boot } = parts;
+  constructor(deps: WiringDeps) {
+    const { node, recovered, boot } = deps;
     const { config, self } = node;
     const { meters } = this;
-    this.#parts = parts;
+    this.#deps = deps;
     this.snapshot = recovered.snapshot;
     const membership = new NodeMembership(firstConfiguration(config.members), {
       named: membersInConfig(config),
@@ -92,23 +92,23 @@ export class Wiring {
     });
     membership.change({ ...recovered, fromSlot: recovered.configurationFrom }, performance.now());
     const nameOf = (member: number) => membership.nameOf(member);
-    const eventLog = new EventLog({ logger, meters, nameOf });
-    const alarms = new Alarms(eventLog);
+    const eventLog = new NodeEventLog({ logger, meters, nameOf });
+    const alarms = new AlarmRegistry(eventLog);
     [this.membership, this.eventLog, this.alarms] = [membership, eventLog, alarms];
     const onChange = (isShort: boolean, text: string) =>
       alarms[isShort ? 'raise' : 'clear']({ kind: 'memoryShort', text });
     this.memory = new MemoryMonitor({ quotaBytes: config.quotaBytes, onChange }, () => MEMORY);
     this.log = new LogFile({
-      ...parts,
+      ...deps,
       ...node,
       content: recovered.log,
-      slowness: parts.network.slowness.hosts,
+      slowness: deps.network.slowness.hosts,
       snapshotSlot: () => this.snapshot?.slot ?? 0,
       onDurable: (upTo) => this.#submit({ kind: 'durable', upTo }),
-      onLost: () => parts.exit('diskFailed'),
+      onLost: () => deps.exit('diskFailed'),
     });
     this.links = this.#createLinks();
-    this.pending = new PendingCalls({
+    this.pending = new PendingClientCalls({
       nowMs: () => performance.now(),
       abandon: (sequence) => this.#submit({ kind: 'abandon', request: this.port.requestId(sequence) }),
       startRead: (sequence) => this.#submit({ kind: 'read', request: this.port.requestId(sequence) }),
@@ -129,10 +129,10 @@ export class Wiring {
       status: () => this.loop.status(),
       configuration: () => membership.configuration,
       submit: this.#submit,
-      onEvent: (listener: (event: CoreEvent) => void) => eventLog.listen(listener),
+      onEvent: (listener: (event: PaxosCoreEvent) => void) => eventLog.listen(listener),
       nameOf,
     };
-    this.handover = new Handover(following);
+    this.handover = new LeaderHandover(following);
     this.placement = new LeaderPlacement({
       ...following,
       config,
@@ -140,12 +140,12 @@ export class Wiring {
       handover: this.handover,
       send: (to, call) => this.links.sendCall(to, call),
       hasFault: () => false,
-      isStrained: () => parts.isStopping() || this.turns.holder === self.memberSlot,
+      isStrained: () => deps.isStopping() || this.turns.holder === self.memberSlot,
     });
     this.reconfiguring = new Reconfigurer(following);
     const stepDown = () => this.handOverToBest(config.electionTimeoutMs + HANDOVER_ON_STOP_MS);
     const { pending, state, loop, links, handover, placement, reconfiguring, log: storage } = this;
-    this.port = new ClientPort({
+    this.port = new NodeClientApiBackend({
       config,
       self,
       boot,
@@ -161,10 +161,10 @@ export class Wiring {
       alarms,
       check: { isOdd: () => false },
       gate: { isShut: false, admission: () => null },
-      logDisk: new LogDisk({ dataDir: node.dataDir, storage, alarms, logger }),
+      logDisk: new LogDiskMonitor({ dataDir: node.dataDir, storage, alarms, logger }),
       memory: this.memory,
       largeWrites: { wereMade: false },
-      memberChanges: new MemberChanges({ ...following, reconfiguring, links, stepDown }),
+      memberChanges: new MemberChangeForwarder({ ...following, reconfiguring, links, stepDown }),
       metricSources: () => {
         throw new Error('a simulated node has no metrics');
       },
@@ -173,11 +173,11 @@ export class Wiring {
   }
 
   async handOverToBest(timeoutMs: number): Promise<void> {
-    const { scheduler, node } = this.#parts;
+    const { scheduler, node } = this.#deps;
     const { underWay } = this.handover;
     if (underWay) await Promise.race([underWay, new Promise<void>((resolve) => scheduler.after(timeoutMs, resolve))]);
     const status = this.loop.status();
-    const target = bestSuccessor(status, node.config.electionTimeoutMs, {
+    const target = bestLeaderSuccessor(status, node.config.electionTimeoutMs, {
       isPreferred: (member) => this.placement.isInSite(member),
       inMaintenance: this.turns.holder,
     });
@@ -185,13 +185,13 @@ export class Wiring {
   }
 
   #createLinks(): Links {
-    const { node, recovered, random } = this.#parts;
+    const { node, recovered, random } = this.#deps;
     const { membership, eventLog, alarms } = this;
     return new Links({
-      ...this.#parts,
+      ...this.#deps,
       membership,
       alarms,
-      delayMs: random.between(0.2, 2) * this.#parts.network.slowness.links,
+      delayMs: random.between(0.2, 2) * this.#deps.network.slowness.links,
       disk: () => ({ incarnation: recovered.superblock.incarnation, syncedUpTo: this.log.syncedUpTo }),
       hasServed: () => generationHasServed(this.loop.status().decidedUpTo, node.config.seed),
       onLink: (member, up) => {
@@ -211,9 +211,9 @@ export class Wiring {
   }
 
   #createLoop(): CoreLoop {
-    const { node, recovered, boot } = this.#parts;
+    const { node, recovered, boot } = this.#deps;
     const { pending, state } = this;
-    return new CoreLoop(createCore(node, recovered, boot), {
+    return new CoreLoop(createPaxosCore(node, recovered, boot), {
       nowMs: () => performance.now(),
       log: this.log,
       peers: this.links,
@@ -245,7 +245,7 @@ export class Wiring {
   }
 
   async #fetchSnapshot(from: number, minSlot: number): Promise<void> {
-    const { files, dataDir, config } = this.#parts.node;
+    const { files, dataDir, config } = this.#deps.node;
     const bytes = this.links.peerOf(from)?.snapshotBytes;
     if (!bytes) return this.#submit({ kind: 'snapshotFailed', slot: minSlot });
     const snapshot = (this.snapshot = parseSnapshot(bytes));
@@ -262,7 +262,7 @@ export class Wiring {
   }
 
   #createTurns(stepDown: () => Promise<void>): MaintenanceLockManager {
-    const { node, random, isAlive } = this.#parts;
+    const { node, random, isAlive } = this.#deps;
     const { membership, links } = this;
     const path = `${posix.dirname(node.firstStartPath)}/${nodeLayout.maintenance}`;
     const note = new MaintenanceLockFile({
@@ -280,7 +280,7 @@ export class Wiring {
       isConnected: (member) => links.isConnected(member),
       send: (to, maintenance) => links.sendCall(to, { maintenance }),
       works: () =>
-        this.port.readBarrier((LOCK_REPLY_TIMEOUT_MS * 2) / 3).then(
+        this.port.readBarrier((MAINTENANCE_REPLY_TIMEOUT_MS * 2) / 3).then(
           () => true,
           () => false,
         ),

@@ -4,7 +4,7 @@
  */
 import crypto, { type KeyObject, type X509Certificate } from 'node:crypto';
 import {
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   type KeyPair,
 } from '../../../../electron/engine/state/certificates/certificates.ts';
@@ -29,7 +29,7 @@ const pairs = new Map<string, Promise<KeyPair>>();
 
 export function reuseCertificates(): void {
   swap(newId, (real) => (kind) => (kind === 'c' || kind === 'n' ? sharedId(kind) : real(kind)));
-  swap(createAuthority, (real) => (clusterId, now) => nextPair(clusterId, now, (at) => real(clusterId, at)));
+  swap(createCertificateAuthority, (real) => (clusterId, now) => nextPair(clusterId, now, (at) => real(clusterId, at)));
   swap(issueCertificate, (real) => (authority, leaf, now) => {
     const request = `${certificateFingerprint(authority.certificate)} ${JSON.stringify(leaf)}`;
     return nextPair(request, now, (at) => real(authority, leaf, at));

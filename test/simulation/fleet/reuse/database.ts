@@ -2,7 +2,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { openFleetFile } from '../../../../electron/engine/state/store/fleet-file.ts';
-import { migrate } from '../../../../electron/engine/state/store/migrations.ts';
+import { migrateFleetFile } from '../../../../electron/engine/state/store/migrations.ts';
 import { remembered } from '../node/certificates.ts';
 import { swap } from '../virtual/swap.ts';
 import { currentRuntime, ofEachSeed } from '../virtual/virtual-time.ts';
@@ -35,6 +35,6 @@ function create(path: string) {
   writeFileSync(path, '');
   const database = new DatabaseSync(':memory:');
   currentRuntime().atEnd(() => database.close());
-  migrate(database, path);
+  migrateFleetFile(database, path);
   return { database, statementOf: remembered((sql) => database.prepare(sql)) };
 }

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { RotationRequest } from '../../../../electron/contract/certificates.ts';
-import type { MembersChange } from '../../../../electron/contract/members.ts';
+import type { CertificateRotationRequest } from '../../../../electron/contract/certificates.ts';
+import type { MembershipChange } from '../../../../electron/contract/members.ts';
 import type { ClusterView, NodeView, Operation } from '../../../../electron/contract/model.ts';
 import type { RestoreSource } from '../../../../electron/contract/restore.ts';
 import { until } from '../../../fixtures/until.ts';
@@ -146,12 +146,12 @@ export class Desk {
     return this.calls.actions.run({ kind, clusterId: this.clusterId, nodeId: (await this.nodeOn(host)).nodeId });
   }
 
-  rotate(order: Partial<RotationRequest> = {}): Begun {
+  rotate(order: Partial<CertificateRotationRequest> = {}): Begun {
     const usual = { clusterId: this.clusterId, authority: false, hold: false, why };
     return this.calls.clusters.rotateCertificates({ ...usual, ...order });
   }
 
-  changeMembers(change: MembersChange, confirmName: string | null = null): Begun {
+  changeMembers(change: MembershipChange, confirmName: string | null = null): Begun {
     return this.calls.clusters.changeMembers({ change, confirmName, acceptOutage: false, why });
   }
 

@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LeaseRenewals } from '../../../../cluster-node/server/api/lease-renewals.ts';
-import { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
+import { LeaseRenewalBatcher } from '../../../../cluster-node/server/api/lease-renewals.ts';
+import { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
 import { admitted, copyClientFiles } from '../../../fixtures/engine/client-files.ts';
 import { expireKeys } from '../../../fixtures/engine/expired.ts';
@@ -22,7 +22,7 @@ const TIMEOUTS = { heartbeatMs: 500, electionTimeoutMs: 1500 };
 
 export async function play(tell: (ann: Desk, stage: Stage) => Promise<void>): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'synod-story-'));
-  const scheduler = new Scheduler(1);
+  const scheduler = new VirtualTimeScheduler(1);
   const story = new Story(scheduler);
   const time = new VirtualTime(scheduler);
   const stage = new Stage({ scheduler, story, folder });
@@ -129,7 +129,7 @@ export class Stage extends World {
   async renews(host: number, lease: bigint): Promise<boolean> {
     const process = this.nodes.running().find(({ machine }) => machine === this.host(host));
     assert(process, `no node runs on host ${host}`);
-    return (await new LeaseRenewals(process.parts.port).renew(lease)).seconds !== null;
+    return (await new LeaseRenewalBatcher(process.deps.port).renew(lease)).seconds !== null;
   }
 
   /** Writes must not pause for a second during the work, and each running node must have them all afterwards. */

@@ -5,7 +5,7 @@
  * It replaces globals: only one may be installed in a thread, and nothing else should run there meanwhile.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
+import type { VirtualTimeScheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import { replaceCrypto } from './crypto.ts';
 import { replaceFiles } from './files.ts';
 import { functionOf, redirect } from './redirect.ts';
@@ -63,12 +63,12 @@ export function ofEachSeed<T>(create: (runtime: Runtime) => T): () => T {
 const OUTSIDE = new VirtualProcess();
 
 export class VirtualTime {
-  readonly scheduler: Scheduler;
+  readonly scheduler: VirtualTimeScheduler;
   readonly #undo: (() => void)[] = [];
   /** Real work that the last event has begun. Time stands still until it has ended. */
   #working: Promise<void> | null = null;
 
-  constructor(scheduler: Scheduler) {
+  constructor(scheduler: VirtualTimeScheduler) {
     this.scheduler = scheduler;
     const runtime: Runtime = {
       nowMs: () => scheduler.nowMs,

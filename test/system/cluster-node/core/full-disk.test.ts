@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { isNoSpace, LogClosedError, SnapshotFailedError } from '../../../../cluster-node/storage/errors.ts';
+import { isNoSpaceError, LogClosedError, SnapshotFailedError } from '../../../../cluster-node/storage/errors.ts';
 import { openSnapshotStore, type SnapshotStore } from '../../../../cluster-node/storage/snapshot-store.ts';
 import { accepted, open } from '../../../../cluster-node/storage/storage-under-test.ts';
 
@@ -93,7 +93,7 @@ test('a full disk ends the attempt, gives the room back, and the next one succee
   const tooLarge = { slot: 2048, configuration, chunks: [Buffer.alloc(8_000_000)] };
   const failure = await store.write(tooLarge).catch((error: unknown) => error);
   expect(failure).toBeInstanceOf(SnapshotFailedError);
-  expect(isNoSpace((failure as SnapshotFailedError).cause)).toBe(true);
+  expect(isNoSpaceError((failure as SnapshotFailedError).cause)).toBe(true);
   expect(readdirSync(join(small, 'snapshots'))).toEqual(['0000000000001024.snapshot']);
   await writeAt(store, 4096);
   expect((await store.latest()).snapshot?.slot).toBe(4096);

@@ -7,17 +7,17 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { until } from '../../../fixtures/until.ts';
 import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
-  findPause,
-  holdPause,
+  findNodePause,
+  runPauseHolder,
   PAUSE_NOT_SAVED_EXIT_CODE,
-  type PauseRequest,
-  pauseArguments,
+  type NodePauseRequest,
+  pauseHolderArguments,
 } from '../../../../cluster-node/programs/supervisor/pause-holder.ts';
-import { uptimeMs } from '../../../../cluster-node/programs/supervisor/pause-note.ts';
+import { hostUptimeMs } from '../../../../cluster-node/programs/supervisor/pause-note.ts';
 import {
   identifyProcess,
-  isAlive,
-  isStopped,
+  isSameProcessAlive,
+  isProcessSuspended,
   type ProcessIdentity,
 } from '../../../../cluster-node/programs/supervisor/process-identity.ts';
 
@@ -36,51 +36,57 @@ afterEach(() => {
   rmSync(nodeDir, { recursive: true });
 });
 
-const hold = (pause: Partial<PauseRequest> = {}) => {
-  const words = pauseArguments({ faultId: 'f-aaaaaaaa', node, untilUptimeMs: uptimeMs() + 600, nodeDir, ...pause });
-  return holdPause(words.slice(1));
+const hold = (pause: Partial<NodePauseRequest> = {}) => {
+  const words = pauseHolderArguments({
+    faultId: 'f-aaaaaaaa',
+    node,
+    untilUptimeMs: hostUptimeMs() + 600,
+    nodeDir,
+    ...pause,
+  });
+  return runPauseHolder(words.slice(1));
 };
 
 it('stops the process and lets it go on at the deadline', async () => {
   const holding = hold();
-  await until('the stop', () => isStopped(node));
+  await until('the stop', () => isProcessSuspended(node));
   expect(existsSync(join(nodeDir, nodeLayout.pause))).toBe(true);
   expect(await holding).toBe(0);
   expect(existsSync(join(nodeDir, nodeLayout.pause))).toBe(false);
-  await until('the end of the stop', () => !isStopped(node));
-  expect(isAlive(node)).toBe(true);
+  await until('the end of the stop', () => !isProcessSuspended(node));
+  expect(isSameProcessAlive(node)).toBe(true);
 });
 
 it('touches no other process that has got the pid meanwhile', async () => {
   const holding = hold({ node: { ...node, startTime: '1' } });
-  expect(isStopped(node)).toBe(false);
+  expect(isProcessSuspended(node)).toBe(false);
   expect(await holding).toBe(1);
 });
 
 it('ends with the process that it holds', async () => {
-  const holding = hold({ untilUptimeMs: uptimeMs() + 60_000 });
-  await until('the stop', () => isStopped(node));
+  const holding = hold({ untilUptimeMs: hostUptimeMs() + 60_000 });
+  await until('the stop', () => isProcessSuspended(node));
   child.kill('SIGKILL');
   expect(await holding).toBe(0);
 });
 
 it('stops nothing where the pause cannot be noted', async () => {
   expect(await hold({ nodeDir: '/dev/null' })).toBe(PAUSE_NOT_SAVED_EXIT_CODE);
-  expect(isStopped(node)).toBe(false);
+  expect(isProcessSuspended(node)).toBe(false);
 });
 
 it('refuses what is no pause', async () => {
-  expect(await holdPause(['--fault', 'f-aaaaaaaa', '--pid', '1', '--start', '1', '--until', '5'])).toBe(2);
-  expect(findPause(node)).toBeNull();
+  expect(await runPauseHolder(['--fault', 'f-aaaaaaaa', '--pid', '1', '--start', '1', '--until', '5'])).toBe(2);
+  expect(findNodePause(node)).toBeNull();
 });
 
 it("takes no other user's process for the holder", async ({ skip }) => {
   skip(process.getuid?.() !== 0, 'only root can start a process as another user');
-  const words = pauseArguments({ faultId: 'f-aaaaaaaa', node, untilUptimeMs: uptimeMs() + 60_000, nodeDir });
+  const words = pauseHolderArguments({ faultId: 'f-aaaaaaaa', node, untilUptimeMs: hostUptimeMs() + 60_000, nodeDir });
   const isFound = async (uid: number) => {
     const shell = spawn('sh', ['-c', 'echo; read line', ...words], { uid, cwd: '/' });
     await once(shell.stdout, 'data');
-    const found = findPause(node);
+    const found = findNodePause(node);
     shell.stdin.end();
     await once(shell, 'exit');
     return found !== null;

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { memberIdOf } from '../../../../cluster-node/server/api/identity.ts';
+import { etcdMemberIdOf } from '../../../../cluster-node/server/api/identity.ts';
 import { AlarmType } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { measured } from '../../../fixtures/measured.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
@@ -77,7 +77,7 @@ test('a leader whose disk is full hands over, and is back when there is room', a
   const next = await cluster.leader(others, PATIENCE_MS);
   expect(next).not.toBe(small);
   const client = cluster.client(next);
-  const noSpace = { memberID: memberIdOf(small.member.nodeId), alarm: AlarmType.NOSPACE };
+  const noSpace = { memberID: etcdMemberIdOf(small.member.nodeId), alarm: AlarmType.NOSPACE };
   await eventually('the next leader to tell clients', async () => isDeepStrictEqual(await client.alarms(), [noSpace]));
   isFull = true;
   const acknowledged = await filling;

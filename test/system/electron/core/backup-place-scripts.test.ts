@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { FileStreamReader } from '../../../../cluster-node/shared/formats/file-stream.ts';
+import { MultiFileStreamReader } from '../../../../cluster-node/shared/formats/file-stream.ts';
 import {
   listBackups,
   listSegmentFiles,
@@ -59,7 +59,9 @@ describe.skipIf(process.platform !== 'linux')('reading backups on a host', () =>
     const withoutTar = { PATH: `${folder}:${process.env['PATH']}` };
     for (const env of [process.env, withoutTar]) {
       const { status, stdout } = run(streamSegmentFiles.shell({ ...at, names }), env);
-      const parts = new FileStreamReader().add(Buffer.from(stdout)).map((part) => part && Buffer.from(part).toString());
+      const parts = new MultiFileStreamReader()
+        .add(Buffer.from(stdout))
+        .map((part) => part && Buffer.from(part).toString());
       expect({ status, parts }).toEqual({ status: 1, parts: ['12\n3', null, null, '12\n3', null] });
     }
   });

@@ -7,14 +7,14 @@ import type { Writable } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   mergeBackupListings,
-  listEachLocation,
+  listBackupsPerLocation,
   backupLocationsOf,
-  type ScheduledBackupParts,
-  withSegments,
+  type ScheduledBackupDeps,
+  withArchivedSegments,
 } from '../../../../electron/engine/changes/backup/scheduled.ts';
 import { findStoredArchive } from '../../../../electron/engine/changes/restore/point-in-time/find-store.ts';
 import { replayToTarget } from '../../../../electron/engine/changes/restore/point-in-time/replay-to-target.ts';
-import type { ReadingScript } from '../../../../electron/engine/hosts/port/script.ts';
+import type { ReadOnlyShellScript } from '../../../../electron/engine/hosts/port/script.ts';
 import type { StoredCluster } from '../../../../electron/engine/state/store/records.ts';
 import { nodeBundle } from '../../../fixtures/built.ts';
 import { RecordedLog, type StoreFile } from '../../../fixtures/recorded-log.ts';
@@ -24,7 +24,11 @@ const [A, B, C] = [62_001, 62_002, 62_003];
 /** Runs the real scripts. A host's id is the uid of its login. */
 const port = {
   connect: async () => undefined,
-  async read<I, O>(script: ReadingScript<I, O>, given: I, at: { login: { hostId: number }; stdoutTo?: Writable }) {
+  async read<I, O>(
+    script: ReadOnlyShellScript<I, O>,
+    given: I,
+    at: { login: { hostId: number }; stdoutTo?: Writable },
+  ) {
     const { command, stdin: input } = script.shell(given) as { command: string; stdin?: string };
     const uid = at.login.hostId;
     const stdout = execFileSync('/bin/sh', ['-c', command], { input, uid, gid: uid, cwd: '/', stdio: 'pipe' });
@@ -52,21 +56,23 @@ function share({ hosts, senders }: Record<'hosts' | 'senders', number[]>) {
   const duties = { backups: { store: { kind: 'folder', path } } };
   const cluster = { clusterId: log.generationId, name: 'orders', place: 'home', duties } as StoredCluster;
   const members = hosts.map((hostId) => ({ hostId, nodeId: 'n-00000001', dataFolder: null }));
-  const parts = {
+  const deps = {
     port,
     store: { listClusters: () => [cluster], listMembers: () => members, listLeaving: () => [] },
     hosts: { get: (hostId: number) => ({ hostId, name: `db${hostId}`, facts: { home: path } }) },
     resources: { nodeExecutable: process.execPath, nodeBundlePath: nodeBundle },
-  } as unknown as ScheduledBackupParts;
-  const order = { resources: parts.resources, target: { kind: 'latest' }, to: join(folder, 'result') } as const;
+  } as unknown as ScheduledBackupDeps;
+  const order = { resources: deps.resources, target: { kind: 'latest' }, to: join(folder, 'result') } as const;
   const work = { folder, identity: '', signal: new AbortController().signal, show: () => undefined };
   return {
     segments,
     list: async () =>
       mergeBackupListings(
-        await withSegments(await listEachLocation(await backupLocationsOf(parts, cluster), cluster.clusterId)),
+        await withArchivedSegments(
+          await listBackupsPerLocation(await backupLocationsOf(deps, cluster), cluster.clusterId),
+        ),
       ),
-    restore: async () => replayToTarget(await findStoredArchive(parts, { target: order.target }), order, work),
+    restore: async () => replayToTarget(await findStoredArchive(deps, { target: order.target }), order, work),
   };
 }
 

@@ -5,7 +5,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { cpus, hostname, tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { factsScript, parseFacts } from '../../../../electron/engine/hosts/registry/facts.ts';
+import { hostFactsScript, parseHostFacts } from '../../../../electron/engine/hosts/registry/facts.ts';
 
 const at = { host: 'alpha', nowUnixMs: 5 };
 
@@ -14,8 +14,8 @@ describe('facts of a host', () => {
     const server = createServer().listen(0, '127.0.0.21');
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
-    const stdout = execFileSync('sh', ['-s'], { input: factsScript({ address: '127.0.0.21' }), encoding: 'utf8' });
-    const gathered = parseFacts(stdout, at);
+    const stdout = execFileSync('sh', ['-s'], { input: hostFactsScript({ address: '127.0.0.21' }), encoding: 'utf8' });
+    const gathered = parseHostFacts(stdout, at);
     server.close();
     expect(gathered.facts).toMatchObject({ hostname: hostname(), gatheredAtUnixMs: 5 });
     expect(gathered.facts.os).toBe(
@@ -33,10 +33,10 @@ describe('facts of a host', () => {
   it.skipIf(process.platform !== 'linux')('believe what is known of the login, and do not ask it again', () => {
     const known = { user: 'o’brien the first', privilege: 'none', libc: 'glibc 2.31' } as const;
     const stdout = execFileSync('sh', ['-s'], {
-      input: factsScript({ address: '127.0.0.21' }, known),
+      input: hostFactsScript({ address: '127.0.0.21' }, known),
       encoding: 'utf8',
     });
-    expect(parseFacts(stdout, at).facts).toMatchObject(known);
+    expect(parseHostFacts(stdout, at).facts).toMatchObject(known);
   });
 
   it.skipIf(process.getuid?.() !== 0)(
@@ -47,11 +47,11 @@ describe('facts of a host', () => {
       try {
         const env = { ...process.env, HOME: home };
         const stdout = execFileSync('sh', ['-s'], {
-          input: factsScript({ address: '127.0.0.21' }),
+          input: hostFactsScript({ address: '127.0.0.21' }),
           encoding: 'utf8',
           env,
         });
-        expect(parseFacts(stdout, at)).toMatchObject({
+        expect(parseHostFacts(stdout, at)).toMatchObject({
           homeDisk: {
             type: 'tmpfs',
             mountPoint: home,
@@ -69,8 +69,8 @@ describe('facts of a host', () => {
   );
 
   it.skipIf(process.platform !== 'linux')('have the time of any date that tells nanoseconds', () => {
-    const stdout = execFileSync('sh', ['-s'], { input: factsScript({ address: '127.0.0.21' }), encoding: 'utf8' });
-    const read = (clock: string) => parseFacts(`${stdout}clock=${clock}\n`, at).hostUnixMs;
+    const stdout = execFileSync('sh', ['-s'], { input: hostFactsScript({ address: '127.0.0.21' }), encoding: 'utf8' });
+    const read = (clock: string) => parseHostFacts(`${stdout}clock=${clock}\n`, at).hostUnixMs;
     expect(['1777165239.094933752', '1777165239.94933752', '1777165239.%N'].map(read)).toEqual([
       1_777_165_239_094,
       1_777_165_239_094,
@@ -79,7 +79,7 @@ describe('facts of a host', () => {
   });
 
   it('refuses what is not its own output', () => {
-    expect(() => parseFacts('Welcome to alpha!\nhome=/home/ops\n', at)).toThrow(
+    expect(() => parseHostFacts('Welcome to alpha!\nhome=/home/ops\n', at)).toThrow(
       /returned unexpected system information/,
     );
   });

@@ -3,15 +3,18 @@ import { mkdtempSync, readdirSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { diskSyncScript, parseDiskSync } from '../../../../electron/engine/changes/preflight/probes/disk-sync.ts';
-import { parseProbe, probeScript } from '../../../../electron/engine/changes/preflight/probes/probe.ts';
+import {
+  diskSyncScript,
+  parseDiskSyncLatency,
+} from '../../../../electron/engine/changes/preflight/probes/disk-sync.ts';
+import { parseHostProbe, hostProbeScript } from '../../../../electron/engine/changes/preflight/probes/probe.ts';
 
 const shell = (script: string, env: NodeJS.ProcessEnv = process.env) =>
   execFileSync('sh', ['-s'], { input: script, encoding: 'utf8', env });
 
 describe.skipIf(process.platform !== 'linux')('the probe', () => {
   it('reads this machine', () => {
-    const probe = parseProbe(shell(probeScript('/var/lib/not/there/yet')), 'alpha');
+    const probe = parseHostProbe(shell(hostProbeScript('/var/lib/not/there/yet')), 'alpha');
     expect(probe.data).toMatchObject({ at: '/var/lib', fileSystem: { mountPoint: expect.stringMatching(/^\//) } });
     expect(probe.data.fileSystem?.freeBytes).toBeGreaterThan(0);
     expect(probe.data.fileSystem?.freeBytes).toBeLessThanOrEqual(probe.data.fileSystem?.totalBytes ?? 0);
@@ -21,10 +24,10 @@ describe.skipIf(process.platform !== 'linux')('the probe', () => {
 
   it('asks of a machine that is known only what another login may find otherwise', () => {
     const whole = 'rights=none\ndataAt=/\nclockService=chrony\nsmart=\n';
-    const script = probeScript('/var/lib', { isKnownMachine: true });
+    const script = hostProbeScript('/var/lib', { isKnownMachine: true });
     const own = shell(script);
     expect(own).not.toMatch(/^(clockService|firewall|virtual|smart)=/m);
-    expect(parseProbe(`${whole}${own}`, 'alpha')).toMatchObject({
+    expect(parseHostProbe(`${whole}${own}`, 'alpha')).toMatchObject({
       data: { at: '/var/lib' },
       clock: { service: 'chrony' },
     });
@@ -35,26 +38,28 @@ describe.skipIf(process.platform !== 'linux')('the probe', () => {
     const drive = (name: string) =>
       JSON.stringify({ smartctl: {}, device: { name, type: 'sat', protocol: 'ATA' }, smart_status: { passed: false } });
     // One volume on two disks.
-    const { drives } = parseProbe(output(`${drive('/dev/sda')} ${drive('/dev/sdb')}`), 'alpha');
+    const { drives } = parseHostProbe(output(`${drive('/dev/sda')} ${drive('/dev/sdb')}`), 'alpha');
     expect(drives).toMatchObject([
       { device: '/dev/sda', passed: false },
       { device: '/dev/sdb', passed: false },
     ]);
     // Answer of smartctl 7.3 for a virtual disk, with exit status 1.
     const virtual = { smartctl: { version: [7, 3], exit_status: 1 }, device: { name: '/dev/vda', type: 'scsi' } };
-    expect(parseProbe(output(JSON.stringify(virtual)), 'alpha').drives).toEqual([]);
-    expect(parseProbe(output(''), 'alpha').drives).toEqual([]);
+    expect(parseHostProbe(output(JSON.stringify(virtual)), 'alpha').drives).toEqual([]);
+    expect(parseHostProbe(output(''), 'alpha').drives).toEqual([]);
   });
 
   it('refuses what is not its own output', () => {
-    expect(() => parseProbe('Welcome to alpha!\nrights=everything\ndataAt=/\n', 'alpha')).toThrow(/rights is missing/);
+    expect(() => parseHostProbe('Welcome to alpha!\nrights=everything\ndataAt=/\n', 'alpha')).toThrow(
+      /rights is missing/,
+    );
   });
 });
 
 describe.skipIf(process.platform !== 'linux')('the measurement of syncs', () => {
   it('times a real disk and leaves nothing behind', () => {
     const folder = mkdtempSync(join(tmpdir(), 'synod-sync-'));
-    const sync = parseDiskSync(shell(diskSyncScript(folder)));
+    const sync = parseDiskSyncLatency(shell(diskSyncScript(folder)));
     expect(sync?.count).toBeGreaterThan(10);
     expect(sync?.p99Ms).toBeGreaterThanOrEqual(sync?.p50Ms ?? 0);
     expect(sync?.p50Ms).toBeGreaterThan(0);
@@ -68,8 +73,8 @@ describe.skipIf(process.platform !== 'linux')('the measurement of syncs', () => 
         { length: count },
         (_, at) => `4096 bytes (4.1 kB, 4.0 KiB) copied, ${(at + 1) / 1000} s, 3.3 MB/s`,
       ).join('\n');
-    expect(parseDiskSync(lines(100))).toEqual({ p50Ms: 53, p99Ms: 100, count: 95 });
-    expect(parseDiskSync(lines(12))).toBeNull();
-    expect(parseDiskSync('dd: failed to open')).toBeNull();
+    expect(parseDiskSyncLatency(lines(100))).toEqual({ p50Ms: 53, p99Ms: 100, count: 95 });
+    expect(parseDiskSyncLatency(lines(12))).toBeNull();
+    expect(parseDiskSyncLatency('dd: failed to open')).toBeNull();
   });
 });

@@ -20,21 +20,21 @@ import { type HostPaths, hostPaths } from '../../../../cluster-node/shared/contr
 import { identifyProcess } from '../../../../cluster-node/programs/supervisor/process-identity.ts';
 import { desiredHostResources } from '../../../../electron/engine/changes/install/plan/desired.ts';
 import {
-  type RemovalInput,
+  type NodeRemovalInput,
   resourcesToRemove,
   leftoverPaths,
 } from '../../../../electron/engine/changes/install/plan/gone.ts';
 import { planHost } from '../../../../electron/engine/changes/install/plan/host-plan.ts';
 import { desiredInput, nodeId } from '../../../../electron/engine/changes/install/plan/host-under-test.ts';
-import { parseObserved } from '../../../../electron/engine/changes/install/plan/observed-host.ts';
+import { parseObservedHost } from '../../../../electron/engine/changes/install/plan/observed-host.ts';
 import { findInstallObstacle } from '../../../../electron/engine/changes/install/plan/obstacles.ts';
 import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { sha256 } from '../../../../electron/engine/changes/install/host/inspect-host.ts';
-import { observeScript } from '../../../../electron/engine/changes/install/host/observe-script.ts';
+import { observeHostScript } from '../../../../electron/engine/changes/install/host/observe-script.ts';
 import {
   isScriptedStep,
   FOREIGN_FILE_EXIT_CODE,
-  stepScript,
+  hostStepsScript,
   countStepsDone,
 } from '../../../../electron/engine/changes/install/host/step-script.ts';
 
@@ -62,9 +62,9 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
   const { dataDir } = hostPaths('home', '').node(nodeId);
   const observe = (resources: readonly HostResource[]) => {
     const request = { place, nodeId, resources, dataDir: home + dataDir, known: [], checked: [home] };
-    return parseObserved(run(observeScript(request)).stdout, userInfo().username);
+    return parseObservedHost(run(observeHostScript(request)).stdout, userInfo().username);
   };
-  const goneInput = (): RemovalInput => ({
+  const goneInput = (): NodeRemovalInput => ({
     place,
     nodeId,
     clusterId: 'c-aaaaaaaa',
@@ -80,11 +80,13 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
   };
   const at = () => ({ place: 'home' as const, runDir: place.node(nodeId).runDir });
   const apply = (resources: readonly HostResource[]) =>
-    run(stepScript(planHost(resources, observe(resources)).filter(isScriptedStep), at()));
+    run(hostStepsScript(planHost(resources, observe(resources)).filter(isScriptedStep), at()));
 
   it('bring an empty home to what is wanted, once, whatever the umask and the contents', () => {
     expect(obstacle()).toBeNull();
-    const done = run(`umask 000\n${stepScript(planHost(wanted(), observe(wanted())).filter(isScriptedStep), at())}`);
+    const done = run(
+      `umask 000\n${hostStepsScript(planHost(wanted(), observe(wanted())).filter(isScriptedStep), at())}`,
+    );
     expect({ status: done.status, stderr: done.stderr }).toEqual({ status: 0, stderr: '' });
     const key = join(place.node(nodeId).tlsDir, 'peer.key');
     expect(readFileSync(key, 'utf8')).toBe('peer key\n');
@@ -104,7 +106,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     const resources = [{ phase: 'Stop node', kind: 'noFile', path: join(home, unit) }] as const;
     const shell = spawn('/bin/sh', ['-s'], { env: { HOME: home, PATH: `${home}/bin:${process.env['PATH']}` } });
     await Promise.all([shell.stdout, shell.stderr].map((output) => once(output.destroy(), 'close')));
-    shell.stdin.end(stepScript(planHost(resources, observe(resources)), at()));
+    shell.stdin.end(hostStepsScript(planHost(resources, observe(resources)), at()));
     await once(shell, 'exit');
     expect(existsSync(join(home, unit))).toBe(false);
     expect(readFileSync(join(home, 'calls'), 'utf8')).toBe('--user daemon-reload\n');
@@ -126,7 +128,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     const steps = planHost(wanted(), observe(wanted())).filter(isScriptedStep);
     mkdirSync(place.node(nodeId).configDir, { recursive: true });
     symlinkSync(join(home, 'victim'), place.node(nodeId).config);
-    const { status, stderr } = run(stepScript(steps, at()));
+    const { status, stderr } = run(hostStepsScript(steps, at()));
     expect({ status, stderr }).toEqual({
       status: FOREIGN_FILE_EXIT_CODE,
       stderr: `${place.node(nodeId).config} is not a plain file\n`,
@@ -138,7 +140,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     const steps = planHost(wanted(), observe(wanted())).filter(isScriptedStep);
     spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=16k,nr_inodes=64', 'tmpfs', home]);
     try {
-      const { status, stderr, stdout } = run(stepScript(steps, at()));
+      const { status, stderr, stdout } = run(hostStepsScript(steps, at()));
       expect(stderr).toMatch(/No space left on device/);
       expect(status).not.toBe(0);
       expect(countStepsDone(stdout)).toBeLessThan(steps.length);
@@ -210,7 +212,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     const first = resourcesToRemove(goneInput());
     const observed = observe(first);
     return run(
-      stepScript(planHost(resourcesToRemove({ ...goneInput(), observed }), observed).filter(isScriptedStep), at()),
+      hostStepsScript(planHost(resourcesToRemove({ ...goneInput(), observed }), observed).filter(isScriptedStep), at()),
     );
   };
   const left = () => {
@@ -234,7 +236,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
   it('sync the deletion of data on another disk', () => {
     put(`disk/synod/${nodeId}/data/superblock`);
     const gone = resourcesToRemove({ ...goneInput(), dataFolders: [join(home, 'disk')] });
-    const script = stepScript(planHost(gone, observe(gone)).filter(isScriptedStep), at());
+    const script = hostStepsScript(planHost(gone, observe(gone)).filter(isScriptedStep), at());
     const { stdout } = run(`sync() { echo "synced $1 with [$(ls "$1")]"; }\n${script}`);
     expect(stdout).toContain(`synced ${home}/disk/synod/ with []`);
   });
@@ -316,11 +318,11 @@ esac`;
         dataDir: join(home, 'none'),
         known: [],
       };
-      const { stdout } = withSystemd(observeScript(request));
-      return planHost([resource], parseObserved(stdout, userInfo().username));
+      const { stdout } = withSystemd(observeHostScript(request));
+      return planHost([resource], parseObservedHost(stdout, userInfo().username));
     };
     expect(plan()).toMatchObject([{ change: 'stop', why: expect.stringContaining('failed') }]);
-    expect(withSystemd(stepScript(plan(), { place: name, runDir }))).toMatchObject({ status: 0 });
+    expect(withSystemd(hostStepsScript(plan(), { place: name, runDir }))).toMatchObject({ status: 0 });
     expect(plan()).toEqual([]);
   });
 
@@ -339,7 +341,7 @@ esac`;
     const stop = () => {
       const { unit } = place.node(nodeId);
       const resource = { phase: 'Stop node', kind: 'noService', nodeId, unit } as const;
-      return run(stepScript([{ resource, change: 'stop', diff: null, why: '' }], at()));
+      return run(hostStepsScript([{ resource, change: 'stop', diff: null, why: '' }], at()));
     };
     try {
       const both = [record('supervisor'), record('node')];

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { keyringOrMemory } from '../../../../electron/engine/hosts/registry/keyring.ts';
+import { openSecretStore } from '../../../../electron/engine/hosts/registry/keyring.ts';
 
 const missing = ['secret-tool', 'gnome-keyring-daemon', 'dbus-run-session'].filter(
   (tool) => spawnSync('which', [tool]).status !== 0,
@@ -15,9 +15,9 @@ const moduleOf = (name: string) =>
 
 /** Runs the code with `store` in a session with an unlocked keyring. */
 function inSession(home: string, lines: string): unknown {
-  const program = `import { keyringOrMemory } from ${JSON.stringify(moduleOf('keyring.ts'))};
+  const program = `import { openSecretStore } from ${JSON.stringify(moduleOf('keyring.ts'))};
 import { layeredSecretStore } from ${JSON.stringify(moduleOf('secrets.ts'))};
-const store = layeredSecretStore(await keyringOrMemory(), () => {});
+const store = layeredSecretStore(await openSecretStore(), () => {});
 const said = await (async () => { ${lines} })();
 process.stdout.write(JSON.stringify(said ?? null));`;
   const script =
@@ -33,7 +33,7 @@ describe('the keyring', () => {
   it('is memory where there is none', async () => {
     const bus = process.env['DBUS_SESSION_BUS_ADDRESS'];
     delete process.env['DBUS_SESSION_BUS_ADDRESS'];
-    const store = await keyringOrMemory();
+    const store = await openSecretStore();
     if (bus !== undefined) process.env['DBUS_SESSION_BUS_ADDRESS'] = bus;
     expect(store.persistent).toBe(false);
     await store.set('passphrase:/k', 'x');

@@ -10,10 +10,10 @@ import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
 import { NO_INTERPRETER_EXIT_CODE } from '../../../../electron/engine/hosts/registry/interpreted.ts';
 import {
-  type ConnectResult,
-  connectCommand,
-  listenCommand,
-  parseConnectResults,
+  type LinkProbeResult,
+  linkProbeConnectCommand,
+  linkProbeListenCommand,
+  parseLinkProbeResults,
 } from '../../../../electron/engine/changes/preflight/probes/link-probe.ts';
 
 const run = promisify(execFile);
@@ -35,7 +35,7 @@ function only(...programs: string[]): { PATH: string } {
 }
 
 async function listen(env: { PATH: string }, word: string, ports: readonly number[]): Promise<string[]> {
-  const child = spawn('/bin/sh', ['-c', listenCommand({ word, address, ports })], { env });
+  const child = spawn('/bin/sh', ['-c', linkProbeListenCommand({ word, address, ports })], { env });
   listeners.push(child);
   const lines: string[] = [];
   for await (const line of createInterface({ input: child.stdout })) {
@@ -45,10 +45,10 @@ async function listen(env: { PATH: string }, word: string, ports: readonly numbe
   return lines;
 }
 
-async function call(env: { PATH: string }, word: string, ports: readonly number[]): Promise<ConnectResult[]> {
+async function call(env: { PATH: string }, word: string, ports: readonly number[]): Promise<LinkProbeResult[]> {
   const targets = ports.map((port) => ({ address, port }));
-  const { stdout } = await run('/bin/sh', ['-c', connectCommand(word, targets)], { env });
-  return parseConnectResults(stdout).sort((a, b) => a.port - b.port);
+  const { stdout } = await run('/bin/sh', ['-c', linkProbeConnectCommand(word, targets)], { env });
+  return parseLinkProbeResults(stdout).sort((a, b) => a.port - b.port);
 }
 
 async function freePort(): Promise<number> {
@@ -86,10 +86,14 @@ describe.skipIf(process.platform !== 'linux')('calls between hosts', () => {
       expect((await call(env, 'xyz789', [open]))[0]?.state).toBe('other');
       silent.close();
       // The resolver refuses this name without asking a server.
-      const { stdout } = await run('/bin/sh', ['-c', connectCommand('abc123', [{ address: 'a..b', port: open }])], {
-        env,
-      });
-      expect(parseConnectResults(stdout)).toMatchObject([{ state: 'unresolved' }]);
+      const { stdout } = await run(
+        '/bin/sh',
+        ['-c', linkProbeConnectCommand('abc123', [{ address: 'a..b', port: open }])],
+        {
+          env,
+        },
+      );
+      expect(parseLinkProbeResults(stdout)).toMatchObject([{ state: 'unresolved' }]);
     });
   }
 
@@ -108,7 +112,9 @@ describe.skipIf(process.platform !== 'linux')('calls between hosts', () => {
   });
 
   it('says that a host has no interpreter', async () => {
-    const failed = await run('/bin/sh', ['-c', connectCommand('abc', [])], { env: only() }).catch((error) => error);
+    const failed = await run('/bin/sh', ['-c', linkProbeConnectCommand('abc', [])], { env: only() }).catch(
+      (error) => error,
+    );
     expect(failed).toMatchObject({ code: NO_INTERPRETER_EXIT_CODE });
   });
 });

@@ -1,36 +1,41 @@
 /** Root's scripts run in a real shell, on folders that belong to the node's user. */
 import { describe, expect, it } from 'vitest';
-import { FORMER_SUPERBLOCK } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { dataDirOn, setAsideFolder } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { fenceData, stopGeneration, rollBackData } from '../../../../electron/engine/changes/generations/fence.ts';
+import { FORMER_SUPERBLOCK_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { dataDirUnder, oldGenerationFolder } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import {
+  fenceNodeData,
+  revertConfigAndStopNode,
+  rollBackNodeGeneration,
+} from '../../../../electron/engine/changes/generations/fence.ts';
 import { sha256 } from '../../../../electron/engine/changes/install/host/inspect-host.ts';
-import { applySteps } from '../../../../electron/engine/changes/install/host/step-script.ts';
+import { applyHostSteps } from '../../../../electron/engine/changes/install/host/step-script.ts';
 import { seedPath } from '../../../../electron/engine/changes/install/plan/desired.ts';
 import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';
-import { type MoveAction, moveFolder } from '../../../../electron/engine/changes/members/move-scripts.ts';
+import { type DataMoveAction, moveDataFolder } from '../../../../electron/engine/changes/members/move-scripts.ts';
 import { diskSyncScript } from '../../../../electron/engine/changes/preflight/probes/disk-sync.ts';
-import { removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-data.ts';
+import { removeOldGenerations } from '../../../../electron/engine/changes/restore/set-aside-data.ts';
 import { canMakeHost, nodeId, type SystemHost, systemHost } from '../system-host.ts';
 
 function stepsOn({ top, place, paths, dataDir, fence, session, shell }: SystemHost) {
   const phase = 'Configuration';
   const at = { node: { place, member: { nodeId }, dataDir }, generationId: 'c-aaaaaaaa/2/1700000000000', fence };
   const apply = (resource: HostResource) => {
-    const step = { resource, change: 'update', diff: null, why: '', to: setAsideFolder(dataDir, 1) } as const;
-    return session.run(applySteps, { place: place.name, runDir: paths.runDir, steps: [step] }, {});
+    const step = { resource, change: 'update', diff: null, why: '', to: oldGenerationFolder(dataDir, 1) } as const;
+    return session.run(applyHostSteps, { place: place.name, runDir: paths.runDir, steps: [step] }, {});
   };
-  const folders = { place: place.name, old: dataDir, new: dataDirOn(`${top}/disk`, nodeId), config: paths.config };
-  const move = (action: MoveAction) =>
-    session.run(moveFolder, { folders: { ...folders, isBegun: true }, action, fence }, {});
+  const folders = { place: place.name, old: dataDir, new: dataDirUnder(`${top}/disk`, nodeId), config: paths.config };
+  const move = (action: DataMoveAction) =>
+    session.run(moveDataFolder, { folders: { ...folders, isBegun: true }, action, fence }, {});
   const ofNode = { owner: 'synod', group: 'synod', mode: 0o700 };
   const remotePath = seedPath(place, nodeId);
   const seed = { localPath: `${top}/seed`, sha256: sha256('seed\n'), bytes: 5, mode: 0o600, asNode: true };
   return {
-    fence: () => session.run(fenceData, at, {}),
-    takeBack: () => session.run(rollBackData, { ...at, staysFenced: false }, {}),
-    noteLoss: () => session.run(stopGeneration, { ...at, steps: [], votedIn: { number: 1, startedAtUnixMs: 5 } }, {}),
+    fence: () => session.run(fenceNodeData, at, {}),
+    takeBack: () => session.run(rollBackNodeGeneration, { ...at, staysFenced: false }, {}),
+    noteLoss: () =>
+      session.run(revertConfigAndStopNode, { ...at, steps: [], votedIn: { number: 1, startedAtUnixMs: 5 } }, {}),
     setAside: () => apply({ phase, kind: 'setAside', path: dataDir, node: paths, generation: 2 }),
-    deleteSetAside: () => session.run(removeSetAside, { place: place.name, dataDir, fence }, {}),
+    deleteSetAside: () => session.run(removeOldGenerations, { place: place.name, dataDir, fence }, {}),
     makeFolder: () => apply({ phase, kind: 'folder', path: dataDir, access: ofNode }),
     handOverFiles: () => apply({ phase, kind: 'folder', path: paths.stateDir, access: ofNode, withFiles: true }),
     remove: () => apply({ phase, kind: 'noTree', path: paths.stateDir }),
@@ -57,7 +62,7 @@ async function expectOutsideKept(host: SystemHost, step: Step, outcome: RegExp):
 describe.skipIf(!canMakeHost)('a link in a node’s folders changes nothing outside (needs root: unshare)', () => {
   describe.each(['root', 'synod'])('if its target belongs to %s', (owner) => {
     it.each<[Step, string, RegExp]>([
-      ['fence', linkAt(`$data/${FORMER_SUPERBLOCK}`), DONE],
+      ['fence', linkAt(`$data/${FORMER_SUPERBLOCK_FILE}`), DONE],
       ['fence', linkAt('$data/superseded', '$outside/file'), DONE],
       ['setAside', linkAt('$data/generation-1.part'), IS_LINK],
       ['setAside', linkAt('$data/generation-1'), DONE],
@@ -168,7 +173,7 @@ describe.skipIf(!canMakeHost)('steps as the node’s user (needs root: unshare)'
     const host = await systemHost();
     await host.shell(prepare);
     await stepsOn(host).fence();
-    expect(await host.shell(`cat $data/${FORMER_SUPERBLOCK}`)).toBe('first\n');
+    expect(await host.shell(`cat $data/${FORMER_SUPERBLOCK_FILE}`)).toBe('first\n');
     await stepsOn(host).remove();
     expect(await host.shell('ls lib/synod')).toBe('');
   });

@@ -5,9 +5,12 @@ import { hostname, tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, describe, expect, it } from 'vitest';
-import { formatJumps } from '../../../../electron/engine/hosts/ssh/config/jumps.ts';
-import { resolveSettings, type SshSettings } from '../../../../electron/engine/hosts/ssh/config/settings.ts';
-import { type SshConfigEnvironment, realWorld } from '../../../../electron/engine/hosts/ssh/config/world.ts';
+import { formatJumpHosts } from '../../../../electron/engine/hosts/ssh/config/jumps.ts';
+import { resolveSshSettings, type SshSettings } from '../../../../electron/engine/hosts/ssh/config/settings.ts';
+import {
+  type SshConfigEnvironment,
+  localSshConfigEnvironment,
+} from '../../../../electron/engine/hosts/ssh/config/world.ts';
 
 /** Each seed starts five processes. */
 const SEEDS = Number(process.env['SYNOD_CONFIG_SEEDS'] ?? 15);
@@ -26,7 +29,7 @@ const environment = {
   USER_OF_TEST: 'kim',
   EXTRA: join(folder, 'extra'),
 };
-const world: SshConfigEnvironment = realWorld({
+const world: SshConfigEnvironment = localSshConfigEnvironment({
   files: [{ path, kind: 'user' }],
   home: userInfo().homedir,
   environment,
@@ -63,7 +66,7 @@ function printed(settings: SshSettings): Record<string, string[]> {
     ...one('hostkeyalias', settings.hostKeyAlias),
     ...one('userknownhostsfile', files(settings.userKnownHostsFiles)),
     ...one('globalknownhostsfile', files(settings.globalKnownHostsFiles)),
-    ...one('proxyjump', settings.proxyJump.length === 0 ? null : formatJumps(settings.proxyJump)),
+    ...one('proxyjump', settings.proxyJump.length === 0 ? null : formatJumpHosts(settings.proxyJump)),
     ...one('connecttimeout', settings.connectTimeoutS),
     ...one('serveraliveinterval', settings.serverAliveIntervalS ?? 0),
     ...one('serveralivecountmax', settings.serverAliveCountMax),
@@ -195,7 +198,7 @@ async function differenceOf(seed: number): Promise<unknown> {
   for (const name of ['1.conf', '2.conf', 'no']) writeFileSync(join(folder, 'extra', name), randomConfig(random, 1));
   for (const host of hosts) {
     const said = oracle(host);
-    const ours = await resolveSettings(host, {}, world).catch((error: Error) => error);
+    const ours = await resolveSshSettings(host, {}, world).catch((error: Error) => error);
     if (said === null) continue;
     compares += 1;
     if (!(ours instanceof Error) && ours.refusal !== null) return { seed, host, refusal: ours.refusal };
@@ -215,7 +218,7 @@ async function differenceOf(seed: number): Promise<unknown> {
 
 async function resolved(config: string, host: string): Promise<SshSettings> {
   writeFileSync(path, config);
-  return await resolveSettings(host, {}, world);
+  return await resolveSshSettings(host, {}, world);
 }
 
 describe('ssh_config', () => {
@@ -232,7 +235,7 @@ describe('ssh_config', () => {
     writeFileSync(path, 'Host db1\n User ops\nHost *\n User root\n');
     const said = oracle('db1');
     writeFileSync(path, 'Host *\n User root\nHost db1\n User ops\n');
-    expect(compared(said ?? {})).not.toEqual(printed(await resolveSettings('db1', {}, world)));
+    expect(compared(said ?? {})).not.toEqual(printed(await resolveSshSettings('db1', {}, world)));
   });
 
   it('expands the paths of keys and agents as ssh does', async ({ skip }) => {
@@ -271,7 +274,7 @@ describe('ssh_config', () => {
   it('lets what the operator said win', async () => {
     writeFileSync(path, 'User ops\nPort 2200\nProxyJump gate\nHostName other\n');
     const overrides = { user: 'me', port: 22, proxyJump: 'none', hostName: 'fe80::1%eth0' };
-    const settings = await resolveSettings('db1', overrides, world);
+    const settings = await resolveSshSettings('db1', overrides, world);
     expect(settings).toMatchObject({ user: 'me', port: 22, proxyJump: [], hostName: 'fe80::1%eth0' });
   });
 
@@ -280,11 +283,11 @@ describe('ssh_config', () => {
       'CanonicalizeHostname yes\nCanonicalDomains a.example b.example\nMatch final host *.b.example\n User ops\n';
     writeFileSync(path, config);
     const resolves = async (name: string) => name === 'db1.b.example';
-    expect(await resolveSettings('db1', {}, { ...world, resolves })).toMatchObject({
+    expect(await resolveSshSettings('db1', {}, { ...world, resolves })).toMatchObject({
       hostName: 'db1.b.example',
       user: 'ops',
     });
-    expect(await resolveSettings('db2', {}, { ...world, resolves })).toMatchObject({
+    expect(await resolveSshSettings('db2', {}, { ...world, resolves })).toMatchObject({
       hostName: 'db2',
       user: world.localUser,
     });
@@ -294,7 +297,7 @@ describe('ssh_config', () => {
     const here = { ...world, addresses: ['10.1.2.3', 'fe80::1'], sshVersion: async () => 'OpenSSH_10.0p2' };
     const userOf = async (config: string) => {
       writeFileSync(path, `${config}\n User it\nMatch all\n User other\n`);
-      return (await resolveSettings('db1', {}, here)).user;
+      return (await resolveSshSettings('db1', {}, here)).user;
     };
     const holds = ['localnetwork 10.0.0.0/8', 'localnetwork fe80::/10', 'version OpenSSH_10*', 'sessiontype exec'];
     for (const criterion of holds) expect([criterion, await userOf(`Match ${criterion}`)]).toEqual([criterion, 'it']);
@@ -317,7 +320,7 @@ describe('ssh_config', () => {
   it('takes a ProxyCommand after a ProxyJump to none, but not where the operator wants to go directly', async () => {
     const config = 'Host db1\n ProxyJump none\nHost *\n ProxyCommand nc %h %p\n';
     expect(await resolved(config, 'db1')).toMatchObject({ proxyJump: [], proxyCommand: 'nc db1 22' });
-    expect(await resolveSettings('db1', { proxyJump: 'none' }, world)).toMatchObject({ proxyCommand: null });
+    expect(await resolveSshSettings('db1', { proxyJump: 'none' }, world)).toMatchObject({ proxyCommand: null });
   });
 
   it('takes ConnectTimeout 0 for no limit of its own, not for no time', async () => {

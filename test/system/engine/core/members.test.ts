@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../../../electron/cli/demo/endpoints.ts';
-import type { MembersChange } from '../../../../electron/contract/members.ts';
+import type { MembershipChange } from '../../../../electron/contract/members.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { FleetStore } from '../../../../electron/engine/state/store/store.ts';
@@ -56,8 +56,8 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     const { nodes, leaving } = await cluster();
     return [...nodes, ...leaving].find((node) => node.hostId === hostId(number))?.nodeId ?? '';
   };
-  const add = (number: number): MembersChange => ({ kind: 'add', clusterId, hostId: hostId(number), ...anyPorts });
-  const begin = async (change: MembersChange) =>
+  const add = (number: number): MembershipChange => ({ kind: 'add', clusterId, hostId: hostId(number), ...anyPorts });
+  const begin = async (change: MembershipChange) =>
     (
       await at.client.clusters.changeMembers({
         change,
@@ -66,8 +66,8 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
         why: 'a test',
       })
     ).operationId;
-  const done = async (change: MembersChange) => succeeded(at.client, await begin(change));
-  const refusals = async (change: MembersChange) => (await at.client.clusters.previewMembers(change)).refusals;
+  const done = async (change: MembershipChange) => succeeded(at.client, await begin(change));
+  const refusals = async (change: MembershipChange) => (await at.client.clusters.previewMembers(change)).refusals;
   const standings = async () => {
     const { nodes, quorum } = await cluster();
     return {
@@ -100,7 +100,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
       { when: 'after', voters: 4, size: 3, working: 4, tolerates: 1 },
     ]);
     expect(preview.warnings.join(' ')).toContain('use an odd number');
-    const stay: MembersChange = { kind: 'move', clusterId, nodeId: await nodeOn(1), dataFolder: null };
+    const stay: MembershipChange = { kind: 'move', clusterId, nodeId: await nodeOn(1), dataFolder: null };
     expect((await refusals(stay)).join(' ')).toContain('already');
     await expect(begin({ kind: 'remove', clusterId, nodeId: 'n-00000000' })).rejects.toThrow(/has no node/);
     const unconfirmed = {
@@ -154,9 +154,9 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     );
     const command = `synod cluster replace-node orders ${lost?.name} ${at.hosts[number - 1]?.name}`;
     expect(printed(failure)).toContain(command);
-    const move: MembersChange = { kind: 'move', clusterId, nodeId, dataFolder: consoles.lab.hosts[0]?.home ?? '' };
+    const move: MembershipChange = { kind: 'move', clusterId, nodeId, dataFolder: consoles.lab.hosts[0]?.home ?? '' };
     expect(printed(await at.client.clusters.previewMembers(move))).toContain(command);
-    const change = { ...add(number), kind: 'replace', nodeId } as MembersChange;
+    const change = { ...add(number), kind: 'replace', nodeId } as MembershipChange;
     expect(await at.client.clusters.previewMembers(change)).toMatchObject({
       refusals: [],
       title: expect.stringContaining('on its own host'),

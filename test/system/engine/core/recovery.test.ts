@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { DemoCluster, type DemoNode } from '../../../../electron/cli/demo/endpoints.ts';
-import { KEY_PREFIX, DemoWriter } from '../../../../electron/cli/demo/writer.ts';
+import { DEMO_KEY_PREFIX, DemoWriter } from '../../../../electron/cli/demo/writer.ts';
 import { recoveryHints } from '../../../../electron/cli/stopped.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
@@ -72,7 +72,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
   const exitCodeOf = async (child: ChildProcess) => child.exitCode ?? ((await once(child, 'exit'))[0] as number);
   const expectAllWrites = async () => {
     const found = new Map<string, string>();
-    for await (const { key, value } of survivor.client.listPrefix(KEY_PREFIX))
+    for await (const { key, value } of survivor.client.listPrefix(DEMO_KEY_PREFIX))
       found.set(Buffer.from(key).toString(), Buffer.from(value).toString());
     expect([...acknowledged].filter(([key, value]) => found.get(key) !== value)).toEqual([]);
   };

@@ -8,7 +8,7 @@ import { HealthCheckRequest, HealthCheckResponse } from '../../../../cluster-nod
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   operatorLeafRequest,
 } from '../../../../electron/engine/state/certificates/certificates.ts';
@@ -220,7 +220,7 @@ describe('in the clear', () => {
 
 describe('with mutual TLS', () => {
   async function secured() {
-    const authority = await createAuthority('c-aaaaaaaa', Date.now());
+    const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
     const server = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), Date.now());
     const node = new SingleMachinePort();
     const address = await serve(node, { ca: authority.certificate, cert: server.certificate, key: server.key });
@@ -240,7 +240,7 @@ describe('with mutual TLS', () => {
   test.each(['no certificate', "another CA's certificate"])('a client with %s does not', async (which) => {
     const { authority, address } = await secured();
     const stranger = await issueCertificate(
-      await createAuthority('c-bbbbbbbb', Date.now()),
+      await createCertificateAuthority('c-bbbbbbbb', Date.now()),
       operatorLeafRequest(),
       Date.now(),
     );

@@ -12,8 +12,8 @@ import { AuthTokens } from '../../../../cluster-node/server/api/tokens.ts';
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
 import { HashResponse } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
-  type InspectionName,
-  inspectionPath,
+  type InspectionCallName,
+  inspectionMethodPath,
   inspectionCalls,
 } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import {
@@ -21,7 +21,7 @@ import {
   revokeIfUnchangedCall,
   writeIfUnchangedCall,
 } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
-import { adminContentOf, etcdAuthOf } from '../../../../cluster-node/kv/admin/etcd-auth.ts';
+import { adminStateDataOf, etcdAuthOf } from '../../../../cluster-node/kv/admin/etcd-auth.ts';
 import { encodeCommand } from '../../../../cluster-node/kv/command.ts';
 import { KeyValueMachine } from '../../../../cluster-node/kv/machine.ts';
 import { toDisplayValue } from '../../../../cluster-node/server/admin/shown-value.ts';
@@ -98,8 +98,8 @@ test('only root learns who changed keys, or anything else that consoles ask', as
     call.end(Buffer.concat([Buffer.of(0, 0, 0, 0, request.length), request]));
     return (await textOf(call)) + said.join('');
   };
-  expect(await ask(inspectionPath('Changes'), 'root')).toContain('b/1');
-  const reads = (Object.keys(inspectionCalls) as InspectionName[]).map(inspectionPath);
+  expect(await ask(inspectionMethodPath('Changes'), 'root')).toContain('b/1');
+  const reads = (Object.keys(inspectionCalls) as InspectionCallName[]).map(inspectionMethodPath);
   for (const path of [...reads, writeIfUnchangedCall.path, revokeClientLeasesCall.path, revokeIfUnchangedCall.path]) {
     expect(await ask(path, 'alice')).toBe(denied.message);
     expect(await ask(path, null)).toBe('etcdserver: user name is empty');
@@ -231,7 +231,7 @@ test('snapshots keep the first format until something is changed, and then hold 
   expect(await client.call('kv/put', foreign, alice)).toEqual(denied);
   expect(await client.call('kv/put', own, alice)).toEqual({ code: 15, message: 'etcdserver: corrupt cluster' });
   const content = port.machine.admin.content();
-  expect(adminContentOf(etcdAuthOf(content))?.auth).toEqual({ ...content?.auth, signers: [] });
+  expect(adminStateDataOf(etcdAuthOf(content))?.auth).toEqual({ ...content?.auth, signers: [] });
 });
 
 test('what cannot be stored is refused with its cause', async () => {

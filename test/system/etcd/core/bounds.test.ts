@@ -5,10 +5,10 @@ import http2 from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { afterEach, expect, test, vi } from 'vitest';
 import {
-  type ClientBounds,
-  clientBoundsOf,
+  type ClientServerLimits,
+  clientServerLimitsOf,
   createClientServer,
-  defaultClientBounds,
+  defaultClientServerLimits,
 } from '../../../../cluster-node/server/api/client-server.ts';
 import { grpcFrame } from '../../../../cluster-node/server/api/grpc-frame.ts';
 import {
@@ -19,7 +19,7 @@ import {
 } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
 } from '../../../../electron/engine/state/certificates/certificates.ts';
 import { clientOf, creation, keepAlive, watch } from '../../../fixtures/conversation.ts';
@@ -35,12 +35,16 @@ const KEY = Buffer.from('k');
 const PUT = '/etcdserverpb.KV/Put';
 const RANGE = '/etcdserverpb.KV/Range';
 
-async function serve(bounds: Partial<ClientBounds>, isSecure = false, node = new SingleMachinePort()): Promise<number> {
+async function serve(
+  bounds: Partial<ClientServerLimits>,
+  isSecure = false,
+  node = new SingleMachinePort(),
+): Promise<number> {
   await node.propose({ kind: 'put', request: PutRequest.create({ key: KEY, value: Buffer.alloc(400_000) }) });
-  const authority = await createAuthority('c-aaaaaaaa', Date.now());
+  const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
   const leaf = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), Date.now());
   const tls = { ca: authority.certificate, cert: leaf.certificate, key: leaf.key };
-  const server = createClientServer(node, isSecure ? tls : null, { ...defaultClientBounds, ...bounds });
+  const server = createClientServer(node, isSecure ? tls : null, { ...defaultClientServerLimits, ...bounds });
   closing.push(() => server.close(10));
   return server.listen({ host: '127.0.0.1', port: 0 });
 }
@@ -112,7 +116,7 @@ test('of too many connections that say nothing the oldest goes, and one that spe
 });
 
 test('a connection beyond the setting is closed, and the others stay', async () => {
-  const port = await serve({ ...clientBoundsOf({ maxConnections: 64 }), newcomerMs: 60_000 });
+  const port = await serve({ ...clientServerLimitsOf({ maxConnections: 64 }), newcomerMs: 60_000 });
   const speaking = open(port);
   expect(await statusOf(begin(speaking, RANGE, range()))).toBe('0');
   const sockets = Array.from({ length: 66 }, () => silent(port));

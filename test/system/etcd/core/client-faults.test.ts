@@ -5,14 +5,14 @@ import http2 from 'node:http2';
 import https from 'node:https';
 import { text } from 'node:stream/consumers';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { createClientServer, defaultClientBounds } from '../../../../cluster-node/server/api/client-server.ts';
+import { createClientServer, defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
 import { nodeFaultSchema } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import { LinkFilter } from '../../../../cluster-node/server/peer/link-filter.ts';
+import { LinkFaultFilter } from '../../../../cluster-node/server/peer/link-filter.ts';
 import { NodeFaults } from '../../../../cluster-node/server/admin/node-faults.ts';
 import { DiskFaultGate } from '../../../../cluster-node/storage/disk-gate.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   userLeafRequest,
 } from '../../../../electron/engine/state/certificates/certificates.ts';
@@ -26,7 +26,7 @@ const key = base64('k');
 let keys: Record<'node' | 'user', { ca: string; cert: string; key: string }>;
 
 beforeAll(async () => {
-  const authority = await createAuthority('c-aaaaaaaa', Date.now());
+  const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
   const texts = async (leaf: Parameters<typeof issueCertificate>[1]) => {
     const pair = await issueCertificate(authority, leaf, Date.now());
     return { ca: authority.certificate, cert: pair.certificate, key: pair.key };
@@ -61,13 +61,13 @@ const clients: Record<string, (origin: string, localAddress: string) => Call> = 
 describe.each(Object.entries(clients))('over %s', { timeout: 60_000 }, (_, connect) => {
   async function serve() {
     const server = createClientServer(new SingleMachinePort(), keys.node, {
-      ...defaultClientBounds,
+      ...defaultClientServerLimits,
       newcomerMs: 60_000,
     });
     const origin = `https://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}`;
     const faults = new NodeFaults({
       clients: server.filter,
-      filter: new LinkFilter(1),
+      filter: new LinkFaultFilter(1),
       gate: new DiskFaultGate(),
       downtime: { arm: vi.fn(), endProcess: vi.fn() },
       random: Math.random,

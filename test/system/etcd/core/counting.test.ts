@@ -4,14 +4,14 @@ import http2 from 'node:http2';
 import net from 'node:net';
 import tls from 'node:tls';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { createClientServer, defaultClientBounds } from '../../../../cluster-node/server/api/client-server.ts';
+import { createClientServer, defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
 import { grpcFrame } from '../../../../cluster-node/server/api/grpc-frame.ts';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
 import { PROBE_HEADER } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   type KeyPair,
   userLeafRequest,
@@ -29,7 +29,7 @@ let api: KeyPair;
 const texts = ({ certificate, key }: KeyPair) => ({ ca: authority.certificate, cert: certificate, key });
 
 beforeAll(async () => {
-  authority = await createAuthority('c-aaaaaaaa', Date.now());
+  authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
   leaf = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), Date.now());
   api = await issueCertificate(authority, userLeafRequest('api'), Date.now());
 });
@@ -167,7 +167,7 @@ test('refused handshakes have their reason and address, and a port check is none
   const { port, meter, client } = await serve();
   await client.must('maintenance/status');
   const failed = vi.spyOn(meter.lockouts, 'failed');
-  const foreign = await createAuthority('c-bbbbbbbb', Date.now());
+  const foreign = await createCertificateAuthority('c-bbbbbbbb', Date.now());
   const to = { host: '127.0.0.1', port, localAddress: '127.0.0.7' };
   const ended = (socket: net.Socket) =>
     new Promise((resolve) =>
@@ -193,7 +193,11 @@ test('refused handshakes have their reason and address, and a port check is none
 test('connections that the node turns away count once', async () => {
   const node = new SingleMachinePort();
   const { meter } = node;
-  const server = createClientServer(node, texts(leaf), { ...defaultClientBounds, connections: 1, newcomerMs: 1000 });
+  const server = createClientServer(node, texts(leaf), {
+    ...defaultClientServerLimits,
+    connections: 1,
+    newcomerMs: 1000,
+  });
   onTestFinished(() => server.close(10));
   const port = await server.listen({ host: '127.0.0.1', port: 0 });
   const slow = net.connect({ host: '127.0.0.1', port }).on('error', () => {});

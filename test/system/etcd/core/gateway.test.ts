@@ -5,7 +5,7 @@ import http2 from 'node:http2';
 import net from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, expect, test } from 'vitest';
-import { createClientServer, defaultClientBounds } from '../../../../cluster-node/server/api/client-server.ts';
+import { createClientServer, defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { until } from '../../../fixtures/until.ts';
@@ -16,7 +16,7 @@ afterEach(async () => {
   for (const close of closing.splice(0).reverse()) await close();
 });
 
-async function serve(port = new SingleMachinePort(), bounds = defaultClientBounds): Promise<number> {
+async function serve(port = new SingleMachinePort(), bounds = defaultClientServerLimits): Promise<number> {
   const server = createClientServer(port, null, bounds);
   closing.push(() => server.close(10));
   return server.listen({ host: '127.0.0.1', port: 0 });
@@ -152,7 +152,7 @@ test('answers over HTTP/2 as well, which curl chooses by itself', async () => {
   expect(JSON.parse(text)).toMatchObject({ header: { revision: '2' } });
 });
 
-const impatient = { ...defaultClientBounds, stalledMs: 100 };
+const impatient = { ...defaultClientServerLimits, stalledMs: 100 };
 
 /** Each sends a request and reads nothing of the answer. */
 const deafClients = {
@@ -277,7 +277,7 @@ test("makes etcd's checks of readiness, each also under a path of its own", asyn
 test('takes transactions as deep as etcd does, once no member runs a release that cannot decode them', async () => {
   const node = new SingleMachinePort();
   node.peerRelease = 'administration';
-  const port = await serve(node, { ...defaultClientBounds, maxTxnOps: 1000 });
+  const port = await serve(node, { ...defaultClientServerLimits, maxTxnOps: 1000 });
   const nested = (depth: number, op: object) =>
     ask(
       port,
@@ -322,7 +322,7 @@ test('over HTTP/2 a refused body is answered with the cause, and its beginning i
 
 test('after the first large write, a member that has not answered holds back no further one', async () => {
   const node = new SingleMachinePort();
-  const port = await serve(node, { ...defaultClientBounds, maxTxnOps: 1000 });
+  const port = await serve(node, { ...defaultClientServerLimits, maxTxnOps: 1000 });
   const success = Array.from({ length: 129 }, (_, at) => ({ request_put: { key: base64(`k${at}`) } }));
   const statuses: number[] = [];
   for (const release of [null, 'largeRequests', null, 'administration'] as const) {

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } fro
 import {
   type ClientServer,
   createClientServer,
-  defaultClientBounds,
+  defaultClientServerLimits,
 } from '../../../../cluster-node/server/api/client-server.ts';
 import { grpcFrame } from '../../../../cluster-node/server/api/grpc-frame.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
@@ -15,7 +15,7 @@ import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts
 
 /** More than one step of a read, and 3 MB in all. */
 const KEYS = 5000;
-const bounds = { ...defaultClientBounds, keptBytes: 2_000_000, keptBytesOfOne: 2_000_000 };
+const bounds = { ...defaultClientServerLimits, keptBytes: 2_000_000, keptBytesOfOne: 2_000_000 };
 const all = { key: base64('k'), range_end: base64('l') };
 
 let port: SingleMachinePort;

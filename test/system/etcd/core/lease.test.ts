@@ -1,7 +1,7 @@
 /** etcdserverpb.Lease: the same asked of a real etcd and of a node here, and what becomes of keys whose lease is over. */
 import type { Client } from '@grpc/grpc-js';
 import { afterEach, expect, test } from 'vitest';
-import { createClientServer, defaultClientBounds } from '../../../../cluster-node/server/api/client-server.ts';
+import { createClientServer, defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { EtcdCallError } from '../../../../electron/engine/hosts/etcd/call-error.ts';
 import { GrpcChannel } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
@@ -16,8 +16,11 @@ afterEach(async () => {
   for (const close of closing.splice(0).reverse()) await close();
 });
 
-async function serve(node: SingleMachinePort, keptBytesOfOne = defaultClientBounds.keptBytesOfOne): Promise<string> {
-  const server = createClientServer(node, null, { ...defaultClientBounds, keptBytesOfOne });
+async function serve(
+  node: SingleMachinePort,
+  keptBytesOfOne = defaultClientServerLimits.keptBytesOfOne,
+): Promise<string> {
+  const server = createClientServer(node, null, { ...defaultClientServerLimits, keptBytesOfOne });
   closing.push(() => server.close(10));
   return `http://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}`;
 }

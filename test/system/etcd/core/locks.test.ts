@@ -3,9 +3,9 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
-import { createClientServer, defaultClientBounds } from '../../../../cluster-node/server/api/client-server.ts';
+import { createClientServer, defaultClientServerLimits } from '../../../../cluster-node/server/api/client-server.ts';
 import { LockQueue } from '../../../../cluster-node/server/api/lock-queue.ts';
-import { authorText } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
+import { encodeAuthor } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { KvOperation } from '../../../../cluster-node/kv/command.ts';
 import { until } from '../../../fixtures/until.ts';
@@ -20,7 +20,7 @@ afterEach(async () => {
 const nobody = { isPatient: true, user: () => undefined, author: () => '' };
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 
-async function serve(bounds = defaultClientBounds): Promise<{ port: number; node: SingleMachinePort }> {
+async function serve(bounds = defaultClientServerLimits): Promise<{ port: number; node: SingleMachinePort }> {
   const node = new SingleMachinePort();
   const server = createClientServer(node, null, bounds);
   closing.push(() => server.close(10));
@@ -39,7 +39,7 @@ async function ask<T>(port: number, path: string, body: object, signal?: AbortSi
 it("records an abandoned wait and the revocation of another application's lease", async () => {
   const { port, node } = await serve();
   const conflicts = () => node.meter.traffic(0).conflicts;
-  const grantor = authorText({ address: '10.0.0.7', certificate: 'batch', user: null });
+  const grantor = encodeAuthor({ address: '10.0.0.7', certificate: 'batch', user: null });
   await node.propose({ kind: 'leaseGrant', request: { ID: 1n, TTL: 60n }, grantor });
   await ask(port, 'lease/grant', { ID: 2, TTL: 60 });
   await ask(port, 'lock/lock', { name: base64('jobs'), lease: 1 });
@@ -199,7 +199,7 @@ it('keeps a transaction out of the log that is larger than a client may send', a
 });
 
 it.for(['lock/lock', 'election/observe'])('counts the request of %s against the room of its client', async (path) => {
-  const { port } = await serve({ ...defaultClientBounds, keptBytesOfOne: 1 << 20 });
+  const { port } = await serve({ ...defaultClientServerLimits, keptBytesOfOne: 1 << 20 });
   const client = new AnyClient({ endpoint: `http://127.0.0.1:${port}`, tls: null });
   closing.push(() => client.close());
   expect(await client.call(path, { name: base64('x'.repeat(300_000)) })).toMatchObject({ code: 14 });

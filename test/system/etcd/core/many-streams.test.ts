@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import http2 from 'node:http2';
 import { afterEach, expect, test, vi } from 'vitest';
 import {
-  type ClientBounds,
+  type ClientServerLimits,
   createClientServer,
-  defaultClientBounds,
+  defaultClientServerLimits,
 } from '../../../../cluster-node/server/api/client-server.ts';
-import { FrameReader, grpcFrame } from '../../../../cluster-node/server/api/grpc-frame.ts';
+import { GrpcFrameReader, grpcFrame } from '../../../../cluster-node/server/api/grpc-frame.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { creation } from '../../../fixtures/conversation.ts';
 import { until } from '../../../fixtures/until.ts';
@@ -21,9 +21,9 @@ afterEach(async () => {
 });
 
 /** A node, and calls on one connection to it. */
-async function connected(bounds: Partial<ClientBounds> = {}) {
+async function connected(bounds: Partial<ClientServerLimits> = {}) {
   const node = new SingleMachinePort();
-  const server = createClientServer(node, null, { ...defaultClientBounds, ...bounds });
+  const server = createClientServer(node, null, { ...defaultClientServerLimits, ...bounds });
   const port = await server.listen({ host: '127.0.0.1', port: 0 });
   const session = http2.connect(`http://127.0.0.1:${port}`, { maxSessionMemory: 1000 });
   closing.push(
@@ -56,7 +56,7 @@ async function connected(bounds: Partial<ClientBounds> = {}) {
   };
   const watch = () => {
     const call = open('Watch/Watch');
-    const reader = new FrameReader(1 << 24);
+    const reader = new GrpcFrameReader(1 << 24);
     const revisions: number[] = [];
     call.stream.write(grpcFrame(pb.WatchRequest.encode(creation('a')).finish()));
     call.stream.on('data', (chunk: Buffer) => {

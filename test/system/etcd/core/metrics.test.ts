@@ -7,11 +7,11 @@ import { afterEach, expect, test } from 'vitest';
 import {
   type ClientTls,
   createClientServer,
-  defaultClientBounds,
+  defaultClientServerLimits,
 } from '../../../../cluster-node/server/api/client-server.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   operatorLeafRequest,
 } from '../../../../electron/engine/state/certificates/certificates.ts';
@@ -23,7 +23,7 @@ afterEach(async () => {
 });
 
 async function serve(tls: ClientTls | null = null): Promise<number> {
-  const server = createClientServer(new SingleMachinePort(), tls, { ...defaultClientBounds, newcomerMs: 500 });
+  const server = createClientServer(new SingleMachinePort(), tls, { ...defaultClientServerLimits, newcomerMs: 500 });
   closing.push(() => server.close(10));
   return server.listen({ host: '127.0.0.1', port: 0 });
 }
@@ -67,7 +67,7 @@ function getOverHttp2(session: http2.ClientHttp2Session): Promise<Omit<Answer, '
 }
 
 async function certificates() {
-  const authority = await createAuthority('c-aaaaaaaa', Date.now());
+  const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
   const leaf = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), Date.now());
   const operator = await issueCertificate(authority, operatorLeafRequest(), Date.now());
   return {

@@ -1,9 +1,9 @@
 /** etcdserverpb.Watch: the same to watch in a real etcd and here, and what happens to those who take nothing or whom nobody leads. */
 import { afterEach, expect, test } from 'vitest';
 import {
-  type ClientBounds,
+  type ClientServerLimits,
   createClientServer,
-  defaultClientBounds,
+  defaultClientServerLimits,
 } from '../../../../cluster-node/server/api/client-server.ts';
 import { MIN_WATCHERS_TO_BATCH } from '../../../../cluster-node/server/api/watch-event-buffer.ts';
 import { Event } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
@@ -22,8 +22,8 @@ afterEach(async () => {
   for (const close of closing.splice(0).reverse()) await close();
 });
 
-async function serve(node = new SingleMachinePort(), bounds: Partial<ClientBounds> = {}) {
-  const server = createClientServer(node, null, { ...defaultClientBounds, ...bounds });
+async function serve(node = new SingleMachinePort(), bounds: Partial<ClientServerLimits> = {}) {
+  const server = createClientServer(node, null, { ...defaultClientServerLimits, ...bounds });
   closing.push(() => server.close(10));
   return { server, endpoint: `http://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}` };
 }

@@ -2,8 +2,8 @@
 import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { FolderStore } from '../../../../cluster-node/services/backups/folder-store.ts';
-import { listSegments } from '../../../../cluster-node/services/backups/read-many.ts';
+import { FolderBackupStorage } from '../../../../cluster-node/services/backups/folder-store.ts';
+import { listArchivedSegments } from '../../../../cluster-node/services/backups/read-many.ts';
 import { listValidBackups } from '../../../../cluster-node/services/backups/store.ts';
 import { serializeDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { restorableRangesOf } from '../../../../cluster-node/shared/contract/services/periods.ts';
@@ -48,8 +48,8 @@ test('a node whose log has forked keeps the old archive, and begins a new histor
   expect(notice).toMatchObject({ isAlert: true, text: expect.stringContaining('had reached revision 5') });
   expect(node.log).toContain('had reached revision 5');
   expect(files()).toEqual(expect.arrayContaining(before));
-  const store = new FolderStore(path);
-  const pieces = parseSegmentListing(await listSegments(store, { clusterId: CLUSTER }));
+  const store = new FolderBackupStorage(path);
+  const pieces = parseSegmentListing(await listArchivedSegments(store, { clusterId: CLUSTER }));
   expect(restorableRangesOf(await listValidBackups(store, CLUSTER), pieces)).toMatchObject({
     periods: [
       { from: { revision: 1 }, to: { revision: 3 } },

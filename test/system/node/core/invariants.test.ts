@@ -1,7 +1,7 @@
 /** A real node with one planted bug, which begins to act when the process receives SIGUSR2. All else is the product. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
-import { readFatalLine } from '../../../../cluster-node/programs/supervisor/fatal-line.ts';
+import { parseFatalLogLine } from '../../../../cluster-node/programs/supervisor/fatal-line.ts';
 import { buildNodeBundle } from '../../../fixtures/node-bundle.ts';
 import { createTestCluster, type TestCluster } from '../../../fixtures/test-cluster.ts';
 
@@ -31,7 +31,7 @@ const BUGS = [
     invariant: 'a rule of the log',
     file: 'cluster-node/storage/log-driver.ts',
     instead: 'this.planner.done(command);',
-    put: "if (globalThis.isBroken) require('../shared/basics/invariant.ts').reportViolation('a rule of the log', { before }); this.planner.done(command);",
+    put: "if (globalThis.isBroken) require('../shared/basics/invariant.ts').reportInvariantViolation('a rule of the log', { before }); this.planner.done(command);",
   },
   {
     about: 'has a chosen value changed in memory',
@@ -64,7 +64,7 @@ test.for(BUGS)('a node that $about stops, says why, and starts again with all wr
   expect(await node.exited()).toBe(nodeExitCodes.invariantViolated);
   const lastLine = () => node.log.trim().split('\n').at(-1) ?? '';
   await expect.poll(lastLine).toContain(`invariant violated: ${bug.invariant} (`);
-  expect(readFatalLine(lastLine())).toEqual({ exitCode: nodeExitCodes.invariantViolated });
+  expect(parseFatalLogLine(lastLine())).toEqual({ exitCode: nodeExitCodes.invariantViolated });
   await expect.poll(() => writer.acknowledged.size).toBeGreaterThan(writer.acknowledged.size + 10);
   await writer.stop();
 

@@ -3,7 +3,7 @@ import { globSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { readRecording } from '../../../../cluster-node/monitoring/recorder/read.ts';
+import { readFlightRecord } from '../../../../cluster-node/monitoring/recorder/read.ts';
 import type { FlightRecorder } from '../../../../cluster-node/monitoring/recorder/recorder.ts';
 import { AgedNode, THIRTEEN_MONTHS_MS } from '../../../fixtures/aged/aged-node.ts';
 import { SLOTS } from '../../../fixtures/aged/calm-sample.ts';
@@ -17,7 +17,7 @@ const nowUnixMs = Date.UTC(2026, 5, 1, 9, 0, 0);
 it('opens a flight record of 0.4.0 with nothing lost', { timeout: 120_000 }, async () => {
   const source = join(dirname(releasedBundle(COMMIT_OF['0.4.0'])), 'cluster-node/recorder');
   const writer = (await import(join(source, 'recorder.ts'))) as { Recorder: typeof FlightRecorder };
-  const reader = (await import(join(source, 'read.ts'))) as { readRecording: typeof readRecording };
+  const reader = (await import(join(source, 'read.ts'))) as { readRecording: typeof readFlightRecord };
   const incidents = TEN_INCIDENTS.slice(0, 4).map((one, at) => ({ ...one, seconds: 25, hoursAgo: 0.2 + at * 0.4 }));
   const life = { createdAtUnixMs: nowUnixMs - 100 * MINUTE_MS, nowUnixMs, incidents, fillsTiers: true };
   const whole = { fromUnixMs: 0, toUnixMs: nowUnixMs, withTraffic: true };
@@ -28,7 +28,7 @@ it('opens a flight record of 0.4.0 with nothing lost', { timeout: 120_000 }, asy
     for (const file of globSync(join(dataDir, 'recorder/seconds-00000001.jsonl'))) rmSync(file);
     const before = await reader.readRecording(dataDir, whole);
     expect(before.samples.length).toBeGreaterThan(2000);
-    expect(await readRecording(dataDir, whole)).toEqual(before);
+    expect(await readFlightRecord(dataDir, whole)).toEqual(before);
   }
   const search = async () =>
     (await searchingConsole(dataDirs, life).search()).map(({ kind, isApproximate = false }) => [kind, isApproximate]);
@@ -41,10 +41,10 @@ it('opens a flight record of 0.4.0 with nothing lost', { timeout: 120_000 }, asy
   expect(await search()).toEqual(expected);
 
   for (const [at, dataDir] of dataDirs.entries()) {
-    const { samples } = await readRecording(dataDir, whole);
+    const { samples } = await readFlightRecord(dataDir, whole);
     await new AgedNode(dataDir, at + 1, { ...life, createdAtUnixMs: nowUnixMs }).runUntil(nowUnixMs + MINUTE_MS);
     // After a downgrade, 0.4.0 reads the continued record too.
-    for (const read of [readRecording, reader.readRecording])
+    for (const read of [readFlightRecord, reader.readRecording])
       expect((await read(dataDir, whole)).samples.slice(0, -1)).toEqual(samples);
   }
   expect(await search()).toEqual(expected);
@@ -53,7 +53,7 @@ it('opens a flight record of 0.4.0 with nothing lost', { timeout: 120_000 }, asy
 it('opens 13 months that 0.5.0 has recorded, with the detail around problems', { timeout: 120_000 }, async () => {
   const source = join(dirname(releasedBundle(COMMIT_OF['0.5.0'])), 'cluster-node/monitoring/recorder');
   const writer = (await import(join(source, 'recorder.ts'))) as { Recorder: typeof FlightRecorder };
-  const reader = (await import(join(source, 'read.ts'))) as { readRecording: typeof readRecording };
+  const reader = (await import(join(source, 'read.ts'))) as { readRecording: typeof readFlightRecord };
   const incidents = TEN_INCIDENTS.slice(0, 3);
   const life = { createdAtUnixMs: nowUnixMs - THIRTEEN_MONTHS_MS, nowUnixMs, incidents, fillsTiers: false };
   const whole = { fromUnixMs: 0, toUnixMs: nowUnixMs, withTraffic: true };
@@ -75,6 +75,6 @@ it('opens 13 months that 0.5.0 has recorded, with the detail around problems', {
   expect(samples.length).toBeGreaterThan(THIRTEEN_MONTHS_MS / (60 * MINUTE_MS));
   await new AgedNode(dataDir, 1, { ...life, createdAtUnixMs: nowUnixMs }).runUntil(nowUnixMs + MINUTE_MS);
   // After a downgrade, 0.5.0 reads the continued record too.
-  for (const read of [readRecording, reader.readRecording])
+  for (const read of [readFlightRecord, reader.readRecording])
     expect((await read(dataDir, whole)).samples.slice(0, -1)).toEqual(samples);
 });

@@ -2,7 +2,7 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import { KNOWN_DISKS_FILE } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { PEER_DISKS_FILE } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
 import { surveyDisk } from '../../../../cluster-node/programs/inspect/salvage/survey.ts';
@@ -66,7 +66,7 @@ async function forgetAlice(count: number): Promise<[TestNode, TestNode, TestNode
 /** The majority goes on with bob. Node 1 no longer knows how long the log of node 2 was, as after a power cut. */
 async function diverge({ alices, bobs }: { alices: number; bobs: number }) {
   const nodes = await forgetAlice(alices);
-  rmSync(dataOf(nodes[0], KNOWN_DISKS_FILE));
+  rmSync(dataOf(nodes[0], PEER_DISKS_FILE));
   for (const node of nodes.slice(1)) node.start();
   await write(nodes[1], 'bob', bobs);
   await cluster.level(nodes.slice(1));

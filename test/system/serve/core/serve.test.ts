@@ -8,7 +8,7 @@ import { os } from '@orpc/server';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { addressOfRunningConsole } from '../../../../electron/serve/engine-socket.ts';
-import { MAX_MESSAGE_BYTES } from '../../../../electron/serve/rpc-client.ts';
+import { MAX_RPC_MESSAGE_BYTES } from '../../../../electron/serve/rpc-client.ts';
 import { type ConsoleServer, serveConsole } from '../../../../electron/serve/serve.ts';
 import { openEngineSocket } from '../../../../electron/serve/socket-server.ts';
 
@@ -173,7 +173,7 @@ describe('a client that breaks the WebSocket protocol', () => {
 
   /** The head of a text frame, masked, that announces a byte more than is taken. */
   const tooLarge = Buffer.from([0x81, 0xff, ...new Uint8Array(12)]);
-  tooLarge.writeBigUInt64BE(BigInt(MAX_MESSAGE_BYTES) + 1n, 2);
+  tooLarge.writeBigUInt64BE(BigInt(MAX_RPC_MESSAGE_BYTES) + 1n, 2);
 
   it.each([
     ['a reserved bit', Buffer.from([0xf1, 0x80, 0, 0, 0, 0])],

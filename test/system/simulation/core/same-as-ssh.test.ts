@@ -5,50 +5,60 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { SUPERSEDED_MARKER_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import {
   firstStartPathOf,
-  dataDirOn,
-  setAsideFolder,
+  dataDirUnder,
+  oldGenerationFolder,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { findClusters } from '../../../../electron/engine/changes/adoption/found-on-host.ts';
 import { listBackups, readBackupFile } from '../../../../electron/engine/changes/backup/place-scripts.ts';
 import {
   listDataFolders,
   readHostFile,
-  surveyData,
+  surveyNodeData,
 } from '../../../../electron/engine/changes/data-folders/salvage-scripts.ts';
-import { fenceData, stopGeneration, rollBackData } from '../../../../electron/engine/changes/generations/fence.ts';
-import { captureHost } from '../../../../electron/engine/changes/install/host/baseline.ts';
+import {
+  fenceNodeData,
+  revertConfigAndStopNode,
+  rollBackNodeGeneration,
+} from '../../../../electron/engine/changes/generations/fence.ts';
+import { listHostBaseline } from '../../../../electron/engine/changes/install/host/baseline.ts';
 import { LOCK_LOST_EXIT_CODE } from '../../../../electron/engine/changes/install/host/lock-fence.ts';
 import { sha256 } from '../../../../electron/engine/changes/install/host/inspect-host.ts';
 import { observeHost } from '../../../../electron/engine/changes/install/host/observe-script.ts';
-import { applySteps, FOREIGN_FILE_EXIT_CODE } from '../../../../electron/engine/changes/install/host/step-script.ts';
+import {
+  applyHostSteps,
+  FOREIGN_FILE_EXIT_CODE,
+} from '../../../../electron/engine/changes/install/host/step-script.ts';
 import type { HostStep } from '../../../../electron/engine/changes/install/plan/host-plan.ts';
 import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';
-import { runCommand } from '../../../../electron/engine/changes/maintenance/reboot-host.ts';
+import { runOperatorCommand } from '../../../../electron/engine/changes/maintenance/reboot-host.ts';
 import { probeDisks } from '../../../../electron/engine/changes/members/check-in-place.ts';
 import {
   checkFreeSpace,
   configuredDataDir,
-  moveFolder,
+  moveDataFolder,
   removeEmptyFolders,
   TARGET_EXISTS_EXIT_CODE,
 } from '../../../../electron/engine/changes/members/move-scripts.ts';
 import {
-  changeRecord,
-  type RecordChange,
-  readRecord,
+  changeLockOrClusterRecord,
+  type HostRecordChange,
+  readLockAndClusterRecord,
 } from '../../../../electron/engine/changes/cluster-record/ask-host.ts';
 import {
   changeAuditLog,
   type AuditLogChange,
   readAuditLog,
-  stateOfLog,
+  auditLogStateOf,
 } from '../../../../electron/engine/changes/cluster-record/audit-script.ts';
 import { lockFileLines } from '../../../../electron/engine/changes/cluster-record/lock-file.ts';
-import { listSetAside, removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-data.ts';
-import { pingHost, hasFolder } from '../../../../electron/engine/hosts/port/probes.ts';
+import {
+  listOldGenerations,
+  removeOldGenerations,
+} from '../../../../electron/engine/changes/restore/set-aside-data.ts';
+import { pingHostScript, hasFolderScript } from '../../../../electron/engine/hosts/port/probes.ts';
 import { sshSession } from '../../../../electron/engine/hosts/port/ssh-transport.ts';
 import type { HostSession } from '../../../../electron/engine/hosts/port/transport.ts';
 import { SshPool } from '../../../../electron/engine/hosts/ssh/pool.ts';
@@ -78,7 +88,7 @@ function file(path: string, content: string, secret = false): HostResource {
 }
 
 function apply({ run, place }: Stage, steps: readonly HostStep[], more = {}) {
-  return run(applySteps, { steps, place: place.name, runDir: place.node(nodeId).runDir, ...more });
+  return run(applyHostSteps, { steps, place: place.name, runDir: place.node(nodeId).runDir, ...more });
 }
 
 const write = (stage: Stage, files: Record<string, string>) =>
@@ -99,12 +109,12 @@ function dataOf(dataDir: string, generation: string) {
 /** The lock as the operation `token` of the console `holder` sees it. */
 function lockOf({ run, place }: Stage, holder: string, token: string) {
   const at = { place, clusterId, holder, token };
-  const change = (asked: RecordChange) => run(changeRecord, { ...at, change: asked });
+  const change = (asked: HostRecordChange) => run(changeLockOrClusterRecord, { ...at, change: asked });
   const owner = { who: 'somebody', consoleId: holder, operationId: token, title: 'A change', sinceUnixMs: 1 };
   const lock = (ttlSeconds: number) => ({ ttlSeconds, lines: lockFileLines({ ttlSeconds, holder, token, owner }) });
   return {
     fence: { path: place.operationLock(clusterId), token, mayVanish: false },
-    read: () => run(readRecord, at),
+    read: () => run(readLockAndClusterRecord, at),
     take: (ttlSeconds = 90) => change({ kind: 'take', ...lock(ttlSeconds) }),
     renew: () => change({ kind: 'renew', ...lock(90) }),
     write: (sequence: number) =>
@@ -158,7 +168,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       await write(stage, { [`${dataDir}/peers.json`]: '[]' });
       expect(await observe(present)).toMatchObject({ observed: { filled: new Set([dataDir]) } });
       for (const withKeys of [false, true]) await run(findClusters, { place, withKeys });
-      const captured = await stage.session.run(captureHost, { whole: null, folders: [configDir] }, {});
+      const captured = await stage.session.run(listHostBaseline, { whole: null, folders: [configDir] }, {});
       note(captured.map((line) => line.replace(/ \S+$/, '')));
       expect(await apply(stage, [step(file(dataDir, 'no folder'))])).toEqual(failed(FOREIGN_FILE_EXIT_CODE));
       expect(await apply(stage, scripted.map(step), { onlyWith: `${home}/missing` })).toEqual(
@@ -173,14 +183,14 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       ];
       await observe(gone);
       await apply(stage, gone.map(step));
-      expect(await run(hasFolder, place.nodesDir)).toBe(false);
+      expect(await run(hasFolderScript, place.nodesDir)).toBe(false);
     });
   });
 
   it('when two consoles write and read the audit log', () =>
     onBoth(async (stage) => {
       const { run, place } = stage;
-      const at = (known: string) => ({ place, nodeId, known: stateOfLog(known) });
+      const at = (known: string) => ({ place, nodeId, known: auditLogStateOf(known) });
       const change = (known: string, kind: AuditLogChange['kind'], lines: string) =>
         run(changeAuditLog, { ...at(known), change: { kind, text: lines } });
       expect(await change('', 'append', '\na')).toBeNull();
@@ -192,7 +202,11 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       await change("\n'ä' $(id)", 'append', '\nb');
       expect(await run(readAuditLog, at("\n'ä' $(id)"))).toMatchObject({ kind: 'added', text: '\nb' });
       await change("\n'ä' $(id)\nb", 'replace', '\nb');
-      expect(await run(readAuditLog, at('\nlonger'))).toEqual({ kind: 'other', state: stateOfLog('\nb'), text: '\nb' });
+      expect(await run(readAuditLog, at('\nlonger'))).toEqual({
+        kind: 'other',
+        state: auditLogStateOf('\nb'),
+        text: '\nb',
+      });
     }));
 
   it('when two consoles want the lock and write the record', () =>
@@ -233,35 +247,35 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       const at = { node: { place, member: { nodeId }, dataDir }, generationId, fence };
       const setAside = step({ phase, kind: 'setAside', path: dataDir, node: paths, generation: 2 });
       const begin = async () => {
-        await run(fenceData, at);
-        await apply(stage, [{ ...setAside, to: setAsideFolder(dataDir, 1) }]);
+        await run(fenceNodeData, at);
+        await apply(stage, [{ ...setAside, to: oldGenerationFolder(dataDir, 1) }]);
         const configured = { [config]: '{"generation":{"number":2}}', [firstStartPathOf(paths, 2)]: 'born' };
         await write(stage, { ...dataOf(dataDir, generationId), ...configured });
       };
       await write(stage, { ...dataOf(dataDir, clusterId), [config]: '{}', [`${dataDir}/recorder/1`]: 'flight' });
-      expect(await run(fenceData, at)).toEqual(failed(LOCK_LOST_EXIT_CODE));
+      expect(await run(fenceNodeData, at)).toEqual(failed(LOCK_LOST_EXIT_CODE));
       await take();
-      expect(await run(fenceData, { ...at, onlyBelow: 2 })).toBe(true);
-      await run(rollBackData, { ...at, generationId: `${clusterId}/2/5`, staysFenced: false });
+      expect(await run(fenceNodeData, { ...at, onlyBelow: 2 })).toBe(true);
+      await run(rollBackNodeGeneration, { ...at, generationId: `${clusterId}/2/5`, staysFenced: false });
       for (const staysFenced of [true, false]) {
         await begin();
-        await run(stopGeneration, { ...at, steps: staysFenced ? null : [step(file(config, '{}'))] });
-        await run(rollBackData, { ...at, staysFenced });
+        await run(revertConfigAndStopNode, { ...at, steps: staysFenced ? null : [step(file(config, '{}'))] });
+        await run(rollBackNodeGeneration, { ...at, staysFenced });
       }
       await begin();
-      expect(await run(fenceData, { ...at, onlyBelow: 2 })).toBe(false);
-      await write(stage, { [`${setAsideFolder(dataDir, 7)}/${SUPERSEDED_FILE}`]: generationId });
-      expect(await run(listSetAside, { dataDir, config })).toMatchObject([{ generation: 1 }, { generation: 2 }]);
+      expect(await run(fenceNodeData, { ...at, onlyBelow: 2 })).toBe(false);
+      await write(stage, { [`${oldGenerationFolder(dataDir, 7)}/${SUPERSEDED_MARKER_FILE}`]: generationId });
+      expect(await run(listOldGenerations, { dataDir, config })).toMatchObject([{ generation: 1 }, { generation: 2 }]);
       await write(stage, {
-        [`${setAsideFolder(dataDir, 1)}.part/log/1`]: 'half',
-        [`${setAsideFolder(dataDir, 12)}/log/1`]: 'other',
+        [`${oldGenerationFolder(dataDir, 1)}.part/log/1`]: 'half',
+        [`${oldGenerationFolder(dataDir, 12)}/log/1`]: 'other',
       });
       await run(listDataFolders, { place, dataDir, generation: 2, withSetAside: true });
       expect(await run(listDataFolders, { place, dataDir, generation: 1, withSetAside: false })).toMatchObject({
-        paths: [dataDir, setAsideFolder(dataDir, 1), `${setAsideFolder(dataDir, 1)}.part`],
+        paths: [dataDir, oldGenerationFolder(dataDir, 1), `${oldGenerationFolder(dataDir, 1)}.part`],
         supersededBy: generationId,
       });
-      await run(removeSetAside, { place: place.name, dataDir, fence });
+      await run(removeOldGenerations, { place: place.name, dataDir, fence });
     }));
 
   it.each([
@@ -275,11 +289,11 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       const { fence, take } = lockOf(stage, 'k-1', 'o-1');
       await write(stage, dataOf(dataDir, generationId));
       for (const [name, content] of Object.entries<string>(aside))
-        await write(stage, { [`${setAsideFolder(dataDir, 1)}/${name}`]: content });
+        await write(stage, { [`${oldGenerationFolder(dataDir, 1)}/${name}`]: content });
       await take();
       const node = { place, member: { nodeId }, dataDir };
       const votedIn = { number: 1, startedAtUnixMs: 5 };
-      await run(stopGeneration, { node, fence, votedIn, steps: [step(file(config, '{}'))] });
+      await run(revertConfigAndStopNode, { node, fence, votedIn, steps: [step(file(config, '{}'))] });
       const printed = new PassThrough();
       await run(readHostFile, firstStartPathOf(paths, 1), { stdoutTo: printed });
       expect(String(printed.read()).match(/(?<="incarnation":")\w+/g) ?? []).toEqual(incarnations);
@@ -294,12 +308,12 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       const folders = {
         place: place.name,
         old: dataDir,
-        new: dataDirOn(`${home}/disk`, nodeId),
+        new: dataDirUnder(`${home}/disk`, nodeId),
         config,
         isBegun: false,
       };
       const copy = (isBegun: boolean) =>
-        run(moveFolder, { folders: { ...folders, isBegun }, fence, action: { kind: 'copy' } });
+        run(moveDataFolder, { folders: { ...folders, isBegun }, fence, action: { kind: 'copy' } });
       expect(await run(checkFreeSpace, folders)).toEqual(failed(1));
       await write(stage, { ...dataOf(dataDir, clusterId), [config]: '{"dataDir": "data"}' });
       expect(await run(configuredDataDir, config)).toBe(dataDir);
@@ -310,13 +324,13 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       await copy(false);
       await run(listDataFolders, { place, dataDir, generation: 1, withSetAside: false });
       expect(await run(checkFreeSpace, folders)).toEqual(failed(TARGET_EXISTS_EXIT_CODE));
-      await run(moveFolder, { folders, fence, action: { kind: 'undo', isChosen: true } });
+      await run(moveDataFolder, { folders, fence, action: { kind: 'undo', isChosen: true } });
       await run(removeEmptyFolders, [`${home}/disk`, dataDir]);
       await copy(false);
       await copy(true);
       await write(stage, { [config]: JSON.stringify({ dataDir: folders.new }), [`${dataDir}/lock`]: '' });
       expect(await copy(true)).toEqual(failed(TARGET_EXISTS_EXIT_CODE));
-      await run(moveFolder, { folders, fence, action: { kind: 'delete', isChosen: false } });
+      await run(moveDataFolder, { folders, fence, action: { kind: 'delete', isChosen: false } });
     }));
 
   it('when files are read, or are missing', () => {
@@ -335,7 +349,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       for (const mayBeMissing of [true, false])
         await run(listBackups, { path: missing, asNode: false, clusterId, mayBeMissing });
       const source = { dataDir: missing, stateDir: missing };
-      expect(await run(surveyData, { source, place, runtimeVersion: '1', programPath })).toEqual(failed(1));
+      expect(await run(surveyNodeData, { source, place, runtimeVersion: '1', programPath })).toEqual(failed(1));
     });
   });
 
@@ -343,10 +357,10 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
     let commands = 0;
     return onBoth(
       async ({ run }) => {
-        expect(await run(runCommand, 'false')).toEqual(failed(1));
-        expect(await run(runCommand, 'sleep 5', { timeoutMs: 1500 })).toMatchObject({ kind: 'outcomeUnknown' });
-        expect(await run(pingHost, null, { signal: AbortSignal.abort() })).toMatchObject({ kind: 'aborted' });
-        expect(await run(pingHost, null)).toBeUndefined();
+        expect(await run(runOperatorCommand, 'false')).toEqual(failed(1));
+        expect(await run(runOperatorCommand, 'sleep 5', { timeoutMs: 1500 })).toMatchObject({ kind: 'outcomeUnknown' });
+        expect(await run(pingHostScript, null, { signal: AbortSignal.abort() })).toMatchObject({ kind: 'aborted' });
+        expect(await run(pingHostScript, null)).toBeUndefined();
       },
       (hosts) => {
         hosts.onCall = ({ name }) => (name === 'runCommand' && ++commands === 2 ? { answersAfterMs: 5000 } : undefined);

@@ -1,21 +1,21 @@
 /** Puts and deletes over time. Each has its own scale, so that a deletion shows beside many puts. Dragging selects a period. */
 import { useMemo } from 'react';
-import type { ActivityBucket } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
-import { formatDuration, plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import type { WriteActivityBucket } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import { formatDuration, pluralizeWithCommas } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../../electron/contract/period.ts';
-import { RecordingContext } from '../../../../charts/chart-context.ts';
+import { ChartRecordingContext } from '../../../../charts/chart-context.ts';
 import { Crosshair } from '../../../../charts/crosshair.tsx';
 import { positionOnAxis } from '../../../../charts/time-axis.ts';
 import { TimeAxis } from '../../../../charts/time-axis-row.tsx';
-import { columnsToRows } from '../../../../live/rows.ts';
+import { columnsToSampleRows } from '../../../../live/rows.ts';
 import { cn } from '../../../../ui/class-names.ts';
-import { formatCompact } from '../../../../words/format.ts';
+import { formatCompactCount } from '../../../../words/format.ts';
 
 const MAX_BARS = 120;
 const ROUND_SECONDS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600];
 
 /** The round length of time that one bar stands for. */
-export function bucketMsOf({ fromUnixMs, toUnixMs }: Period): number {
+export function activityBucketMsOf({ fromUnixMs, toUnixMs }: Period): number {
   const least = (toUnixMs - fromUnixMs) / 1000 / MAX_BARS;
   return 1000 * (ROUND_SECONDS.find((seconds) => seconds >= least) ?? Math.ceil(least / 3600) * 3600);
 }
@@ -26,21 +26,27 @@ const lanes = [
 ] as const;
 
 /** `buckets` null: not loaded yet. */
-export function ActivityChart({ period, buckets }: { period: Period; buckets: readonly ActivityBucket[] | null }) {
+export function KeyActivityChart({
+  period,
+  buckets,
+}: {
+  period: Period;
+  buckets: readonly WriteActivityBucket[] | null;
+}) {
   const { fromUnixMs, toUnixMs } = period;
   const axis = useMemo(
-    () => ({ fromUnixMs, toUnixMs, rows: columnsToRows({ atUnixMs: [fromUnixMs], series: {} }), notice: null }),
+    () => ({ fromUnixMs, toUnixMs, rows: columnsToSampleRows({ atUnixMs: [fromUnixMs], series: {} }), notice: null }),
     [fromUnixMs, toUnixMs],
   );
-  const bucketMs = bucketMsOf(period);
+  const bucketMs = activityBucketMsOf(period);
   const total = (name: 'puts' | 'deletes') => (buckets ?? []).reduce((sum, one) => sum + one[name], 0);
-  const said = `${plural(total('puts'), 'key')} put and ${plural(total('deletes'), 'key')} deleted`;
+  const said = `${pluralizeWithCommas(total('puts'), 'key')} put and ${pluralizeWithCommas(total('deletes'), 'key')} deleted`;
   const valuesAt = (at: number) => {
     const { puts = 0, deletes = 0 } = buckets?.find(({ atUnixMs }) => at >= atUnixMs && at < atUnixMs + bucketMs) ?? {};
-    return `${plural(puts, 'put')} and ${plural(deletes, 'delete')} in ${formatDuration(bucketMs)}`;
+    return `${pluralizeWithCommas(puts, 'put')} and ${pluralizeWithCommas(deletes, 'delete')} in ${formatDuration(bucketMs)}`;
   };
   return (
-    <RecordingContext value={axis}>
+    <ChartRecordingContext value={axis}>
       <figure
         aria-label={`Puts and deletes over time. ${buckets === null ? 'Loading' : said}.`}
         className="shrink-0 border-b border-line pt-3 pr-4 pb-6 pl-32"
@@ -57,7 +63,7 @@ export function ActivityChart({ period, buckets }: { period: Period; buckets: re
                     ? '…'
                     : top === 0
                       ? 'none'
-                      : `up to ${formatCompact(top)} in ${formatDuration(bucketMs)}`}
+                      : `up to ${formatCompactCount(top)} in ${formatDuration(bucketMs)}`}
                 </p>
                 {buckets
                   ?.filter((one) => one[name] > 0)
@@ -78,6 +84,6 @@ export function ActivityChart({ period, buckets }: { period: Period; buckets: re
           <TimeAxis className="absolute inset-x-0 top-full mt-1" />
         </div>
       </figure>
-    </RecordingContext>
+    </ChartRecordingContext>
   );
 }

@@ -1,26 +1,26 @@
 import type { ReactNode } from 'react';
-import type { ListedChange } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { ListedKeyChange } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import {
   stampAuthorText,
   changedKeysText,
-  changeText,
-  NOT_RECORDED,
+  describePutsAndDeletes,
+  NOT_RECORDED_LABEL,
   stampReasonText,
 } from '../../../../../electron/contract/change-list.ts';
-import type { Columns } from '../../../../../electron/contract/tables.ts';
+import type { TableColumns } from '../../../../../electron/contract/tables.ts';
 import { linkToKey } from '../../../../route/data-places.ts';
 import { cn } from '../../../../ui/class-names.ts';
 import { Table } from '../../../../ui/table.tsx';
 import { formatCount, formatTimestamp } from '../../../../words/format.ts';
 import { KeyRowName } from '../panes.tsx';
-import { UndoButton, type UndoScope } from './undo-button.tsx';
+import { UndoRevisionButton, type UndoScope } from './undo-button.tsx';
 
 /** One row for each revision. `isPartial`: a filter may hide later changes of the same keys. */
-export function ChangeTable(props: { scope: UndoScope; changes: readonly ListedChange[]; isPartial: boolean }) {
+export function KeyChangeTable(props: { scope: UndoScope; changes: readonly ListedKeyChange[]; isPartial: boolean }) {
   const { scope, changes, isPartial } = props;
   // Only these changes can be undos: an undo always records a reason, unless the cluster records no stamps at all.
   const possibleUndos = changes.filter(({ stamp }) => stamp === null || stampReasonText(stamp) !== '');
-  const mayBeUndone = ({ revision, prefix }: ListedChange) =>
+  const mayBeUndone = ({ revision, prefix }: ListedKeyChange) =>
     isPartial ||
     possibleUndos.some(
       (later) => later.revision > revision && (later.prefix.startsWith(prefix) || prefix.startsWith(later.prefix)),
@@ -39,17 +39,20 @@ export function ChangeTable(props: { scope: UndoScope; changes: readonly ListedC
       }}
       figures={['revision']}
       keyOf={(one) => String(one.revision)}
-      renderActions={(one) => <UndoButton scope={scope} revision={one.revision} mayBeUndone={mayBeUndone(one)} />}
+      renderActions={(one) => (
+        <UndoRevisionButton scope={scope} revision={one.revision} mayBeUndone={mayBeUndone(one)} />
+      )}
     />
   );
 }
 
-function columnsOf(clusterId: string): Columns<ListedChange, ReactNode> {
+function columnsOf(clusterId: string): TableColumns<ListedKeyChange, ReactNode> {
   return {
-    time: ({ stamp }) => (stamp ? formatTimestamp(stamp.atUnixMs) : <span className="text-faint">{NOT_RECORDED}</span>),
+    time: ({ stamp }) =>
+      stamp ? formatTimestamp(stamp.atUnixMs) : <span className="text-faint">{NOT_RECORDED_LABEL}</span>,
     change: (one) => (
       <span className={cn(one.deletes > 0 && 'text-bad', one.puts + one.deletes > 1 && 'font-semibold')}>
-        {changeText(one)}
+        {describePutsAndDeletes(one)}
       </span>
     ),
     keys: (one) => (
@@ -70,14 +73,14 @@ function columnsOf(clusterId: string): Columns<ListedChange, ReactNode> {
   };
 }
 
-const folderOf = ({ prefix }: ListedChange) => prefix.slice(0, prefix.lastIndexOf('/') + 1);
+const folderOf = ({ prefix }: ListedKeyChange) => prefix.slice(0, prefix.lastIndexOf('/') + 1);
 
 /** "Revision 341 deleted 3,000 keys: config/…, at 2026-01-31 14:02:11 by api at 10.0.0.7." */
-export function ChangeSentence({ change }: { change: ListedChange }) {
+export function KeyChangeSummary({ change }: { change: ListedKeyChange }) {
   const { stamp } = change;
   return (
     <span className="[overflow-wrap:anywhere]">
-      Revision {formatCount(change.revision)} <b>{changeText(change)}</b> {!change.isOneKey && '('}
+      Revision {formatCount(change.revision)} <b>{describePutsAndDeletes(change)}</b> {!change.isOneKey && '('}
       <span className="font-mono text-xs">{changedKeysText(change).slice(0, 200)}</span>
       {!change.isOneKey && ')'}
       {stamp && (

@@ -1,16 +1,23 @@
 /** Selects which changes are shown: prefix, author, period and kind. */
 import { Undo2 } from 'lucide-react';
 import { useState } from 'react';
-import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { KeyChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { urlWithQuery, goToQuery } from '../../../../route/router.ts';
 import { Button } from '../../../../ui/button.tsx';
-import { CheckField } from '../../../../ui/check-field.tsx';
+import { CheckboxField } from '../../../../ui/check-field.tsx';
 import { TextField } from '../../../../ui/field.tsx';
 import { formatTimestamp } from '../../../../words/format.ts';
-import { keyProblem } from '../key-problem.ts';
-import { splitPatterns, patternsProblem, parseTypedTime } from './filter.ts';
+import { keyInputProblem } from '../key-problem.ts';
+import { splitKeyPatterns, keyPatternsProblem, parseTypedTime } from './filter.ts';
 
-export function ChangesBar({ filter, ...props }: { filter: ChangeFilter; mayUndo: boolean; onUndo: () => void }) {
+export function KeyChangesToolbar({
+  filter,
+  ...props
+}: {
+  filter: KeyChangeFilter;
+  mayUndo: boolean;
+  onUndo: () => void;
+}) {
   const [prefix, by] = [useTyped('prefix', filter.prefix), useTyped('by', filter.by)];
   const match = useTyped('match', filter.match?.join(' ') ?? '');
   return (
@@ -22,7 +29,7 @@ export function ChangesBar({ filter, ...props }: { filter: ChangeFilter; mayUndo
           label="Keys that start with"
           placeholder="all keys; press / to filter"
           className="flex-1 [&>input]:font-mono"
-          problem={keyProblem(prefix.value)}
+          problem={keyInputProblem(prefix.value)}
           {...prefix}
         />
         <TextField
@@ -30,7 +37,7 @@ export function ChangesBar({ filter, ...props }: { filter: ChangeFilter; mayUndo
           label="Keys that match"
           placeholder="patterns, separated by spaces: /registry/*/shop/*"
           className="flex-2 [&>input]:font-mono"
-          problem={patternsProblem(splitPatterns(match.value))}
+          problem={keyPatternsProblem(splitKeyPatterns(match.value))}
           {...match}
         />
       </div>
@@ -46,7 +53,7 @@ export function ChangesBar({ filter, ...props }: { filter: ChangeFilter; mayUndo
         <TimeField name="from" label="From" placeholder="14:02, or 15m ago" unixMs={filter.fromUnixMs} />
         <TimeField name="to" label="To" placeholder="now" unixMs={filter.toUnixMs} />
         <div className="shrink-0 pt-[26px]">
-          <CheckField
+          <CheckboxField
             label="Only deletions"
             checked={filter.onlyDeletions}
             onChange={(isOn) => goToQuery({ deletions: isOn ? '1' : null })}

@@ -2,34 +2,34 @@
 import { useInfiniteQuery, useQuery } from '@tanstack/react-query';
 import { Info, RotateCw } from 'lucide-react';
 import { useState } from 'react';
-import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
-import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { type ChangeList, NO_MATCH_MESSAGE } from '../../../../../electron/contract/change-list.ts';
+import type { KeyChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import { pluralizeWithCommas } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { type KeyChangeList, NO_MATCHING_CHANGES_MESSAGE } from '../../../../../electron/contract/change-list.ts';
 import type { ClusterView } from '../../../../../electron/contract/model.ts';
 import type { Period } from '../../../../../electron/contract/period.ts';
 import { openClusterDialog } from '../../../../dialogs/requests.ts';
 import { goToQuery, useRouteQuery } from '../../../../route/router.ts';
-import { calls } from '../../../../state/calls.ts';
+import { engineCalls } from '../../../../state/calls.ts';
 import { toEngineTime } from '../../../../state/clock.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { Button } from '../../../../ui/button.tsx';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { TimeAgo } from '../../../../ui/figures.tsx';
-import { IconAction } from '../../../../ui/icon-action.tsx';
+import { IconActionButton } from '../../../../ui/icon-action.tsx';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
 import { formatCount } from '../../../../words/format.ts';
-import { MissingHistoryNotice, useArchive } from '../archive.tsx';
-import { keyProblem } from '../key-problem.ts';
-import { type DataSource, SourceNotices } from '../no-majority.tsx';
+import { MissingHistoryNotice, useArchiveAccess } from '../archive.tsx';
+import { keyInputProblem } from '../key-problem.ts';
+import { type KeyReadSource, ReadSourceNotices } from '../no-majority.tsx';
 import { PaneFooter } from '../panes.tsx';
 import { refetchKeyData } from '../read-again.ts';
 import { useDebounced } from '../use-debounced.ts';
-import { ActivityChart, bucketMsOf } from './activity-chart.tsx';
-import { ChangeSentence, ChangeTable } from './change-table.tsx';
-import { ChangesBar } from './changes-bar.tsx';
-import { emptyChangeFilter, isFiltered, parseChangeFilter, patternsProblem } from './filter.ts';
-import { UndoButton } from './undo-button.tsx';
-import { UndoDialog } from './undo-dialog.tsx';
+import { KeyActivityChart, activityBucketMsOf } from './activity-chart.tsx';
+import { KeyChangeSummary, KeyChangeTable } from './change-table.tsx';
+import { KeyChangesToolbar } from './changes-bar.tsx';
+import { emptyChangeFilter, isChangeFilterActive, parseChangeFilter, keyPatternsProblem } from './filter.ts';
+import { UndoRevisionButton } from './undo-button.tsx';
+import { UndoKeyChangesDialog } from './undo-dialog.tsx';
 import type { UndoSelection } from './undo-form.tsx';
 
 const PAGE = 100;
@@ -37,34 +37,34 @@ const PAGE = 100;
 const MAX_PAGES = 10;
 /** A deletion of at least this many keys is named above the list. */
 const MANY_KEYS = 10;
-const LEAST_AXIS_MS = 60_000;
+const MIN_AXIS_MS = 60_000;
 
-export function ChangesView(source: DataSource) {
+export function KeyChangesView(source: KeyReadSource) {
   const { cluster, asKnownBy } = source;
   const { clusterId } = cluster;
   const query = useRouteQuery();
   const filter = parseChangeFilter(useDebounced(query, 200));
-  const archive = useArchive();
+  const archive = useArchiveAccess();
   const [isArchiveWanted, setArchiveWanted] = useState(false);
   const readsArchive = isArchiveWanted || filter.fromUnixMs !== null || filter.toUnixMs !== null;
   const asked = { clusterId, asKnownBy, ...filter, ...(readsArchive && { archive }) };
   const list = useInfiniteQuery(
-    calls.kv.changes.infiniteOptions({
+    engineCalls.kv.changes.infiniteOptions({
       input: (upTo: number | null) => ({ ...asked, upTo, limit: PAGE }),
       initialPageParam: null,
       getNextPageParam: ({ next }) => next,
-      enabled: keyProblem(filter.prefix) === null && patternsProblem(filter.match) === null,
+      enabled: keyInputProblem(filter.prefix) === null && keyPatternsProblem(filter.match) === null,
     }),
   );
   const pages = list.data?.pages ?? [];
   const [first] = pages;
   const changes = pages.flatMap((page) => page.changes);
-  const [readAt, setReadAt] = useState<{ of: ChangeList; unixMs: number } | null>(null);
+  const [readAt, setReadAt] = useState<{ of: KeyChangeList; unixMs: number } | null>(null);
   if (first !== undefined && readAt?.of !== first) setReadAt({ of: first, unixMs: toEngineTime(list.dataUpdatedAt) });
   const period = first && readAt && periodOf(filter, { first, nowUnixMs: readAt.unixMs });
   const activity = useQuery(
-    calls.kv.activity.queryOptions({
-      input: { ...asked, bucketMs: period ? bucketMsOf(period) : LEAST_AXIS_MS },
+    engineCalls.kv.activity.queryOptions({
+      input: { ...asked, bucketMs: period ? activityBucketMsOf(period) : MIN_AXIS_MS },
       enabled: changes.length > 0,
     }),
   );
@@ -79,9 +79,9 @@ export function ChangesView(source: DataSource) {
   const isPartial = filter.onlyDeletions || filter.by !== '' || filter.toUnixMs !== null;
   return (
     <>
-      <ChangesBar filter={parseChangeFilter(query)} mayUndo={undo !== null} onUndo={() => setUndoing(filter)} />
+      <KeyChangesToolbar filter={parseChangeFilter(query)} mayUndo={undo !== null} onUndo={() => setUndoing(filter)} />
       <div className="surface flex min-h-0 flex-1 flex-col overflow-hidden" data-testid="key-changes">
-        <SourceNotices {...source} error={list.error} onAgain={refetchKeyData} />
+        <ReadSourceNotices {...source} error={list.error} onAgain={refetchKeyData} />
         <NotRecording cluster={cluster} />
         <MissingHistoryNotice
           unread={unread}
@@ -89,21 +89,21 @@ export function ChangesView(source: DataSource) {
           className="border-b border-line px-3.5 py-2"
         />
         {period && changes.length > 0 && activity.error === null && (
-          <ActivityChart period={period} buckets={activity.data?.buckets ?? null} />
+          <KeyActivityChart period={period} buckets={activity.data?.buckets ?? null} />
         )}
         {list.error === null && <FailureNote failure={activity.error} className="m-3" />}
         {largest && largest.deletes >= MANY_KEYS && (
           <div className="flex items-center gap-2 border-b border-line px-3.5 py-2" data-testid="largest-deletion">
             <p className="min-w-0 flex-1">
-              <span className="text-dim">Largest deletion:</span> <ChangeSentence change={largest} />
+              <span className="text-dim">Largest deletion:</span> <KeyChangeSummary change={largest} />
             </p>
-            <UndoButton mayBeUndone isPrimary scope={scope} revision={largest.revision} />
+            <UndoRevisionButton mayBeUndone isPrimary scope={scope} revision={largest.revision} />
           </div>
         )}
         {list.isLoading && <BusyIndicator className="p-4">Reading the changes…</BusyIndicator>}
         {first !== undefined && (
           <ScrollRegion label="Changes" className="min-h-0 overflow-y-auto px-3.5 -outline-offset-2">
-            {changes.length > 0 && <ChangeTable {...{ scope, changes, isPartial }} />}
+            {changes.length > 0 && <KeyChangeTable {...{ scope, changes, isPartial }} />}
             <div className="flex items-center gap-3 py-3 text-dim">
               {!list.hasNextPage && endText(pages, filter)}
               {list.hasNextPage && pages.length >= MAX_PAGES && 'For older changes, use the filters.'}
@@ -119,9 +119,9 @@ export function ChangesView(source: DataSource) {
           <PaneFooter>
             <span className="whitespace-nowrap text-dim">
               {list.hasNextPage && 'The newest '}
-              {plural(changes.length, 'change')}
+              {pluralizeWithCommas(changes.length, 'change')}
             </span>
-            {isFiltered(filter) && (
+            {isChangeFilterActive(filter) && (
               <Button variant="ghost" size="sm" onClick={() => goToQuery(emptyChangeFilter)}>
                 Clear the filters
               </Button>
@@ -129,14 +129,14 @@ export function ChangesView(source: DataSource) {
             <span className="ml-auto truncate">
               revision {formatCount(first.revision)}, {readAt && <TimeAgo at={readAt.unixMs} />}
             </span>
-            <IconAction label="Refresh" needsEngine disabled={list.isFetching} onClick={refetchKeyData}>
+            <IconActionButton label="Refresh" needsEngine disabled={list.isFetching} onClick={refetchKeyData}>
               <RotateCw aria-hidden className="size-3.5" />
-            </IconAction>
+            </IconActionButton>
           </PaneFooter>
         )}
       </div>
       {undoing !== null && (
-        <UndoDialog
+        <UndoKeyChangesDialog
           key={JSON.stringify(undoing)}
           cluster={{ clusterId, clusterName: cluster.name }}
           undoing={undoing}
@@ -149,7 +149,10 @@ export function ChangesView(source: DataSource) {
 }
 
 /** The chart's axis: the filter's period, or else the whole history. null: no change has a time. */
-function periodOf(filter: ChangeFilter, { first, nowUnixMs }: { first: ChangeList; nowUnixMs: number }): Period | null {
+function periodOf(
+  filter: KeyChangeFilter,
+  { first, nowUnixMs }: { first: KeyChangeList; nowUnixMs: number },
+): Period | null {
   const newestUnixMs = first.changes[0]?.stamp?.atUnixMs;
   // If the filter has no start time, the chart covers only the history that the nodes still have.
   if (filter.fromUnixMs === null && (first.changes.at(-1)?.revision ?? 0) < first.oldest.revision) return null;
@@ -158,14 +161,14 @@ function periodOf(filter: ChangeFilter, { first, nowUnixMs }: { first: ChangeLis
   const toUnixMs = filter.toUnixMs ?? Math.max(nowUnixMs, newestUnixMs) + 1000;
   // Do not extend the axis into compacted history, which would look like a period without changes.
   if (first.oldest.isCompacted) return { fromUnixMs: Math.min(fromUnixMs, newestUnixMs), toUnixMs };
-  return { fromUnixMs: filter.fromUnixMs ?? Math.min(fromUnixMs, toUnixMs - LEAST_AXIS_MS), toUnixMs };
+  return { fromUnixMs: filter.fromUnixMs ?? Math.min(fromUnixMs, toUnixMs - MIN_AXIS_MS), toUnixMs };
 }
 
 /** Why the list ends here. */
-function endText(pages: readonly ChangeList[], filter: ChangeFilter): string {
+function endText(pages: readonly KeyChangeList[], filter: KeyChangeFilter): string {
   const none = pages.some(({ unread }) => unread)
-    ? NO_MATCH_MESSAGE
-    : `No ${isFiltered(filter) ? 'matching ' : ''}changes were found in the history.`;
+    ? NO_MATCHING_CHANGES_MESSAGE
+    : `No ${isChangeFilterActive(filter) ? 'matching ' : ''}changes were found in the history.`;
   return [
     pages.every(({ changes }) => changes.length === 0) && none,
     pages.some(({ hasUnrecorded }) => hasUnrecorded) &&

@@ -1,23 +1,23 @@
 /** Which changes are listed. It is kept in the address, with the period in the form that all charts use. */
-import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { KeyChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import {
-  patternProblem,
-  MAX_PATTERNS,
-  TOO_MANY_PATTERNS,
+  keyPatternProblem,
+  MAX_KEY_PATTERNS,
+  TOO_MANY_PATTERNS_MESSAGE,
 } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
-import { readTime } from '../../../../../electron/shared/times.ts';
+import { parseTimeInput } from '../../../../../electron/shared/times.ts';
 import { engineNow } from '../../../../state/clock.ts';
-import { timeZone } from '../../../../state/preferences.ts';
-import { keyProblem } from '../key-problem.ts';
+import { timeZonePreference } from '../../../../state/preferences.ts';
+import { keyInputProblem } from '../key-problem.ts';
 
 export const emptyChangeFilter = { prefix: null, match: null, by: null, from: null, to: null, deletions: null };
 
-export function parseChangeFilter(query: string): ChangeFilter {
+export function parseChangeFilter(query: string): KeyChangeFilter {
   const given = new URLSearchParams(query);
   const time = (name: string) => Date.parse(given.get(name) ?? '') || null;
   return {
     prefix: given.get('prefix') ?? '',
-    match: splitPatterns(given.get('match') ?? ''),
+    match: splitKeyPatterns(given.get('match') ?? ''),
     by: given.get('by') ?? '',
     fromUnixMs: time('from'),
     toUnixMs: time('to'),
@@ -26,17 +26,29 @@ export function parseChangeFilter(query: string): ChangeFilter {
 }
 
 /** Patterns are separated by spaces. A space within one is written as \x20. */
-export const splitPatterns = (text: string): string[] => text.split(' ').filter((pattern) => pattern !== '');
+export const splitKeyPatterns = (text: string): string[] => text.split(' ').filter((pattern) => pattern !== '');
 
-export function patternsProblem(patterns: readonly string[] = []): string | null {
-  if (patterns.length > MAX_PATTERNS) return TOO_MANY_PATTERNS;
-  return patterns.map((one) => keyProblem(one) ?? patternProblem(one)).find((problem) => problem !== null) ?? null;
+export function keyPatternsProblem(patterns: readonly string[] = []): string | null {
+  if (patterns.length > MAX_KEY_PATTERNS) return TOO_MANY_PATTERNS_MESSAGE;
+  return (
+    patterns.map((one) => keyInputProblem(one) ?? keyPatternProblem(one)).find((problem) => problem !== null) ?? null
+  );
 }
 
-export function isFiltered({ prefix, match = [], by, fromUnixMs, toUnixMs, onlyDeletions }: ChangeFilter): boolean {
+export function isChangeFilterActive({
+  prefix,
+  match = [],
+  by,
+  fromUnixMs,
+  toUnixMs,
+  onlyDeletions,
+}: KeyChangeFilter): boolean {
   return prefix !== '' || match.length > 0 || by !== '' || fromUnixMs !== null || toUnixMs !== null || onlyDeletions;
 }
 
-export function parseTypedTime(text: string): ReturnType<typeof readTime> {
-  return readTime(text, { nowUnixMs: engineNow(), timeZone: timeZone.store.get() === 'utc' ? 'UTC' : undefined });
+export function parseTypedTime(text: string): ReturnType<typeof parseTimeInput> {
+  return parseTimeInput(text, {
+    nowUnixMs: engineNow(),
+    timeZone: timeZonePreference.store.get() === 'utc' ? 'UTC' : undefined,
+  });
 }

@@ -1,23 +1,28 @@
 import { useQuery } from '@tanstack/react-query';
 import { Undo2 } from 'lucide-react';
-import { describeSkippedKeys, type UndoPreviewRequest } from '../../../../../electron/contract/key-undo.ts';
-import { calls } from '../../../../state/calls.ts';
+import { describeSkippedKeys, type KeyUndoPreviewRequest } from '../../../../../electron/contract/key-undo.ts';
+import { engineCalls } from '../../../../state/calls.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { useIsNearViewport } from '../../../../ui/use-is-near.ts';
 import { formatCount } from '../../../../words/format.ts';
 
-export interface UndoScope extends Pick<UndoPreviewRequest, 'clusterId' | 'prefix' | 'match'> {
+export interface UndoScope extends Pick<KeyUndoPreviewRequest, 'clusterId' | 'prefix' | 'match'> {
   /** null: the cluster cannot be written. */
   readonly onUndo: ((revision: number) => void) | null;
 }
 
 /** Offers to undo a revision. With `mayBeUndone`, it asks the cluster whether anything is left to undo. */
-export function UndoButton(props: { scope: UndoScope; revision: number; mayBeUndone: boolean; isPrimary?: boolean }) {
+export function UndoRevisionButton(props: {
+  scope: UndoScope;
+  revision: number;
+  mayBeUndone: boolean;
+  isPrimary?: boolean;
+}) {
   const { revision } = props;
   const { onUndo, ...keys } = props.scope;
   const { ref, isNear } = useIsNearViewport<HTMLSpanElement>();
   const { data: preview } = useQuery(
-    calls.kv.previewUndo.queryOptions({
+    engineCalls.kv.previewUndo.queryOptions({
       input: { ...keys, target: { kind: 'revisions', spans: [[revision, revision]] }, seen: null },
       enabled: onUndo !== null && props.mayBeUndone && isNear,
       // Writes and the Refresh button invalidate this query. Scrolling must not.

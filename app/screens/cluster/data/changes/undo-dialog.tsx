@@ -4,52 +4,52 @@ import {
   type UndoCounts,
   writtenUndoOutcomes,
 } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
-import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   skippedKeyCount,
   describeSkippedKeys,
-  runUndo,
-  type UndoPlan,
-  type UndoPreview,
-  type UndoProgress,
+  runKeyUndo,
+  type KeyUndoPlan,
+  type KeyUndoPreview,
+  type KeyUndoProgress,
 } from '../../../../../electron/contract/key-undo.ts';
 import type { Failure } from '../../../../../electron/contract/model.ts';
-import { ChangeDialog, type ChangedCluster } from '../../../../dialogs/change-dialog.tsx';
-import { calls } from '../../../../state/calls.ts';
+import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
+import { engineCalls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { MessageList } from '../../../../ui/message-list.tsx';
-import { ArchiveStatus, useArchive } from '../archive.tsx';
-import { KeyGroups } from '../key-groups.tsx';
-import { useBatches } from '../use-batches.ts';
-import { VersionDiff } from '../versions/difference.tsx';
-import { ChangeSentence } from './change-table.tsx';
+import { ArchiveQueryStatus, useArchiveAccess } from '../archive.tsx';
+import { PreviewKeyGroups } from '../key-groups.tsx';
+import { useBatchedWrites } from '../use-batches.ts';
+import { KeyVersionDiff } from '../versions/difference.tsx';
+import { KeyChangeSummary } from './change-table.tsx';
 import { type UndoSelection, useUndoForm } from './undo-form.tsx';
 
 interface Ended {
-  readonly plan: UndoPlan;
+  readonly plan: KeyUndoPlan;
   readonly failure: Failure | null;
 }
 
-export function UndoDialog(props: {
-  cluster: ChangedCluster;
+export function UndoKeyChangesDialog(props: {
+  cluster: TargetCluster;
   undoing: UndoSelection;
   onOther: (undoing: UndoSelection) => void;
   onClose: () => void;
 }) {
   const { cluster, undoing } = props;
   const { clusterId } = cluster;
-  const archive = useArchive();
+  const archive = useArchiveAccess();
   const { question, form } = useUndoForm(undoing);
   /** The revision of the earlier preview, if a stopped undo is being continued. */
   const [seen, setSeen] = useState<number | null>(null);
-  const { last, run, stop } = useBatches<UndoProgress>();
+  const { last, run, stop } = useBatchedWrites<KeyUndoProgress>();
   const [total, setTotal] = useState(0);
   /** Resolves even after a failure, because the earlier keys have already been written. */
-  const write = async (plan: UndoPlan, why: string | null): Promise<Ended> => {
+  const write = async (plan: KeyUndoPlan, why: string | null): Promise<Ended> => {
     setTotal(plan.total);
     try {
-      await run(runUndo((step) => calls.kv.undo.call(step), { clusterId, plan, why, archive }));
+      await run(runKeyUndo((step) => engineCalls.kv.undo.call(step), { clusterId, plan, why, archive }));
       return { plan, failure: null };
     } catch (error) {
       return { plan, failure: failureOf(error) };
@@ -67,7 +67,7 @@ export function UndoDialog(props: {
       asksWhy
       order={question && { clusterId, ...question, seen, archive }}
       preview={{
-        ask: (order, options) => calls.kv.previewUndo.call(order, options),
+        ask: (order, options) => engineCalls.kv.previewUndo.call(order, options),
         busy: 'Comparing the keys with their history…',
         ...(form !== null && { follows: 'typing' }),
         terms: ({ title, plan, tallies }) => ({
@@ -103,14 +103,14 @@ export function UndoDialog(props: {
       ]}
     >
       {seen === null && form}
-      <ArchiveStatus clusterId={clusterId} />
+      <ArchiveQueryStatus clusterId={clusterId} />
     </ChangeDialog>
   );
 }
 
-function verbOf({ total }: UndoPlan, tallies: UndoCounts): string {
+function verbOf({ total }: KeyUndoPlan, tallies: UndoCounts): string {
   if (total === 0) return 'Undo';
-  return `${tallies.returns.count === total ? 'Restore' : tallies.goes.count === total ? 'Delete' : 'Write'} ${plural(total, 'key')}`;
+  return `${tallies.returns.count === total ? 'Restore' : tallies.goes.count === total ? 'Delete' : 'Write'} ${pluralizeWithCommas(total, 'key')}`;
 }
 
 const groups = {
@@ -119,14 +119,14 @@ const groups = {
   goes: { title: 'to delete', effect: 'did not exist before' },
 };
 
-function Preview({ preview, clusterId }: { preview: UndoPreview; clusterId: string }) {
+function Preview({ preview, clusterId }: { preview: KeyUndoPreview; clusterId: string }) {
   const { change, tallies, warnings, plan } = preview;
   const same = tallies.same.count;
   return (
     <>
       {change && (
         <p>
-          <ChangeSentence change={change} />
+          <KeyChangeSummary change={change} />
         </p>
       )}
       {preview.notes?.map((note) => (
@@ -134,19 +134,20 @@ function Preview({ preview, clusterId }: { preview: UndoPreview; clusterId: stri
           {note}
         </p>
       ))}
-      <KeyGroups
+      <PreviewKeyGroups
         testId="undo-preview"
         groups={writtenUndoOutcomes.map((fate) => ({ ...groups[fate], ...tallies[fate] }))}
       />
       {change?.isOneKey && plan.total > 0 && (
-        <VersionDiff
+        <KeyVersionDiff
           asked={{ clusterId, asKnownBy: null, key: change.prefix, from: change.revision, to: change.revision - 1 }}
           className="max-h-60"
         />
       )}
       {same > 0 && (
         <p className="text-dim">
-          {plural(same, 'key')} will be skipped, because the undo would not change {same === 1 ? 'it' : 'them'}.
+          {pluralizeWithCommas(same, 'key')} will be skipped, because the undo would not change{' '}
+          {same === 1 ? 'it' : 'them'}.
         </p>
       )}
       {plan.total + same + skippedKeyCount(tallies) === 0 && (
@@ -157,7 +158,7 @@ function Preview({ preview, clusterId }: { preview: UndoPreview; clusterId: stri
   );
 }
 
-function Standing({ total, last, failure }: { total: number; last: UndoProgress | null; failure: Failure | null }) {
+function Standing({ total, last, failure }: { total: number; last: KeyUndoProgress | null; failure: Failure | null }) {
   const isComplete = last?.next === null;
   return (
     <>

@@ -1,21 +1,23 @@
 /** What an undo reverts: given revisions, or the changes since a time that a form describes. */
 import { type ReactNode } from 'react';
-import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { KeyChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { RevisionSpans } from '../../../../../cluster-node/shared/contract/clients/revision-spans.ts';
-import type { UndoPreviewRequest } from '../../../../../electron/contract/key-undo.ts';
-import { CheckField } from '../../../../ui/check-field.tsx';
+import type { KeyUndoPreviewRequest } from '../../../../../electron/contract/key-undo.ts';
+import { CheckboxField } from '../../../../ui/check-field.tsx';
 import { TextField } from '../../../../ui/field.tsx';
 import { useForm } from '../../../../ui/use-form.ts';
 import { formatTimestamp } from '../../../../words/format.ts';
-import { keyProblem } from '../key-problem.ts';
-import { parseChangeFilter, splitPatterns, patternsProblem, parseTypedTime } from './filter.ts';
+import { keyInputProblem } from '../key-problem.ts';
+import { parseChangeFilter, splitKeyPatterns, keyPatternsProblem, parseTypedTime } from './filter.ts';
 
 /** A filter provides the form's initial values. */
-export type UndoSelection = (Pick<ChangeFilter, 'prefix' | 'match'> & { readonly spans: RevisionSpans }) | ChangeFilter;
+export type UndoSelection =
+  | (Pick<KeyChangeFilter, 'prefix' | 'match'> & { readonly spans: RevisionSpans })
+  | KeyChangeFilter;
 
 interface Question {
   /** null: a field is missing or wrong. */
-  readonly question: Pick<UndoPreviewRequest, 'prefix' | 'match' | 'target'> | null;
+  readonly question: Pick<KeyUndoPreviewRequest, 'prefix' | 'match' | 'target'> | null;
   /** null: there is nothing to ask. */
   readonly form: ReactNode;
 }
@@ -32,9 +34,9 @@ export function useUndoForm(undoing: UndoSelection): Question {
   const { values, field, check, set, order } = useForm(
     initial,
     ({ prefix, patterns, time, by, onlyDeletions }, reject) => {
-      const match = splitPatterns(patterns);
-      reject('prefix', keyProblem(prefix));
-      reject('patterns', patternsProblem(match));
+      const match = splitKeyPatterns(patterns);
+      reject('prefix', keyInputProblem(prefix));
+      reject('patterns', keyPatternsProblem(match));
       if (typeof time !== 'number') return reject('since', time?.message);
       return { prefix, match, target: { kind: 'since' as const, atUnixMs: time, by, onlyDeletions } };
     },
@@ -63,7 +65,7 @@ export function useUndoForm(undoing: UndoSelection): Question {
       />
       <TextField label="Author" placeholder="anyone" maxLength={500} className="w-40" {...field('by')} />
       <div className="shrink-0 pt-[26px]">
-        <CheckField label="Only deletions" {...check('onlyDeletions')} />
+        <CheckboxField label="Only deletions" {...check('onlyDeletions')} />
       </div>
       <TextField
         label="Keys that match"

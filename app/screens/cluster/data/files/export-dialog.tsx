@@ -1,30 +1,30 @@
 import { useRef, useState } from 'react';
-import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { exportParts } from '../../../../../electron/shared/key-transfer.ts';
-import { ChangeDialog, type ChangedCluster } from '../../../../dialogs/change-dialog.tsx';
-import { calls } from '../../../../state/calls.ts';
+import { pluralizeWithCommas } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { exportKeyChunks } from '../../../../../electron/shared/key-transfer.ts';
+import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
+import { engineCalls } from '../../../../state/calls.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { TextField } from '../../../../ui/field.tsx';
 import { saveFile } from '../../../../ui/save-file.ts';
 import { MessageList } from '../../../../ui/message-list.tsx';
 import { useForm } from '../../../../ui/use-form.ts';
 import { formatCount } from '../../../../words/format.ts';
-import { useArchive } from '../archive.tsx';
-import { keyProblem } from '../key-problem.ts';
+import { useArchiveAccess } from '../archive.tsx';
+import { keyInputProblem } from '../key-problem.ts';
 import type { ShownKeys } from '../keys-view.tsx';
 
 /** Saves the keys of a prefix as JSON. Nothing is saved unless all of them were read. */
-export function ExportDialog(
-  props: ChangedCluster & { asKnownBy: string | null; shown: ShownKeys | null; onClose: () => void },
+export function ExportKeyValuesDialog(
+  props: TargetCluster & { asKnownBy: string | null; shown: ShownKeys | null; onClose: () => void },
 ) {
   const { clusterId, clusterName: cluster, asKnownBy } = props;
   const form = useForm(
     { prefix: props.shown?.prefix ?? '' },
-    ({ prefix }, reject) => reject('prefix', keyProblem(prefix)) ?? prefix,
+    ({ prefix }, reject) => reject('prefix', keyInputProblem(prefix)) ?? prefix,
   );
   const revision = props.shown?.revision ?? null;
   const [progress, setProgress] = useState('');
-  const archive = useArchive();
+  const archive = useArchiveAccess();
   const isStopped = useRef(false);
   const save = async (prefix: string) => {
     isStopped.current = false;
@@ -32,7 +32,7 @@ export function ExportDialog(
     const parts: Blob[] = [];
     let last = { keys: 0, revision: 0 };
     const asked = { clusterId, cluster, asKnownBy, prefix, revision, archive };
-    for await (const part of exportParts((page) => calls.kv.export.call(page), asked)) {
+    for await (const part of exportKeyChunks((page) => engineCalls.kv.export.call(page), asked)) {
       if (isStopped.current) return null;
       parts.push(new Blob([part.text]));
       setProgress(part.progress);
@@ -40,7 +40,7 @@ export function ExportDialog(
     }
     const name = `${cluster}-${prefix.slice(0, 60)}-${last.revision}.json`.replace(/[^\w.]+/g, '-');
     saveFile(name, new Blob(parts), 'application/json');
-    return `Exported ${plural(last.keys, 'key')} at revision ${formatCount(last.revision)} as ${name}.`;
+    return `Exported ${pluralizeWithCommas(last.keys, 'key')} at revision ${formatCount(last.revision)} as ${name}.`;
   };
   return (
     <ChangeDialog

@@ -1,39 +1,39 @@
 /** Imports a file of keys, after comparing it with the cluster. If stopped, it reports how far it got. */
 import { useState } from 'react';
-import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ImportResult } from '../../../../../electron/contract/key-file.ts';
+import { pluralizeWithCommas } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import type { KeyImportResult } from '../../../../../electron/contract/key-file.ts';
 import type { Failure } from '../../../../../electron/contract/model.ts';
-import { type FileSource, sourceOfBlob } from '../../../../../electron/contract/text-file.ts';
+import { type FileSource, fileSourceOfBlob } from '../../../../../electron/contract/text-file.ts';
 import { KeyFileError, validateKeyFile } from '../../../../../electron/shared/key-file-reader.ts';
 import {
-  type ImportPlan,
+  type KeyImportPlan,
   totalKeyCount,
-  previewImport,
-  runImport,
+  previewKeyImport,
+  runKeyImport,
 } from '../../../../../electron/shared/key-transfer.ts';
-import { ChangeDialog, type ChangedCluster } from '../../../../dialogs/change-dialog.tsx';
-import { calls } from '../../../../state/calls.ts';
+import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
+import { engineCalls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
-import { CheckField } from '../../../../ui/check-field.tsx';
+import { CheckboxField } from '../../../../ui/check-field.tsx';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { TextField } from '../../../../ui/field.tsx';
 import { useForm } from '../../../../ui/use-form.ts';
-import { KeyGroups } from '../key-groups.tsx';
-import { useBatches } from '../use-batches.ts';
+import { PreviewKeyGroups } from '../key-groups.tsx';
+import { useBatchedWrites } from '../use-batches.ts';
 
-export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster & { onClose: () => void }) {
+export function ImportKeyValuesDialog({ clusterId, clusterName, onClose }: TargetCluster & { onClose: () => void }) {
   /** `round` counts the choices of a file. */
   const [{ file, round }, setFile] = useState<{ file: File | undefined; round: number }>({ file: undefined, round: 0 });
   const form = useForm({ withLeased: false, overwrite: false });
   const { withLeased, overwrite } = form.values;
-  const { last, run, stop } = useBatches<ImportResult>();
+  const { last, run, stop } = useBatchedWrites<KeyImportResult>();
   const [total, setTotal] = useState<number>();
   /** Resolves with the error instead of rejecting, because the keys before the failure have already been written. */
-  const write = async (plan: ImportPlan, why: string | null) => {
+  const write = async (plan: KeyImportPlan, why: string | null) => {
     setTotal(plan.total);
     const about = { clusterId, overwrite, fileName: file?.name ?? '', why };
     try {
-      await run(runImport((batch) => calls.kv.import.call(batch), plan, about));
+      await run(runKeyImport((batch) => engineCalls.kv.import.call(batch), plan, about));
       return null;
     } catch (error) {
       return failureOf(withFailure(error));
@@ -69,21 +69,21 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
         busy: 'Comparing the file with the cluster…',
         terms: ({ tallies }) => {
           const writes = tallies.missing + (overwrite ? tallies.different : 0);
-          return { verb: `Write ${plural(writes, 'key')}`, mayRun: writes > 0 };
+          return { verb: `Write ${pluralizeWithCommas(writes, 'key')}`, mayRun: writes > 0 };
         },
         render: (plan) => (
           <>
             <ImportPreview plan={plan} overwrite={overwrite} />
             {plan.tallies.different > 0 && (
-              <CheckField
-                label={`Overwrite ${plural(plan.tallies.different, 'key')} whose value differs from the file`}
+              <CheckboxField
+                label={`Overwrite ${pluralizeWithCommas(plan.tallies.different, 'key')} whose value differs from the file`}
                 hint="The import stops if it reaches a key that a client has changed since this preview. Overwritten keys keep their leases."
                 {...form.check('overwrite')}
               />
             )}
             {plan.leased > 0 && (
-              <CheckField
-                label={`Also import ${plural(plan.leased, 'key')} that had a lease`}
+              <CheckboxField
+                label={`Also import ${pluralizeWithCommas(plan.leased, 'key')} that had a lease`}
                 hint="New keys are created without a lease, so they never expire. An imported lock would be held forever."
                 {...form.check('withLeased')}
               />
@@ -117,7 +117,7 @@ async function planOf(
   options: { signal: AbortSignal },
 ) {
   try {
-    return await previewImport((batch) => calls.kv.previewImport.call(batch, options), {
+    return await previewKeyImport((batch) => engineCalls.kv.previewImport.call(batch, options), {
       clusterId,
       withLeased,
       file: await validateKeyFile(sourceOfChosenFile(file)),
@@ -134,7 +134,7 @@ function withFailure(error: unknown): unknown {
 }
 
 /** The file's keys, grouped by their state in the cluster, with some examples. */
-function ImportPreview({ plan, overwrite }: { plan: ImportPlan; overwrite: boolean }) {
+function ImportPreview({ plan, overwrite }: { plan: KeyImportPlan; overwrite: boolean }) {
   const { tallies } = plan;
   const groups = [
     { title: 'new', effect: 'will be created', count: tallies.missing, keys: plan.missing },
@@ -146,12 +146,12 @@ function ImportPreview({ plan, overwrite }: { plan: ImportPlan; overwrite: boole
     },
     { title: 'identical', effect: 'need no write', count: tallies.same, keys: [] },
   ];
-  return <KeyGroups testId="import-preview" groups={groups} />;
+  return <PreviewKeyGroups testId="import-preview" groups={groups} />;
 }
 
 /** Reads the file that was chosen for an import. Browsers refuse to read a file that has changed since it was chosen. */
 export function sourceOfChosenFile(file: Blob): FileSource {
-  const source = sourceOfBlob(file);
+  const source = fileSourceOfBlob(file);
   return {
     size: source.size,
     read: (offset, length) =>

@@ -3,33 +3,33 @@ import { useQuery } from '@tanstack/react-query';
 import { Timer } from 'lucide-react';
 import { useState } from 'react';
 import { leaseIdSchema } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
-import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralizeWithCommas } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { grantorText } from '../../../../../electron/contract/leases.ts';
 import { linkToKey, linkToLock } from '../../../../route/data-places.ts';
-import { calls } from '../../../../state/calls.ts';
+import { engineCalls } from '../../../../state/calls.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { Button } from '../../../../ui/button.tsx';
 import { CopyButton } from '../../../../ui/copy-button.tsx';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
 import { formatCount } from '../../../../words/format.ts';
-import type { DataSource } from '../no-majority.tsx';
+import type { KeyReadSource } from '../no-majority.tsx';
 import { PropertyList, NothingSelected, ListDetailPanes, KeyRowName } from '../panes.tsx';
 import { refetchEvery } from '../read-again.ts';
 import { useDebounced } from '../use-debounced.ts';
 import { RevokeClientLeasesDialog } from './revoke-by-dialog.tsx';
-import { RevokeDialog } from './revoke-dialog.tsx';
-import { LEASE_REFRESH_MS, formatSeconds, TimeLeft } from './time-left.tsx';
+import { RevokeLeaseDialog } from './revoke-dialog.tsx';
+import { LEASE_REFETCH_INTERVAL_MS, formatSeconds, LeaseTimeLeft } from './time-left.tsx';
 import { useSelectedRow, PagedList } from './window-list.tsx';
 
 const words = {
   label: 'Leases',
   filter: 'Filter by ID or key',
   nothing: 'No client has a lease. When a client stops renewing a lease, the keys attached to the lease are deleted.',
-  count: (total: number) => `${plural(total, 'lease')}, oldest first`,
+  count: (total: number) => `${pluralizeWithCommas(total, 'lease')}, oldest first`,
 };
 
-export function LeasesView(source: DataSource) {
+export function LeasesView(source: KeyReadSource) {
   const [selected, onSelect] = useSelectedRow('lease');
   const [revokeBy, setRevokeBy] = useSelectedRow('revokeBy');
   const { clusterId, name: clusterName } = source.cluster;
@@ -38,8 +38,8 @@ export function LeasesView(source: DataSource) {
     <PagedList
       {...{ source, words, selected, onSelect }}
       testId="lease-list"
-      queryKey={calls.leases.list.key()}
-      read={(window) => calls.leases.list.call(window).then((page) => ({ ...page, rows: page.leases }))}
+      queryKey={engineCalls.leases.list.key()}
+      read={(window) => engineCalls.leases.list.call(window).then((page) => ({ ...page, rows: page.leases }))}
       idOf={(row) => row.lease}
       head={
         <>
@@ -52,7 +52,7 @@ export function LeasesView(source: DataSource) {
       renderRow={(row) => (
         <>
           <span className="w-32 shrink-0 font-mono text-xs">{row.lease}</span>
-          <TimeLeft {...row} />
+          <LeaseTimeLeft {...row} />
           <span className="w-1/4 shrink-0 truncate text-xs text-dim" title={grantorText(row)}>
             {grantorText(row)}
           </span>
@@ -88,13 +88,13 @@ function LeaseDetail({
   asKnownBy,
   lease,
   onRevokeBy,
-}: DataSource & { lease: string; onRevokeBy: (client: string) => void }) {
+}: KeyReadSource & { lease: string; onRevokeBy: (client: string) => void }) {
   const { clusterId } = cluster;
   const [isRevoking, setRevoking] = useState(false);
   const { data, error } = useQuery(
-    calls.leases.get.queryOptions({
+    engineCalls.leases.get.queryOptions({
       input: { clusterId, asKnownBy, lease },
-      refetchInterval: refetchEvery(LEASE_REFRESH_MS),
+      refetchInterval: refetchEvery(LEASE_REFETCH_INTERVAL_MS),
     }),
   );
   const found = error === null ? data?.found : undefined;
@@ -128,7 +128,7 @@ function LeaseDetail({
         <>
           <PropertyList
             facts={[
-              ['time left unless it is renewed', <TimeLeft key="left" {...found} />],
+              ['time left unless it is renewed', <LeaseTimeLeft key="left" {...found} />],
               ['granted for', formatSeconds(found.grantedSeconds)],
               ['keys', formatCount(found.keyCount)],
               ['granted by', grantorText(found)],
@@ -177,7 +177,7 @@ function LeaseDetail({
         </>
       )}
       {isRevoking && (
-        <RevokeDialog {...{ clusterId, lease }} clusterName={cluster.name} onClose={() => setRevoking(false)} />
+        <RevokeLeaseDialog {...{ clusterId, lease }} clusterName={cluster.name} onClose={() => setRevoking(false)} />
       )}
     </section>
   );

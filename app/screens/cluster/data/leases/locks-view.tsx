@@ -3,21 +3,24 @@ import { useQuery } from '@tanstack/react-query';
 import { Crown, Lock } from 'lucide-react';
 import { useState } from 'react';
 import { clientName } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { type ListedLock, MAX_SHOWN_WAITERS } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
+import {
+  type ListedLock,
+  MAX_LISTED_LOCK_WAITERS,
+} from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { linkToLease } from '../../../../route/data-places.ts';
-import { calls } from '../../../../state/calls.ts';
+import { engineCalls } from '../../../../state/calls.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { Button } from '../../../../ui/button.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
 import { formatCount } from '../../../../words/format.ts';
-import type { DataSource } from '../no-majority.tsx';
+import type { KeyReadSource } from '../no-majority.tsx';
 import { NothingSelected, ListDetailPanes, KeyRowName } from '../panes.tsx';
 import { refetchEvery } from '../read-again.ts';
 import { useDebounced } from '../use-debounced.ts';
-import { RevokeDialog } from './revoke-dialog.tsx';
-import { LEASE_REFRESH_MS, TimeLeft } from './time-left.tsx';
+import { RevokeLeaseDialog } from './revoke-dialog.tsx';
+import { LEASE_REFETCH_INTERVAL_MS, LeaseTimeLeft } from './time-left.tsx';
 import { useSelectedRow, PagedList } from './window-list.tsx';
 
 const words = {
@@ -29,16 +32,16 @@ const words = {
 };
 const icons = { lock: Lock, election: Crown };
 
-export function LocksView(source: DataSource) {
+export function LocksView(source: KeyReadSource) {
   const [selected, onSelect] = useSelectedRow('lock');
   const name = useDebounced(selected, 80);
   const list = (
     <PagedList
       {...{ source, words, selected, onSelect }}
       testId="lock-list"
-      queryKey={calls.leases.locks.key()}
+      queryKey={engineCalls.leases.locks.key()}
       read={(window) =>
-        calls.leases.locks.call({ ...window, placesUpTo: 0 }).then((page) => ({ ...page, rows: page.locks }))
+        engineCalls.leases.locks.call({ ...window, placesUpTo: 0 }).then((page) => ({ ...page, rows: page.locks }))
       }
       idOf={(row) => row.name}
       head={
@@ -79,7 +82,7 @@ function LockRow({ lock: { name, kind, holder, waiting } }: { lock: ListedLock }
   );
 }
 
-function LockDetail({ cluster, asKnownBy, name }: DataSource & { name: string }) {
+function LockDetail({ cluster, asKnownBy, name }: KeyReadSource & { name: string }) {
   const { clusterId } = cluster;
   const [revoking, setRevoking] = useState<string | null>(null);
   const input = {
@@ -89,10 +92,10 @@ function LockDetail({ cluster, asKnownBy, name }: DataSource & { name: string })
     isWholeName: true,
     offset: 0,
     limit: 1,
-    placesUpTo: MAX_SHOWN_WAITERS,
+    placesUpTo: MAX_LISTED_LOCK_WAITERS,
   };
   const { data, error } = useQuery(
-    calls.leases.locks.queryOptions({ input, refetchInterval: refetchEvery(LEASE_REFRESH_MS) }),
+    engineCalls.leases.locks.queryOptions({ input, refetchInterval: refetchEvery(LEASE_REFETCH_INTERVAL_MS) }),
   );
   const lock = error === null ? data?.locks[0] : undefined;
   const place = (one: ListedLock['holder'], standing: string) => (
@@ -120,7 +123,7 @@ function LockDetail({ cluster, asKnownBy, name }: DataSource & { name: string })
         Revoke…
       </Button>
       <span className="flex items-center text-xs text-dim">
-        <TimeLeft secondsLeft={one.secondsLeft} grantedSeconds={one.grantedSeconds} />
+        <LeaseTimeLeft secondsLeft={one.secondsLeft} grantedSeconds={one.grantedSeconds} />
         <span className="truncate">requested at revision {formatCount(one.createRevision)}</span>
       </span>
     </li>
@@ -153,7 +156,7 @@ function LockDetail({ cluster, asKnownBy, name }: DataSource & { name: string })
         </ScrollRegion>
       )}
       {revoking !== null && (
-        <RevokeDialog
+        <RevokeLeaseDialog
           clusterId={clusterId}
           clusterName={cluster.name}
           lease={revoking}

@@ -1,16 +1,16 @@
-import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { type RevocationProgress, runRevocation } from '../../../../../electron/contract/client-leases.ts';
-import { ChangeDialog, type ChangedCluster } from '../../../../dialogs/change-dialog.tsx';
-import { OrderedSteps } from '../../../../dialogs/ordered-steps.tsx';
-import { calls } from '../../../../state/calls.ts';
+import { pluralizeWithCommas } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { type LeaseRevocationProgress, runLeaseRevocation } from '../../../../../electron/contract/client-leases.ts';
+import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeStepList } from '../../../../dialogs/ordered-steps.tsx';
+import { engineCalls } from '../../../../state/calls.ts';
 import { MessageList } from '../../../../ui/message-list.tsx';
-import { useBatches } from '../use-batches.ts';
+import { useBatchedWrites } from '../use-batches.ts';
 import { DeletedKeys } from './revoke-dialog.tsx';
 
 /** Previews and revokes all leases that one client has granted. */
-export function RevokeClientLeasesDialog(props: ChangedCluster & { by: string; onClose: () => void }) {
+export function RevokeClientLeasesDialog(props: TargetCluster & { by: string; onClose: () => void }) {
   const { clusterId, clusterName, by, onClose } = props;
-  const { last, run, stop } = useBatches<RevocationProgress>();
+  const { last, run, stop } = useBatchedWrites<LeaseRevocationProgress>();
   return (
     <ChangeDialog
       cluster={props}
@@ -21,15 +21,15 @@ export function RevokeClientLeasesDialog(props: ChangedCluster & { by: string; o
       testId="revoke-by"
       order={{ clusterId, by }}
       preview={{
-        ask: (order, options) => calls.leases.previewRevokeBy.call(order, options),
+        ask: (order, options) => engineCalls.leases.previewRevokeBy.call(order, options),
         terms: ({ plan: { total } }) =>
           total > 0
-            ? { verb: `Revoke ${plural(total, 'lease')}`, confirm: { name: clusterName }, asksWhy: true }
+            ? { verb: `Revoke ${pluralizeWithCommas(total, 'lease')}`, confirm: { name: clusterName }, asksWhy: true }
             : { mayRun: false },
         render: (preview) => (
           <>
             {preview.plan.total > 0 ? (
-              <OrderedSteps runs={preview.runs} />
+              <ChangeStepList runs={preview.runs} />
             ) : (
               <p className="text-dim">No leases were found for this client.</p>
             )}
@@ -39,7 +39,7 @@ export function RevokeClientLeasesDialog(props: ChangedCluster & { by: string; o
         ),
       }}
       run={(_, { shown: { plan }, why }) =>
-        run(runRevocation((step) => calls.leases.revokeBy.call(step), { clusterId, plan, why }))
+        run(runLeaseRevocation((step) => engineCalls.leases.revokeBy.call(step), { clusterId, plan, why }))
       }
       progress={<output>{last?.outcome ?? 'Revoking…'}</output>}
       onStop={stop}

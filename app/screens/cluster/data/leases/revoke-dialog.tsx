@@ -1,6 +1,6 @@
-import { type ChangedCluster, ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
-import { OrderedSteps } from '../../../../dialogs/ordered-steps.tsx';
-import { calls } from '../../../../state/calls.ts';
+import { type TargetCluster, ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeStepList } from '../../../../dialogs/ordered-steps.tsx';
+import { engineCalls } from '../../../../state/calls.ts';
 import { MessageList } from '../../../../ui/message-list.tsx';
 import { formatCount } from '../../../../words/format.ts';
 import { KeyRowName } from '../panes.tsx';
@@ -10,7 +10,7 @@ const TYPED_DIGITS = 4;
 const SHOWN_KEYS = 5;
 
 /** Shows which keys a revocation deletes and who gets the locks, and revokes the lease. */
-export function RevokeDialog(props: ChangedCluster & { lease: string; onClose: () => void }) {
+export function RevokeLeaseDialog(props: TargetCluster & { lease: string; onClose: () => void }) {
   const { clusterId, lease, onClose } = props;
   const end = lease.slice(-TYPED_DIGITS);
   return (
@@ -23,7 +23,7 @@ export function RevokeDialog(props: ChangedCluster & { lease: string; onClose: (
       testId="key-change"
       order={{ clusterId, lease, asKnownBy: null }}
       preview={{
-        ask: calls.leases.get.call,
+        ask: engineCalls.leases.get.call,
         terms: ({ found }) =>
           found
             ? { confirm: { name: end, called: `${end}, the end of the lease ID,` }, asksWhy: true }
@@ -33,14 +33,14 @@ export function RevokeDialog(props: ChangedCluster & { lease: string; onClose: (
             <p className="text-dim">This lease has already expired or been revoked.</p>
           ) : (
             <>
-              <OrderedSteps runs={revocation.runs} />
+              <ChangeStepList runs={revocation.runs} />
               <DeletedKeys {...found} />
               <MessageList tone="warning" items={revocation.warnings} />
             </>
           ),
       }}
       run={(_, { shown: { revocation }, why }) =>
-        calls.leases.revoke
+        engineCalls.leases.revoke
           .call({ clusterId, lease, confirmLease: lease, plan: revocation.plan, why })
           .finally(refetchKeyData)
       }

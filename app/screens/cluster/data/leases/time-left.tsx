@@ -3,12 +3,12 @@ import { formatDuration } from '../../../../../cluster-node/shared/contract/comm
 import { UnknownValue } from '../../../../ui/figures.tsx';
 
 /** Leases and locks on the screen are read again this often. */
-export const LEASE_REFRESH_MS = 2000;
+export const LEASE_REFETCH_INTERVAL_MS = 2000;
 
 export const formatSeconds = (seconds: number) => (seconds === 0 ? '0 s' : formatDuration(seconds * 1000));
 
 /** The time until a lease ends unless it is renewed, with a bar for its share of the granted time. */
-export function TimeLeft({ secondsLeft, grantedSeconds }: Pick<ListedLease, 'secondsLeft' | 'grantedSeconds'>) {
+export function LeaseTimeLeft({ secondsLeft, grantedSeconds }: Pick<ListedLease, 'secondsLeft' | 'grantedSeconds'>) {
   return (
     <span className="inline-flex w-32 shrink-0 items-center gap-2 text-xs whitespace-nowrap">
       {secondsLeft === null ? (

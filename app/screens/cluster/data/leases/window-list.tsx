@@ -7,13 +7,13 @@ import { debouncedQuery } from '../../../../state/calls.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { FilterField } from '../../../../ui/filter-field.tsx';
 import { formatCount } from '../../../../words/format.ts';
-import { keyProblem } from '../key-problem.ts';
-import { type DataSource, SourceNotices } from '../no-majority.tsx';
+import { keyInputProblem } from '../key-problem.ts';
+import { type KeyReadSource, ReadSourceNotices } from '../no-majority.tsx';
 import { PaneFooter } from '../panes.tsx';
 import { refetchEvery } from '../read-again.ts';
 import { useDebounced } from '../use-debounced.ts';
 import { VirtualList } from '../virtual-list.tsx';
-import { LEASE_REFRESH_MS } from './time-left.tsx';
+import { LEASE_REFETCH_INTERVAL_MS } from './time-left.tsx';
 
 /** The fetched range moves in steps of half its size, so that it always contains the visible rows. */
 const STEP = MAX_LEASE_ROWS / 2;
@@ -25,7 +25,7 @@ export function useSelectedRow(name: 'lease' | 'lock' | 'revokeBy'): [string | n
 }
 
 export function PagedList<Row>(props: {
-  source: DataSource;
+  source: KeyReadSource;
   /** `label` names the list, and `nothing` is shown if the cluster has no rows at all. */
   words: { label: string; filter: string; nothing: string; count: (total: number) => string };
   testId: string;
@@ -43,7 +43,7 @@ export function PagedList<Row>(props: {
   /** A row that the keyboard went to before it was read. */
   const [wanted, setWanted] = useState<number | null>(null);
   const settled = useDebounced(typed, 200);
-  const problem = keyProblem(settled);
+  const problem = keyInputProblem(settled);
   const window = {
     clusterId: source.cluster.clusterId,
     asKnownBy: source.asKnownBy,
@@ -56,7 +56,7 @@ export function PagedList<Row>(props: {
     ...debouncedQuery(SCROLLING_MS, { queryFn }),
     queryKey: [...props.queryKey, window],
     placeholderData: keepPreviousData,
-    refetchInterval: refetchEvery(LEASE_REFRESH_MS),
+    refetchInterval: refetchEvery(LEASE_REFETCH_INTERVAL_MS),
   });
   // After an error, hide the rows, because their remaining times are no longer updated.
   const page = query.error === null ? query.data : undefined;
@@ -84,7 +84,7 @@ export function PagedList<Row>(props: {
         />
         {problem !== null && <p className="mt-1 text-xs text-bad">{problem}</p>}
       </div>
-      <SourceNotices {...source} error={query.error} onAgain={() => void query.refetch()} />
+      <ReadSourceNotices {...source} error={query.error} onAgain={() => void query.refetch()} />
       {page === undefined && query.error === null && <BusyIndicator className="p-4">Reading…</BusyIndicator>}
       {page?.total === 0 && <p className="p-4 text-dim">{settled === '' ? words.nothing : 'Nothing matches.'}</p>}
       {page !== undefined && page.total > 0 && (

@@ -1,17 +1,19 @@
 import { useQuery } from '@tanstack/react-query';
 import { diffMarks, type KeyDiffRequest, describeEmptyDiff } from '../../../../../electron/contract/key-history.ts';
-import { calls } from '../../../../state/calls.ts';
+import { engineCalls } from '../../../../state/calls.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
-import { useArchive } from '../archive.tsx';
+import { useArchiveAccess } from '../archive.tsx';
 
 const styles = { same: '', removed: 'bg-badwash', added: 'bg-okwash', gap: 'font-sans text-faint' };
 
 /** The lines in which a key's values at two revisions differ. They start with + or -, so colour is not needed. */
-export function VersionDiff({ asked, className }: { asked: KeyDiffRequest; className?: string }) {
-  const { data, error } = useQuery(calls.kv.diff.queryOptions({ input: { ...asked, archive: useArchive() } }));
+export function KeyVersionDiff({ asked, className }: { asked: KeyDiffRequest; className?: string }) {
+  const { data, error } = useQuery(
+    engineCalls.kv.diff.queryOptions({ input: { ...asked, archive: useArchiveAccess() } }),
+  );
   if (error !== null) return <FailureNote failure={error} />;
   if (data === undefined) return <BusyIndicator>Comparing…</BusyIndicator>;
   if (data.lines.length === 0) return <p className="text-dim">{describeEmptyDiff(data)}</p>;

@@ -1,15 +1,15 @@
 import type { KeyVersion } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
-import { leaseWarnings } from '../../../../../electron/contract/key-history.ts';
-import { type ChangedCluster, ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
-import { calls } from '../../../../state/calls.ts';
+import { keyRestoreLeaseWarnings } from '../../../../../electron/contract/key-history.ts';
+import { type TargetCluster, ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
+import { engineCalls } from '../../../../state/calls.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { MessageList } from '../../../../ui/message-list.tsx';
 import { formatCount } from '../../../../words/format.ts';
 import { keyChangeDialogProps, refetchKeyData } from '../read-again.ts';
-import { VersionDiff } from './difference.tsx';
-import { useArchive } from '../archive.tsx';
+import { KeyVersionDiff } from './difference.tsx';
+import { useArchiveAccess } from '../archive.tsx';
 
-export interface KeyRestoreTarget extends ChangedCluster {
+export interface KeyRestoreTarget extends TargetCluster {
   readonly key: string;
   /** The key as the operator saw it at the revision `readAt`. */
   readonly newest: KeyVersion;
@@ -30,7 +30,7 @@ export function RestoreKeyDialog({
   onRenew: (() => void) | null;
 }) {
   const { clusterId, key, newest, version } = target;
-  const archive = useArchive();
+  const archive = useArchiveAccess();
   const isDeleted = newest.version === 0;
   const seenRevision = isDeleted ? 0 : newest.revision;
   return (
@@ -42,7 +42,7 @@ export function RestoreKeyDialog({
       title={isDeleted ? 'Restore a deleted key' : 'Revert to an earlier value'}
       verb={isDeleted ? 'Restore' : 'Revert'}
       order={{ clusterId, key, revision: version.readAt, seenRevision }}
-      run={(order, { why }) => calls.kv.restore.call({ ...order, why, archive }).finally(refetchKeyData)}
+      run={(order, { why }) => engineCalls.kv.restore.call({ ...order, why, archive }).finally(refetchKeyData)}
       onDone={props.onRestored}
       renderRemedy={({ kind }, startOver) =>
         (kind === 'changedSince' || kind === 'changeUnknown') && (
@@ -65,11 +65,11 @@ export function RestoreKeyDialog({
         {formatCount(version.revision)}. The value is written as a new revision, so watchers are notified and the
         history is kept.
       </p>
-      <VersionDiff
+      <KeyVersionDiff
         asked={{ clusterId, key, asKnownBy: null, from: target.readAt, to: version.readAt }}
         className="max-h-80"
       />
-      <MessageList tone="warning" items={leaseWarnings(version, newest)} />
+      <MessageList tone="warning" items={keyRestoreLeaseWarnings(version, newest)} />
     </ChangeDialog>
   );
 }

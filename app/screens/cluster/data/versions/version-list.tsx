@@ -2,14 +2,14 @@ import { GitCompareArrows } from 'lucide-react';
 import type { KeyVersion } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
 import type { RevisionStamp } from '../../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { stampAuthorText, NOT_RECORDED, stampReasonText } from '../../../../../electron/contract/change-list.ts';
+import { stampAuthorText, NOT_RECORDED_LABEL, stampReasonText } from '../../../../../electron/contract/change-list.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
 import { formatCount, formatTimestamp } from '../../../../words/format.ts';
 
 /** The versions of a key, newest first. One is shown, and any other can be compared with it. */
-export function VersionList(props: {
+export function KeyVersionList(props: {
   versions: readonly KeyVersion[];
   shown: KeyVersion;
   compared: KeyVersion | undefined;
@@ -87,7 +87,7 @@ export function VersionList(props: {
 
 /** When a version was made, by whom, and why. */
 function Made({ stamp }: { stamp: RevisionStamp | null }) {
-  if (stamp === null) return <span className="block text-xs text-faint">time and author {NOT_RECORDED}</span>;
+  if (stamp === null) return <span className="block text-xs text-faint">time and author {NOT_RECORDED_LABEL}</span>;
   const why = stampReasonText(stamp);
   return (
     <span className="block text-xs text-dim [overflow-wrap:anywhere]">

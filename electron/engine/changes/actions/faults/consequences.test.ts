@@ -3,12 +3,12 @@ import type { Fault } from '../../../../../cluster-node/shared/contract/faults/f
 import { faultKinds } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { actionSchema } from '../../../../contract/actions.ts';
 import { faultFields } from '../../../../shared/fault-forms.ts';
-import { linksBetween, isolateMember } from '../../../../shared/partitions.ts';
+import { linksBetweenGroups, isolateMember } from '../../../../shared/partitions.ts';
 import { healthOf } from '../../../monitoring/status/cluster-health.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import type { ObservedCluster } from '../../../monitoring/status/observed-cluster.ts';
 import { faultExample, nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
-import { consequenceOf } from '../consequence.ts';
+import { actionConsequenceOf } from '../consequence.ts';
 import { faultTraitsOf } from '../registry.ts';
 
 const whole = observedExample({ voters: 3 });
@@ -16,10 +16,10 @@ const oneStopped = observedExample({
   voters: 3,
   change: { 3: { service: { state: 'stopped', pid: null }, sample: false } },
 });
-const allLinks = linksBetween([[1], [2], [3]]);
+const allLinks = linksBetweenGroups([[1], [2], [3]]);
 const onSecond = { nodeId: nodeIdOf(2), nodeIds: [nodeIdOf(2)], links: isolateMember(2, [1, 2, 3]) };
 const reported = (observed: ObservedCluster, fields: object) =>
-  consequenceOf(observed, actionSchema.parse({ clusterId: 'c-00000001', ttlMs: 10_000, ...onSecond, ...fields }));
+  actionConsequenceOf(observed, actionSchema.parse({ clusterId: 'c-00000001', ttlMs: 10_000, ...onSecond, ...fields }));
 
 function holding(fault: Fault, slots: readonly number[]): ObservedCluster {
   const nodes = slots.map((slot) => ({

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { observedExample } from '../../../monitoring/status/observed-under-test.ts';
-import type { FaultPort } from '../fault-port.ts';
+import type { FaultAccess } from '../fault-port.ts';
 import { clientAddressesSeenBy } from './on-clients.ts';
 
 const holder = clusterStatusOf(observedExample({ voters: 3 })).members[0] as MemberStatus;
@@ -13,7 +13,7 @@ const agents = {
   }),
 };
 const seenAt = (address: string) =>
-  clientAddressesSeenBy({ agents } as unknown as FaultPort, holder, {
+  clientAddressesSeenBy({ agents } as unknown as FaultAccess, holder, {
     hostId: 'h-00000009',
     name: 'db9',
     address,

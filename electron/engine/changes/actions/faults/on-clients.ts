@@ -10,10 +10,13 @@ import {
   faultLayerLabels,
 } from '../../../../../cluster-node/shared/contract/faults/fault-description.ts';
 import { faultLayersOf } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { ALL_NETWORKS, isNetwork } from '../../../../../cluster-node/shared/contract/faults/fault-traffic.ts';
-import { clientAddressOf, isWildcard } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { ALL_NETWORKS, isIpOrCidr } from '../../../../../cluster-node/shared/contract/faults/fault-traffic.ts';
+import {
+  clientAddressOf,
+  isWildcardAddress,
+} from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatDuration, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { networkFields } from '../../../../contract/host-network.ts';
+import { hostNetworkFields } from '../../../../contract/host-network.ts';
 import type { FaultTraits } from '../../../monitoring/faults/pure/fault-state.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
 import { availabilityAt, connectivityNow } from '../../../monitoring/status/connectivity.ts';
@@ -21,17 +24,17 @@ import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import type { FleetHost } from '../../../monitoring/status/observed-cluster.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
-import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
+import type { ActionKind, ActionOf, ActionDeps, FaultKind } from '../action-kind.ts';
 import type { ConsequenceDraft } from '../draft.ts';
 import { whyCannotInject } from '../holders.ts';
 import { describeFaultExpiry } from '../inject.ts';
-import { noSuchNode, refusedDraft, hostCommandPreview, unreachableRefusals } from '../on-node.ts';
-import { formFaultDefaults, injectAndVerify } from './verify-fault.ts';
+import { noSuchNodeMessage, refusedConsequence, hostCommandPreview, unreachableRefusals } from '../on-node.ts';
+import { faultActionDefaults, injectAndVerifyFault } from './verify-fault.ts';
 import {
   trafficFaultDescription,
-  hasRoot,
-  layerNotes,
-  needsRoot,
+  isSystemInstall,
+  faultLayerNotes,
+  rootRequiredMessage,
   faultEffectChecks,
   sourceAddressesOf,
   sshPortOf,
@@ -50,8 +53,8 @@ function title(status: ClusterStatus, order: Order): string {
   return `${trafficFaultDescription(order).verb} ${whose(order, targetsOf(status, order))}`;
 }
 
-export const faultOnClients: ActionKind<Order> & FaultKind<Kind> = {
-  ...formFaultDefaults,
+export const clientFaultAction: ActionKind<Order> & FaultKind<Kind> = {
+  ...faultActionDefaults,
   title,
   words: (status, order) => ({
     title: `${title(status, order)} for ${formatDuration(order.ttlMs)}`,
@@ -78,7 +81,7 @@ function whose({ clients = [] }: Pick<Order, 'clients'>, nodes: Named): string {
 }
 
 function layerOf(status: ClusterStatus, { kind, actsIn }: Order): FaultLayer {
-  return actsIn ?? faultLayersOf(kind).find((layer) => layer === 'node' || hasRoot(status)) ?? 'kernel';
+  return actsIn ?? faultLayersOf(kind).find((layer) => layer === 'node' || isSystemInstall(status)) ?? 'kernel';
 }
 
 function shutsOutClients(fault: Order | FaultOf<Kind>): boolean {
@@ -99,8 +102,8 @@ function hostsNamed({ fleet = [] }: ClusterStatus, clients: readonly string[] = 
 }
 
 function addressesOf(host: FleetHost): string[] {
-  const all = [host.address, ...networkFields.flatMap((field) => host[field] ?? [])];
-  return [...new Set(all.filter((address) => !isWildcard(address)))];
+  const all = [host.address, ...hostNetworkFields.flatMap((field) => host[field] ?? [])];
+  return [...new Set(all.filter((address) => !isWildcardAddress(address)))];
 }
 
 function knownAs(host: FleetHost): string {
@@ -114,17 +117,19 @@ function knownAs(host: FleetHost): string {
 function flawOf(status: ClusterStatus, order: Order): string | null {
   const layer = layerOf(status, order);
   const missing = order.nodeIds.find((id) => !status.members.some(({ nodeId }) => nodeId === id));
-  if (missing) return noSuchNode(status, missing);
-  const unknown = order.clients?.find((one) => !isNetwork(one) && hostsNamed(status, [one]).length === 0);
+  if (missing) return noSuchNodeMessage(status, missing);
+  const unknown = order.clients?.find((one) => !isIpOrCidr(one) && hostsNamed(status, [one]).length === 0);
   if (unknown) return `"${unknown}" is neither an IP address, nor a network, nor one of this console's hosts.`;
   if (!faultLayersOf(order.kind).includes(layer))
     return `"${faultTitle(order.kind)}" cannot be injected ${faultLayerLabels[layer]}.`;
-  return layer === 'kernel' && !hasRoot(status) ? needsRoot(status, 'clients can be cut off, slowed and reset') : null;
+  return layer === 'kernel' && !isSystemInstall(status)
+    ? rootRequiredMessage(status, 'clients can be cut off, slowed and reset')
+    : null;
 }
 
 function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
   const flaw = flawOf(status, order);
-  if (flaw !== null) return refusedDraft(status, flaw);
+  if (flaw !== null) return refusedConsequence(status, flaw);
   const [actsIn, targets, now] = [layerOf(status, order), targetsOf(status, order), connectivityNow(status)];
   const deadline = `set a deadline in ${formatDuration(order.ttlMs)}`;
   return {
@@ -134,7 +139,7 @@ function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
         : unreachableRefusals(status, member),
     ),
     warnings: [
-      layerNotes[actsIn],
+      faultLayerNotes[actsIn],
       'Requests of these clients may fail although the cluster keeps writing.',
       ...hostsNamed(status, order.clients).map(knownAs),
       ...(order.clients?.length
@@ -158,14 +163,14 @@ function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
 
 /** The addresses of a host's clients as a node sees them. Throws FailureError if the fault would spare them. */
 export async function clientAddressesSeenBy(
-  faults: ActionPort['faults'],
+  faults: ActionDeps['faults'],
   holder: MemberStatus,
   host: FleetHost,
 ): Promise<string[]> {
   const sources = await sourceAddressesOf(faults, host.hostId, clientAddressOf(holder));
   const foreign = sources.filter((source) => !LOOPBACK.includes(source));
   const all = [...addressesOf(host), ...foreign, ...(host.hostId === holder.hostId ? LOOPBACK : [])];
-  if (all.some(isNetwork)) return all;
+  if (all.some(isIpOrCidr)) return all;
   const routes = await Promise.all(all.map((name) => sourceAddressesOf(faults, holder.hostId, name)));
   if (routes.flat().length > 0) return all;
   throw new FailureError({
@@ -175,7 +180,7 @@ export async function clientAddressesSeenBy(
   });
 }
 
-async function inject({ nodes, faults }: ActionPort, run: OperationRun, order: Order) {
+async function inject({ nodes, faults }: ActionDeps, run: OperationRun, order: Order) {
   const { clusterId, ttlMs, clients = [] } = order;
   const status = nodes.status(clusterId);
   const [actsIn, holders] = [layerOf(status, order), targetsOf(status, order)];
@@ -185,11 +190,11 @@ async function inject({ nodes, faults }: ActionPort, run: OperationRun, order: O
     const ofHosts = await Promise.all(
       hostsNamed(status, clients).map((host) => clientAddressesSeenBy(faults, holder, host)),
     );
-    const networks = clients.length === 0 ? ALL_NETWORKS : [...clients.filter(isNetwork), ...ofHosts.flat()];
+    const networks = clients.length === 0 ? ALL_NETWORKS : [...clients.filter(isIpOrCidr), ...ofHosts.flat()];
     const aim = { sshPort: sshPortOf(status, holder), senders: [] };
     return [holder.nodeId, { fault: { ...fault, networks }, aim }] as const;
   };
-  return injectAndVerify(faults, run, {
+  return injectAndVerifyFault(faults, run, {
     clusterId,
     fault,
     nature,

@@ -19,10 +19,10 @@ import { availabilityAt, connectivityNow } from '../../../monitoring/status/conn
 import { type LinkImpairment, unreliableLinks } from '../../../monitoring/status/impairments.ts';
 import type { ActionKind, ActionOf, FaultKind } from '../action-kind.ts';
 import type { ConsequenceDraft } from '../draft.ts';
-import { faultHoldersOf, whyCannotInject } from '../holders.ts';
+import { splitFaultTargets, whyCannotInject } from '../holders.ts';
 import { describeFaultExpiry } from '../inject.ts';
-import { electionMs, refusedDraft, hostCommandPreview } from '../on-node.ts';
-import { formFaultDefaults, injectAndVerify } from './verify-fault.ts';
+import { estimatedElectionMs, refusedConsequence, hostCommandPreview } from '../on-node.ts';
+import { faultActionDefaults, injectAndVerifyFault } from './verify-fault.ts';
 
 type Kind = Exclude<Extract<Fault, { links: unknown }>['kind'], 'partition' | FaultKindInLayer<'kernel'>>;
 type Order = ActionOf<Kind>;
@@ -39,8 +39,8 @@ function impairmentOf(fault: FaultOf<Kind>): LinkImpairment {
   return { links: fault.links, ...described(fault).impairs(fault) };
 }
 
-export const faultOnLinks: ActionKind<Order> & FaultKind<Kind> = {
-  ...formFaultDefaults,
+export const linkFaultAction: ActionKind<Order> & FaultKind<Kind> = {
+  ...faultActionDefaults,
   title: (_, order) => title(order),
   words: (_, order) => ({ title: `${title(order)} for ${formatDuration(order.ttlMs)}`, tone: 'fault' }),
   consequence,
@@ -50,7 +50,7 @@ export const faultOnLinks: ActionKind<Order> & FaultKind<Kind> = {
     const status = nodes.status(clusterId);
     const { holders } = sendersOf(status, order);
     const nature = natureOf(order, status.members);
-    return injectAndVerify(faults, run, {
+    return injectAndVerifyFault(faults, run, {
       clusterId,
       fault: faultSchema.parse(order),
       nature,
@@ -63,7 +63,7 @@ export const faultOnLinks: ActionKind<Order> & FaultKind<Kind> = {
 };
 
 function sendersOf(status: ClusterStatus, { links }: Order) {
-  return faultHoldersOf(
+  return splitFaultTargets(
     status,
     status.members.filter(({ memberSlot }) => links.some(({ from }) => from === memberSlot)),
   );
@@ -87,12 +87,12 @@ function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
   const { links, ttlMs } = order;
   const { quorumSize, cluster } = status;
   const flaw = validateLinks(status, links);
-  if (flaw !== null) return refusedDraft(status, flaw);
+  if (flaw !== null) return refusedConsequence(status, flaw);
   const { holders, idle } = sendersOf(status, order);
   const unheld = idle.map(
     (one) => `${one.name} ${whyCannotInject(status, one)} and cannot apply the fault to its outgoing messages.`,
   );
-  if (holders.length === 0) return refusedDraft(status, unheld.join(' '));
+  if (holders.length === 0) return refusedConsequence(status, unheld.join(' '));
   const now = connectivityNow(status);
   const after = { ...now, impairments: [...now.impairments, impairmentOf(order)] };
   const unreliable = unreliableLinks(after.impairments, cluster);
@@ -116,8 +116,8 @@ function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
       ),
     ),
     after: mayLoseLeader ? { ...after, leader: null } : after,
-    interruptionMs: mayLoseLeader ? electionMs(status) : 0,
-    quorumBackMs: availabilityAt(now, quorumSize).candidates.length > 0 ? ttlMs + electionMs(status) : null,
+    interruptionMs: mayLoseLeader ? estimatedElectionMs(status) : 0,
+    quorumBackMs: availabilityAt(now, quorumSize).candidates.length > 0 ? ttlMs + estimatedElectionMs(status) : null,
     undo: describeFaultExpiry(ttlMs),
     actsIn: 'node',
   };

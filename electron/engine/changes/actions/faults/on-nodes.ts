@@ -1,6 +1,6 @@
 /** The action for a fault that nodes inject into themselves: into their disk, processor time or process. */
 import {
-  endsProcess,
+  faultEndsProcess,
   type Fault,
   type FaultOf,
   faultName,
@@ -15,23 +15,23 @@ import { availabilityAt, connectivityNow } from '../../../monitoring/status/conn
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { type Advice } from '../../../state/failures/pure/advice.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
-import { nodePart } from '../../runner/conflicts.ts';
-import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
+import { nodeResource } from '../../runner/conflicts.ts';
+import type { ActionKind, ActionOf, ActionDeps, FaultKind } from '../action-kind.ts';
 import type { ConsequenceDraft } from '../draft.ts';
 import { whyCannotInject } from '../holders.ts';
 import { injectFault, describeFaultExpiry } from '../inject.ts';
 import { nodeActionContext, markLeaderStopped } from '../node-service.ts';
 import {
   estimatedRestartMs,
-  electionMs,
+  estimatedElectionMs,
   connectivityWithout,
-  noSuchNode,
-  refusedDraft,
+  noSuchNodeMessage,
+  refusedConsequence,
   hostCommandPreview,
   unreachableRefusals,
 } from '../on-node.ts';
-import { VERIFY_STEP } from '../verify-partition.ts';
-import { formFaultDefaults, verifyFaultEffect } from './verify-fault.ts';
+import { VERIFY_FAULT_STEP } from '../verify-partition.ts';
+import { faultActionDefaults, verifyFaultEffect } from './verify-fault.ts';
 
 type Kind = Exclude<Fault, { links: unknown } | { clients: unknown } | { kind: 'pause' }>['kind'];
 type Order = ActionOf<Kind>;
@@ -44,8 +44,8 @@ function title(status: ClusterStatus, order: Order): string {
   return `${described(order).verb} ${namesOf(targetsOf(status, order))}`;
 }
 
-export const faultOnNodes: ActionKind<Order> & FaultKind<Kind> = {
-  ...formFaultDefaults,
+export const nodeFaultAction: ActionKind<Order> & FaultKind<Kind> = {
+  ...faultActionDefaults,
   title,
   words: (status, order) => ({
     title: `${title(status, order)} for ${formatDuration(order.ttlMs)}`,
@@ -54,7 +54,7 @@ export const faultOnNodes: ActionKind<Order> & FaultKind<Kind> = {
   }),
   consequence,
   touches: (order, { members }) => ({
-    needs: ('nodeIds' in order ? order.nodeIds : members.map(({ nodeId }) => nodeId)).map(nodePart),
+    needs: ('nodeIds' in order ? order.nodeIds : members.map(({ nodeId }) => nodeId)).map(nodeResource),
   }),
   nature: (fault, { nodeId, alsoOn = [], members }) =>
     natureOf(
@@ -85,8 +85,8 @@ function natureOf(fault: FaultOf<Kind>, nodes: readonly { readonly name: string 
 function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
   const targets = targetsOf(status, order);
   const missing = 'nodeIds' in order && order.nodeIds.find((id) => !targets.some(({ nodeId }) => nodeId === id));
-  if (missing) return refusedDraft(status, noSuchNode(status, missing));
-  if (targets.length === 0) return refusedDraft(status, 'No node is running.');
+  if (missing) return refusedConsequence(status, noSuchNodeMessage(status, missing));
+  if (targets.length === 0) return refusedConsequence(status, 'No node is running.');
   const now = connectivityNow(status);
   const without = targets.reduce((left, { memberSlot }) => connectivityWithout(left, memberSlot), now);
   const doubtful = {
@@ -126,19 +126,19 @@ function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
 /** How long writes stop if the leader is disabled. */
 function leaderGapMs(status: ClusterStatus, { handsOverAfterHeartbeats: beats }: NodeFaultDescription): number {
   const { heartbeatMs, electionTimeoutMs } = status.cluster;
-  return beats === undefined ? electionMs(status) : beats * heartbeatMs + electionTimeoutMs;
+  return beats === undefined ? estimatedElectionMs(status) : beats * heartbeatMs + electionTimeoutMs;
 }
 
 function refusals(status: ClusterStatus, member: MemberStatus, { kind }: Order): Advice[] {
   if (member.alive !== true)
     return [`${member.name} ${whyCannotInject(status, member)}, so the fault cannot be injected there.`];
   const other = member.disabledBy.find(({ disables }) => disables === 'process');
-  if (other && endsProcess(kind))
+  if (other && faultEndsProcess(kind))
     return [`${member.name} already has the fault ${other.faultId} (${faultName(other.kind)}); heal that fault first.`];
   return unreachableRefusals(status, member);
 }
 
-function inject({ nodes, faults }: ActionPort, run: OperationRun, order: Order) {
+function inject({ nodes, faults }: ActionDeps, run: OperationRun, order: Order) {
   const { signal, proof } = described(order);
   const { clusterId, ttlMs } = order;
   const holders = targetsOf(nodes.status(clusterId), order);
@@ -152,7 +152,7 @@ function inject({ nodes, faults }: ActionPort, run: OperationRun, order: Order) 
     ttlMs,
     holders,
     step: `Set the deadline and inject the ${faultName(fault.kind)}`,
-    proofs: [VERIFY_STEP],
+    proofs: [VERIFY_FAULT_STEP],
     proven: async (faultId) => {
       for (const began of ending) markLeaderStopped(nodes, began);
       const { outcome, bitten } = await verifyFaultEffect(faults, run, { faultId, holders, proof, ttlMs, nature });

@@ -16,18 +16,18 @@ import { unreliableLinks } from '../../../monitoring/status/impairments.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
-import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
+import type { ActionKind, ActionOf, ActionDeps, FaultKind } from '../action-kind.ts';
 import type { ConsequenceDraft } from '../draft.ts';
-import type { FaultPort } from '../fault-port.ts';
+import type { FaultAccess } from '../fault-port.ts';
 import { describeFaultExpiry } from '../inject.ts';
-import { electionMs, refusedDraft, hostCommandPreview } from '../on-node.ts';
+import { estimatedElectionMs, refusedConsequence, hostCommandPreview } from '../on-node.ts';
 import { validateLinks } from './on-links.ts';
-import { formFaultDefaults, injectAndVerify } from './verify-fault.ts';
+import { faultActionDefaults, injectAndVerifyFault } from './verify-fault.ts';
 import {
   trafficFaultDescription,
-  hasRoot,
-  layerNotes,
-  needsRoot,
+  isSystemInstall,
+  faultLayerNotes,
+  rootRequiredMessage,
   faultEffectChecks,
   sourceAddressesOf,
   sshPortOf,
@@ -41,8 +41,8 @@ function title(order: Order): string {
   return `${trafficFaultDescription(order).verb} ${pluralize(order.links.length, 'link')}`;
 }
 
-export const faultOnPackets: ActionKind<Order> & FaultKind<Kind> = {
-  ...formFaultDefaults,
+export const packetFaultAction: ActionKind<Order> & FaultKind<Kind> = {
+  ...faultActionDefaults,
   title: (_, order) => title(order),
   words: (_, order) => ({ title: `${title(order)} for ${formatDuration(order.ttlMs)}`, tone: 'fault' }),
   consequence,
@@ -83,13 +83,13 @@ function sendersTo(holder: MemberStatus, { members }: ClusterStatus, links: read
 }
 
 function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
-  const flaw = hasRoot(status)
+  const flaw = isSystemInstall(status)
     ? validateLinks(status, order.links)
-    : needsRoot(status, 'partitions and slow or lossy links can be injected');
-  if (flaw !== null) return refusedDraft(status, flaw);
+    : rootRequiredMessage(status, 'partitions and slow or lossy links can be injected');
+  if (flaw !== null) return refusedConsequence(status, flaw);
   const { holders, idle, held } = receiversOf(status, order);
   const unheld = idle.map(({ name }) => `The host of ${name} cannot be reached, so packets to it are not affected.`);
-  if (holders.length === 0) return refusedDraft(status, unheld.join(' '));
+  if (holders.length === 0) return refusedConsequence(status, unheld.join(' '));
   const { links: cut, impairs } = natureOf(held, status.members);
   const now = connectivityNow(status);
   const after = { ...now, cut: [...now.cut, ...cut], impairments: now.impairments.concat(impairs ?? []) };
@@ -99,7 +99,7 @@ function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
   return {
     refusals: [],
     warnings: [
-      layerNotes.kernel,
+      faultLayerNotes.kernel,
       ...(cut.length > held.links.length ? ['TCP needs both directions, so messages stop both ways.'] : []),
       ...(unreliable.length > 0
         ? ['Heartbeats may be delayed by lost packets, so this estimate treats these links as cut.']
@@ -113,9 +113,9 @@ function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
       return hostCommandPreview(status, holder, `nft loads ${rules}: ${faultSummaryOf(order, 'kernel')}`);
     }),
     after: mayLoseLeader ? { ...after, leader: null } : after,
-    interruptionMs: mayLoseLeader ? electionMs(status) : 0,
+    interruptionMs: mayLoseLeader ? estimatedElectionMs(status) : 0,
     quorumBackMs:
-      availabilityAt(now, status.quorumSize).candidates.length > 0 ? order.ttlMs + electionMs(status) : null,
+      availabilityAt(now, status.quorumSize).candidates.length > 0 ? order.ttlMs + estimatedElectionMs(status) : null,
     undo: describeFaultExpiry(order.ttlMs),
     cutLinks: cut,
     actsIn: 'kernel',
@@ -124,7 +124,7 @@ function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
 
 /** Throws FailureError if the rules would also match the packets of another link. */
 async function aimAt(
-  port: FaultPort,
+  port: FaultAccess,
   holder: MemberStatus,
   { status, links }: { status: ClusterStatus; links: readonly Link[] },
 ): Promise<PacketMatch> {
@@ -152,14 +152,14 @@ async function aimAt(
   };
 }
 
-async function inject({ nodes, faults }: ActionPort, run: OperationRun, order: Order) {
+async function inject({ nodes, faults }: ActionDeps, run: OperationRun, order: Order) {
   const { clusterId, ttlMs } = order;
   const status = nodes.status(clusterId);
   const { holders, held } = receiversOf(status, order);
   const nature = natureOf(held, status.members);
   const ownOf = async (holder: MemberStatus) =>
     [holder.nodeId, { aim: await aimAt(faults, holder, { status, links: held.links }) }] as const;
-  return injectAndVerify(faults, run, {
+  return injectAndVerifyFault(faults, run, {
     clusterId,
     fault: faultSchema.parse(held),
     nature,

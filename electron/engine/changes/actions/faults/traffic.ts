@@ -14,7 +14,7 @@ import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { possiblyActiveFaults } from '../../../monitoring/status/observed-cluster.ts';
 import type { ConsequenceDraft } from '../draft.ts';
-import type { FaultPort } from '../fault-port.ts';
+import type { FaultAccess } from '../fault-port.ts';
 import { isOldReleaseError } from '../inject.ts';
 
 interface TrafficFault {
@@ -30,7 +30,7 @@ export const faultEffectChecks: Readonly<Record<FaultLayer, FaultEffectCheck>> =
   },
 };
 
-export const layerNotes: Readonly<Record<FaultLayer, string>> = {
+export const faultLayerNotes: Readonly<Record<FaultLayer, string>> = {
   kernel: 'The fault acts on real packets, in the kernel (nftables). SSH is not affected.',
   node: 'The fault acts inside the node, not on packets: TCP and TLS handshakes still succeed.',
 };
@@ -47,11 +47,11 @@ export function faultSummaryOf(fault: TrafficFault, layer: FaultLayer): string {
 }
 
 /** In the `home` installation mode, Synod changes only its own files, even if the SSH user is root. */
-export function hasRoot({ cluster }: ClusterStatus): boolean {
+export function isSystemInstall({ cluster }: ClusterStatus): boolean {
   return cluster.place === 'system';
 }
 
-export function needsRoot({ cluster }: ClusterStatus, instead: string): string {
+export function rootRequiredMessage({ cluster }: ClusterStatus, instead: string): string {
   return `A fault in the kernel needs root, which Synod uses only in the installation mode "system"; ${cluster.name} uses "home". Without root, ${instead} inside the node.`;
 }
 
@@ -63,7 +63,7 @@ export function sshPortOf({ fleet }: ClusterStatus, { hostId }: MemberStatus): n
  * Asks the agent for the host's source addresses, which on a host with several addresses may be unknown to Synod.
  * Empty: no agent can answer.
  */
-export async function sourceAddressesOf({ agents }: FaultPort, hostId: string, towards: string): Promise<string[]> {
+export async function sourceAddressesOf({ agents }: FaultAccess, hostId: string, towards: string): Promise<string[]> {
   if (agents.stateOf(hostId)?.kind !== 'ready') return [];
   try {
     return (await agents.call(hostId, 'sourceAddresses', { towards })).sources;
@@ -73,7 +73,7 @@ export async function sourceAddressesOf({ agents }: FaultPort, hostId: string, t
   }
 }
 
-export const NO_CLIENT_SERVED = 'the cluster keeps its quorum, but no running node is certain to serve clients';
+export const NO_CLIENT_SERVED_MESSAGE = 'the cluster keeps its quorum, but no running node is certain to serve clients';
 
 /** True if the action, together with the active faults, cuts clients off from every running node. */
 export function servesNoClient(

@@ -5,29 +5,29 @@ import type { FaultEffectCheck } from '../../../../../cluster-node/shared/contra
 import { formatDuration, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
-import type { FaultPort } from '../fault-port.ts';
+import type { FaultAccess } from '../fault-port.ts';
 import { ignoreNotRunning } from '../healing.ts';
 import { type FaultInjection, injectFault } from '../inject.ts';
-import { VERIFY_STEP } from '../verify-partition.ts';
+import { VERIFY_FAULT_STEP } from '../verify-partition.ts';
 
 const INSPECT_INTERVAL_MS = 50;
 
 /** The parts of an `ActionKind` for a fault whose targets and settings are chosen in a form. */
-export const formFaultDefaults = { recordedAs: 'faultInject', offers: () => [], alias: '' } as const;
+export const faultActionDefaults = { recordedAs: 'faultInject', offers: () => [], alias: '' } as const;
 
 /** Injects the fault, and says whether its effect was seen. */
-export function injectAndVerify(
-  port: FaultPort,
+export function injectAndVerifyFault(
+  port: FaultAccess,
   run: OperationRun,
   injection: Omit<FaultInjection, 'proofs' | 'proven'> & { proof: FaultEffectCheck },
 ) {
   const proven = async (faultId: string) => (await verifyFaultEffect(port, run, { ...injection, faultId })).outcome;
-  return injectFault(port, run, { ...injection, proofs: [VERIFY_STEP], proven });
+  return injectFault(port, run, { ...injection, proofs: [VERIFY_FAULT_STEP], proven });
 }
 
 /** Returns the outcome, and the nodes on which the fault had an effect. */
 export async function verifyFaultEffect(
-  port: FaultPort,
+  port: FaultAccess,
   run: OperationRun,
   {
     faultId,
@@ -47,7 +47,7 @@ export async function verifyFaultEffect(
       await delay(INSPECT_INTERVAL_MS, undefined, { signal: run.signal });
     }
   };
-  const { detail, bitten } = await run.step(VERIFY_STEP, async () => {
+  const { detail, bitten } = await run.step(VERIFY_FAULT_STEP, async () => {
     const answers = await Promise.all(holders.map(bites));
     const bitten = holders.filter((_, at) => answers[at]);
     const others = formatList(holders.filter((_, at) => !answers[at]).map(({ name }) => name));

@@ -5,35 +5,35 @@ import {
   roundDuration,
 } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
-import { unfinishedGeneration } from '../../../monitoring/status/unfinished-order.ts';
-import type { NodeKeys, RenewalPolicy } from '../../../state/certificates/node-keys.ts';
+import { unfinishedGenerationAdvice } from '../../../monitoring/status/unfinished-order.ts';
+import type { NodeTlsKeys, CertificateRenewalPolicy } from '../../../state/certificates/node-keys.ts';
 import { validityOnHostClock } from '../../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { asNextStep, seeLogAdvice } from '../../../state/failures/pure/advice.ts';
-import type { OperationRun, StepResult } from '../../../state/operations/operations.ts';
+import type { OperationRun, OperationStepResult } from '../../../state/operations/operations.ts';
 import { memberOf } from '../../runner/follow.ts';
-import { stoppedOnPurpose } from '../../runner/stopped-nodes.ts';
-import { HostApply, stepName } from '../host/host-apply.ts';
+import { nodesStoppedOnPurpose } from '../../runner/stopped-nodes.ts';
+import { HostApplier, stepNameOnHost } from '../host/host-apply.ts';
 import { sha256 } from '../host/inspect-host.ts';
 import { certificateResources } from '../plan/desired.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
 import { deliverFiles, type FileLoadResult, type NodeOnHost, onEachHost, type FileRecipients } from './node-files.ts';
-import { restartOneByOne } from './rolling.ts';
+import { runRollingRestart } from './rolling.ts';
 import type { ClusterStep, ClusterStepContext } from './rollout.ts';
 
 /** What a node reports once it uses these files. */
-export function loadedDigestOf({ authority, peer, client, trust = '' }: NodeKeys): string {
+export function nodeKeysDigestOf({ authority, peer, client, trust = '' }: NodeTlsKeys): string {
   return sha256(`${authority}${peer.certificate}${client.certificate}${trust}`);
 }
 
-export interface CertificateHosts extends FileRecipients {
+export interface CertificateRecipients extends FileRecipients {
   /** Nodes of earlier releases that were restarted. */
   readonly restarted: Set<NodeOnHost>;
   /** Nodes that were down when they last got files. `failed`: they could not start, and are not tried again. */
   readonly down: Map<NodeOnHost, 'failed' | 'leftStopped'>;
 }
 
-export function certificateHosts(all: readonly NodeOnHost[]): CertificateHosts {
+export function certificateRecipientsOf(all: readonly NodeOnHost[]): CertificateRecipients {
   return { all, leftOut: new Map(), restarted: new Set(), down: new Map() };
 }
 
@@ -42,7 +42,7 @@ export function certificateHosts(all: readonly NodeOnHost[]): CertificateHosts {
  */
 export function checkClocks(to: FileRecipients, authority: string | null): ClusterStep {
   const run = async (work: ClusterStepContext) => {
-    const { port, clock } = work.parts;
+    const { port, clock } = work.deps;
     const wrong: { host: string; text: string }[] = [];
     await onEachHost(work, { to, row: 'Check host' }, async ({ host }) => {
       const { hostUnixMs } = await port.gather(host.hostId, work.run.signal, { again: true });
@@ -77,19 +77,23 @@ interface Installation {
   readonly stage: string;
   /** The stage's line in the preview. */
   readonly says: string;
-  readonly renews: RenewalPolicy;
+  readonly renews: CertificateRenewalPolicy;
   /** The certificates have expired, so clients cannot connect anyway, and a restarted node would trust none of its peers. */
   readonly isExpired: boolean;
 }
 
 /** After these steps, each node that is not left out uses its files, or will at its next start. */
 export function installCertificates(
-  to: CertificateHosts,
+  to: CertificateRecipients,
   installation: Installation,
 ): [deliver: ClusterStep, restart: ClusterStep] {
   const { stage, says, renews } = installation;
   const earlier: NodeOnHost[] = [];
-  const judge = async (work: ClusterStepContext, one: NodeOnHost, loading: FileLoadResult): Promise<StepResult> => {
+  const judge = async (
+    work: ClusterStepContext,
+    one: NodeOnHost,
+    loading: FileLoadResult,
+  ): Promise<OperationStepResult> => {
     if (loading === 'notSeen') throw notLoaded(work, one);
     if (loading === 'down') return start(work, one, to.down);
     to.down.delete(one);
@@ -103,11 +107,11 @@ export function installCertificates(
       says,
       to,
       rows: { write: `${stage}: Certificates`, load: `${stage}: Load` },
-      async filesOf({ parts, cluster }, member) {
-        const keys = await parts.keysOf(cluster.clusterId).ofNode(member, renews);
+      async filesOf({ deps, cluster }, member) {
+        const keys = await deps.keysOf(cluster.clusterId).ofNode(member, renews);
         return {
           resourcesIn: (place) => certificateResources({ place, member, keys, digest: sha256 }),
-          version: loadedDigestOf(keys),
+          version: nodeKeysDigestOf(keys),
         };
       },
       versionIn: ({ certificates }) => certificates?.digest,
@@ -125,8 +129,8 @@ export function installCertificates(
   ];
 }
 
-function notLoaded({ parts, cluster }: ClusterStepContext, { member, host }: NodeOnHost): FailureError {
-  const { sample, service } = memberOf(parts.nodes.status(cluster.clusterId), member.nodeId);
+function notLoaded({ deps, cluster }: ClusterStepContext, { member, host }: NodeOnHost): FailureError {
+  const { sample, service } = memberOf(deps.nodes.status(cluster.clusterId), member.nodeId);
   const alarm = sample?.activeAlarms.find(({ kind }) => kind === 'certificatesUnusable')?.text;
   const why =
     sample === null ? (service?.reason ?? 'it does not respond') : (alarm ?? 'it reports different certificates');
@@ -139,13 +143,17 @@ function notLoaded({ parts, cluster }: ClusterStepContext, { member, host }: Nod
 }
 
 /** The node may be down because of its old certificates. */
-async function start(work: ClusterStepContext, one: NodeOnHost, down: CertificateHosts['down']): Promise<StepResult> {
-  const { parts, cluster, run } = work;
+async function start(
+  work: ClusterStepContext,
+  one: NodeOnHost,
+  down: CertificateRecipients['down'],
+): Promise<OperationStepResult> {
+  const { deps, cluster, run } = work;
   const { name, nodeId } = one.member;
-  const { disabledBy } = memberOf(parts.nodes.status(cluster.clusterId), nodeId);
-  const isStopped = disabledBy.length > 0 || stoppedOnPurpose(parts, cluster.clusterId).has(nodeId);
+  const { disabledBy } = memberOf(deps.nodes.status(cluster.clusterId), nodeId);
+  const isStopped = disabledBy.length > 0 || nodesStoppedOnPurpose(deps, cluster.clusterId).has(nodeId);
   // Start no node during an unfinished restore or recovery: if an earlier release began it, the old data has no fence.
-  const isSuperseded = unfinishedGeneration(cluster) !== null;
+  const isSuperseded = unfinishedGenerationAdvice(cluster) !== null;
   if (down.get(one) === 'failed' || isStopped || isSuperseded) {
     down.set(one, down.get(one) ?? 'leftStopped');
     return { state: 'skipped', detail: `${name} is not running, and will load the certificates when it starts` };
@@ -162,18 +170,20 @@ async function start(work: ClusterStepContext, one: NodeOnHost, down: Certificat
 }
 
 async function restartAll(work: ClusterStepContext, nodes: readonly NodeOnHost[], { stage, isExpired }: Installation) {
-  const { parts, cluster, run, consent } = work;
+  const { deps, cluster, run, consent } = work;
   const { clusterId } = cluster;
   const step: OperationRun['step'] = (named, action) => run.step({ ...named, step: `${stage}: ${named.step}` }, action);
   const restart = async (one: NodeOnHost) =>
-    void (await step({ ...stepName(one.host, 'Restart node'), verb: 'restart' }, () => ask(work, one, 'restart')));
-  if (isExpired || isServing(parts.nodes.status(clusterId)) === false)
+    void (await step({ ...stepNameOnHost(one.host, 'Restart node'), verb: 'restart' }, () =>
+      ask(work, one, 'restart'),
+    ));
+  if (isExpired || isServing(deps.nodes.status(clusterId)) === false)
     return void (await mapHostsInParallel(nodes, restart));
   const restarts = nodes.map((one) => ({ ...one, restart: () => restart(one), goBack: () => Promise.resolve(null) }));
-  await restartOneByOne(parts.nodes, { clusterId, nodes: restarts, consent }, { ...run, step });
+  await runRollingRestart(deps.nodes, { clusterId, nodes: restarts, consent }, { ...run, step });
 }
 
-function ask({ parts, cluster, claim, run, log }: ClusterStepContext, one: NodeOnHost, call: 'start' | 'restart') {
+function ask({ deps, cluster, claim, run, log }: ClusterStepContext, one: NodeOnHost, call: 'start' | 'restart') {
   const desired = { ...one, intent: 'present', cluster, members: [], moved: [], keys: null, seed: null } as const;
-  return new HostApply(parts, desired, { run, log, fence: claim.fence }).ask(call);
+  return new HostApplier(deps, desired, { run, log, fence: claim.fence }).ask(call);
 }

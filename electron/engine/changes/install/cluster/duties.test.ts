@@ -1,6 +1,6 @@
 /** Also tests the step of `node-files.ts`, which certificates share. */
 import { expect, it } from 'vitest';
-import type { HostCall } from '../../../hosts/port/host-port.ts';
+import type { HostCallOptions } from '../../../hosts/port/host-port.ts';
 import type { Change } from '../../../monitoring/status/observed-under-test.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
@@ -20,11 +20,11 @@ async function deliver(change: Record<number, Change>, errors: Record<number, Fa
     details[nodes.findIndex(({ host }) => host.hostId === hostId)] = result.detail;
     return result;
   };
-  const run = async (_script: unknown, _input: unknown, { login }: HostCall) => {
+  const run = async (_script: unknown, _input: unknown, { login }: HostCallOptions) => {
     const error = errors[nodes.findIndex(({ host }) => host.hostId === login.hostId) + 1];
     if (error) throw error;
   };
-  const parts = {
+  const deps = {
     nodes: new ScriptedCluster({ voters: 3, change }),
     port: { run },
     hosts: { get: () => ({ facts: { home: '/home/synod' } }) },
@@ -32,7 +32,7 @@ async function deliver(change: Record<number, Change>, errors: Record<number, Fa
   };
   const { signal } = new AbortController();
   const claim = { fence: () => null, guardOn: () => (isLocked ? {} : null) };
-  const work = { parts, cluster, claim, run: { signal, step } } as unknown as ClusterStepContext;
+  const work = { deps, cluster, claim, run: { signal, step } } as unknown as ClusterStepContext;
   const edit = { title: 'Change', edit: () => NO_DUTIES, outcome: () => 'Done.' };
   const plan = planDuties({ cluster, nodes, present: NO_DUTIES }, edit);
   await plan.steps.at(-1)!.run(work);

@@ -7,12 +7,12 @@ import {
   type NodeDuties,
   type DutiesFile,
   serializeDuties,
-  type Secrets,
+  type DutySecrets,
 } from '../../../../../cluster-node/shared/contract/services/duties.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { loadDuties, saveDutySecrets } from '../../../state/certificates/duty-secrets.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import type { StepResult } from '../../../state/operations/operations.ts';
+import type { OperationStepResult } from '../../../state/operations/operations.ts';
 import { newestDuties } from '../../adoption/adopted-keys.ts';
 import { scanHost } from '../../adoption/found-on-host.ts';
 import { catchRefusal } from '../../runner/admission.ts';
@@ -24,22 +24,22 @@ import { dutiesResources } from '../plan/desired.ts';
 import {
   deliverFiles,
   type FileLoadResult,
-  type NodeFacts,
+  type ClusterNodesFacts,
   type NodeOnHost,
   observeNodes,
   type FileRecipients,
   reachedRecipients,
 } from './node-files.ts';
-import type { ClusterStepContext, ProvisioningParts } from './rollout.ts';
+import type { ClusterStepContext, ProvisioningDeps } from './rollout.ts';
 
 export interface WantedDuties {
   readonly duties: Omit<NodeDuties, 'revision'>;
-  readonly secrets: Secrets;
+  readonly secrets: DutySecrets;
 }
 
 export const NO_DUTIES: WantedDuties = { duties: {}, secrets: {} };
 
-export interface DutiesFacts extends NodeFacts {
+export interface DutiesFacts extends ClusterNodesFacts {
   readonly missingKey?: FailureError | null;
   readonly present: WantedDuties;
 }
@@ -53,20 +53,20 @@ interface DutiesEdit {
 }
 
 /** Returns the duties with their secrets. null: the cluster has no duties. */
-export function storedDuties({ store, keysOf }: Pick<ProvisioningParts, 'store' | 'keysOf'>, clusterId: string) {
+export function storedDuties({ store, keysOf }: Pick<ProvisioningDeps, 'store' | 'keysOf'>, clusterId: string) {
   return loadDuties(keysOf(clusterId).dir, store.cluster(clusterId));
 }
 
 /** Throws FailureError `notFound`. */
-export async function observeDuties(parts: ClusterContext, clusterId: string): Promise<DutiesFacts> {
-  const facts = observeNodes(parts, clusterId);
+export async function observeDuties(deps: ClusterContext, clusterId: string): Promise<DutiesFacts> {
+  const facts = observeNodes(deps, clusterId);
   // Require the CA key, because only a signed record tells other consoles that they are behind.
-  const missingKey = await catchRefusal(parts.keysOf(clusterId).refuseWithoutKey(facts.cluster.name));
-  return { ...facts, missingKey, present: (await storedDuties(parts, clusterId)) ?? NO_DUTIES };
+  const missingKey = await catchRefusal(deps.keysOf(clusterId).refuseWithoutKey(facts.cluster.name));
+  return { ...facts, missingKey, present: (await storedDuties(deps, clusterId)) ?? NO_DUTIES };
 }
 
 /** Throws what `edit` throws. */
-export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesEdit): ChangePlan<ProvisioningParts> {
+export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesEdit): ChangePlan<ProvisioningDeps> {
   const { cluster, nodes, present } = facts;
   const done = outcome(edit(present));
   const to: FileRecipients = { all: nodes, leftOut: new Map() };
@@ -120,29 +120,33 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
  * this console's store.
  */
 async function newest(
-  { parts, cluster, run }: ClusterStepContext,
+  { deps, cluster, run }: ClusterStepContext,
   all: readonly NodeOnHost[],
 ): Promise<DutiesFile | null> {
   const { clusterId } = cluster;
-  const here = await storedDuties(parts, clusterId);
+  const here = await storedDuties(deps, clusterId);
   if (here !== null) return here;
   const options = { withKeys: true, signal: run.signal };
-  const reached = all.filter(({ host }) => parts.port.isReachable(host.hostId));
-  const found = (await Promise.all(reached.map(({ host }) => scanHost(parts, host, options)))).flat();
+  const reached = all.filter(({ host }) => deps.port.isReachable(host.hostId));
+  const found = (await Promise.all(reached.map(({ host }) => scanHost(deps, host, options)))).flat();
   return newestDuties(found.flatMap(({ nodes }) => nodes).filter(({ config }) => config?.clusterId === clusterId));
 }
 
-async function store({ parts, cluster }: ClusterStepContext, edit: DutiesEdit['edit'], before: DutiesFile | null) {
-  const { dir } = parts.keysOf(cluster.clusterId);
+async function store({ deps, cluster }: ClusterStepContext, edit: DutiesEdit['edit'], before: DutiesFile | null) {
+  const { dir } = deps.keysOf(cluster.clusterId);
   const { duties, secrets } = edit(before ?? NO_DUTIES);
   const file = { duties: { ...duties, revision: (before?.duties.revision ?? 0) + 1 }, secrets };
   await saveDutySecrets(dir, file, () =>
-    parts.store.putCluster({ ...parts.store.cluster(cluster.clusterId), duties: file.duties }),
+    deps.store.putCluster({ ...deps.store.cluster(cluster.clusterId), duties: file.duties }),
   );
   return file;
 }
 
-function judge({ cluster }: ClusterStepContext, { member, host }: NodeOnHost, loading: FileLoadResult): StepResult {
+function judge(
+  { cluster }: ClusterStepContext,
+  { member, host }: NodeOnHost,
+  loading: FileLoadResult,
+): OperationStepResult {
   if (loading === 'down') return { state: 'succeeded', detail: `${member.name} will load the settings when it starts` };
   if (loading === 'loaded') return { state: 'succeeded', detail: `${member.name} has loaded the settings` };
   const why = loading === 'notSeen' ? 'did not confirm loading them' : 'runs an earlier release, which ignores them';

@@ -36,14 +36,14 @@ export async function deferredHosts(
 
 /** `isStale`: the host's facts are not recent. */
 export async function inspectHostOrRefuse(
-  parts: ClusterContext,
+  deps: ClusterContext,
   desired: DesiredHost,
   isStale: boolean,
 ): Promise<{ desired: DesiredHost; found: InspectedHost | null; refusal: Advice | null }> {
-  const { hosts } = parts;
+  const { hosts } = deps;
   try {
     const gathered = (isStale ? null : hosts.gathered(desired.host.hostId)) ?? undefined;
-    const found = await inspectHost(parts, desired, { gathered });
+    const found = await inspectHost(deps, desired, { gathered });
     return { desired, found, refusal: found.obstacle && describeRefusal(desired.host.name, found.obstacle) };
   } catch (error) {
     return { desired, found: null, refusal: describeRefusal(desired.host.name, failureOf(error)) };

@@ -6,7 +6,7 @@ import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { lostQuorumAdvice } from '../../../monitoring/status/lost-quorum.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep, nextStepOf } from '../../../state/failures/pure/advice.ts';
-import type { HostApply } from '../host/host-apply.ts';
+import type { HostApplier } from '../host/host-apply.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
 import { type Rollout, type RolloutStep } from './rollout.ts';
@@ -16,25 +16,25 @@ import { hasStoppedWriting } from './some-hosts.ts';
  * Inspects the hosts. `needs` says how many must answer. `allWhileServing`: all, but a majority is enough if the
  * cluster has lost its quorum, because the change cannot make that worse. `allToBegin`: all, for a new cluster.
  */
-export const checkHosts = (needs: 'all' | 'allToBegin' | 'allWhileServing' | 'majority'): RolloutStep => ({
+export const checkHostsStep = (needs: 'all' | 'allToBegin' | 'allWhileServing' | 'majority'): RolloutStep => ({
   title: 'Check the hosts',
   risk: 'none',
   async run(rollout) {
-    const { parts, cluster, hosts, run } = rollout;
-    const away = new Map<HostApply, unknown>();
+    const { deps, cluster, hosts, run } = rollout;
+    const away = new Map<HostApplier, unknown>();
     await mapHostsInParallel(hosts, async (one) => {
       await one.check().catch((error: unknown) => {
-        if (needs === 'all' || parts.hosts.isReachable(one.desired.host.hostId)) throw error;
+        if (needs === 'all' || deps.hosts.isReachable(one.desired.host.hostId)) throw error;
         away.set(one, error);
       });
     });
     const [first] = away;
     if (first === undefined) return;
     const [{ desired }, error] = first;
-    const status = () => parts.nodes.status(cluster.clusterId);
+    const status = () => deps.nodes.status(cluster.clusterId);
     if (!isMajority(hosts.length - away.size, hosts.length)) throw orElse(error, lostQuorumAdvice(status()));
     if (needs === 'allToBegin') throw orElse(error, workaround(desired, false));
-    if (needs !== 'majority' && !(await hasStoppedWriting(parts.nodes, cluster.clusterId, run.signal)))
+    if (needs !== 'majority' && !(await hasStoppedWriting(deps.nodes, cluster.clusterId, run.signal)))
       throw orElse(error, workaround(desired, isServing(status()) === true));
     rollout.hosts = hosts.filter((one) => !away.has(one));
     rollout.away = [...away.keys()];
@@ -67,7 +67,7 @@ function orElse(error: unknown, remedy: Advice | null): unknown {
   return new FailureError({ ...failure, ...asNextStep(nextStepOf(failure), remedy) }, { cause: error });
 }
 
-export function hostNamesOf(work: readonly HostApply[]): string {
+export function hostNamesOf(work: readonly HostApplier[]): string {
   return formatList(work.map((one) => one.desired.member.name));
 }
 

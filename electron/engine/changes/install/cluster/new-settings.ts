@@ -2,11 +2,11 @@
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { DEFAULT_MAX_CONNECTIONS } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { formatBytes, formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { isLower, settingNames, settingTexts } from '../../../../contract/settings.ts';
+import { isSettingLowered, settingNames, settingTexts } from '../../../../contract/settings.ts';
 import { type ClusterStatus, isServing } from '../../../monitoring/status/cluster-status.ts';
 import { type Advice, advice, asLossWarning } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
-import { awaitReports } from '../../runner/follow.ts';
+import { awaitHostReports } from '../../runner/follow.ts';
 import type { ClusterContext } from '../host/context.ts';
 
 type Configured = Pick<StoredCluster, 'electionTimeoutMs' | 'settings' | 'lastApplied'> & {
@@ -51,7 +51,7 @@ export function settingRefusals(
         { kind: 'readRunbook', runbook: 'quota-reached' },
       ),
     connections > maxConnections &&
-      isLower(maxConnections, lastApplied.settings?.maxConnections, DEFAULT_MAX_CONNECTIONS) &&
+      isSettingLowered(maxConnections, lastApplied.settings?.maxConnections, DEFAULT_MAX_CONNECTIONS) &&
       `A node has ${connections} connections, so a limit of ${maxConnections} would lock clients out. Set a higher limit, or close connections first.`,
     electionTimeoutMs < lastApplied.electionTimeoutMs &&
       samples.length > 0 &&
@@ -60,9 +60,12 @@ export function settingRefusals(
   ].filter((refusal) => refusal !== false);
 }
 
-export async function observeSettings({ nodes }: ClusterContext, cluster: StoredCluster, signal?: AbortSignal) {
+export async function checkPendingSettings({ nodes }: ClusterContext, cluster: StoredCluster, signal?: AbortSignal) {
   const { clusterId, settings, lastApplied } = cluster;
   if (lastApplied === undefined && settings?.quotaBytes === undefined) return [];
   // An engine that has just started has no samples from the nodes yet.
-  return settingRefusals(await awaitReports(nodes, { clusterId, signal }, (now) => isServing(now) !== null), cluster);
+  return settingRefusals(
+    await awaitHostReports(nodes, { clusterId, signal }, (now) => isServing(now) !== null),
+    cluster,
+  );
 }

@@ -5,35 +5,38 @@
 import { asSentence } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { agentTarget } from '../../../hosts/agents/agents.ts';
-import { loginFor } from '../../../hosts/port/host-port.ts';
+import { loginForInstallMode } from '../../../hosts/port/host-port.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { timeoutsMs } from '../../../state/failures/limits.ts';
-import type { StepResult } from '../../../state/operations/operations.ts';
+import { progressTimeoutsMs } from '../../../state/failures/limits.ts';
+import type { OperationStepResult } from '../../../state/operations/operations.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
 import { memberOf } from '../../runner/follow.ts';
 import { waitWhileProgressing } from '../../runner/progress-monitor.ts';
 import { waitForAgentReady } from '../host/agent-ready.ts';
-import { stepName } from '../host/host-apply.ts';
+import { stepNameOnHost } from '../host/host-apply.ts';
 import { hostPathsOf } from '../host/inspect-host.ts';
 import { scriptFailure } from '../host/script-failure.ts';
-import { applySteps } from '../host/step-script.ts';
+import { applyHostSteps } from '../host/step-script.ts';
 import { type HostResource, resourceLabel } from '../plan/resources.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
-import type { ClusterStep, ClusterStepContext, ProvisioningParts } from './rollout.ts';
+import type { ClusterStep, ClusterStepContext, ProvisioningDeps } from './rollout.ts';
 
 export interface NodeOnHost {
   readonly member: StoredMember;
   readonly host: StoredHost;
 }
 
-export interface NodeFacts {
+export interface ClusterNodesFacts {
   readonly cluster: StoredCluster;
   readonly nodes: readonly NodeOnHost[];
 }
 
 /** Throws FailureError `notFound`. */
-export function observeNodes({ store, hosts }: Pick<ProvisioningParts, 'store' | 'hosts'>, id: string): NodeFacts {
+export function observeNodes(
+  { store, hosts }: Pick<ProvisioningDeps, 'store' | 'hosts'>,
+  id: string,
+): ClusterNodesFacts {
   const cluster = store.cluster(id);
   return { cluster, nodes: store.listMembers(id).map((member) => ({ member, host: hosts.get(member.hostId) })) };
 }
@@ -62,10 +65,10 @@ export function describeSkippedNodes({ leftOut }: FileRecipients): string[] {
 export async function onEachHost(
   { run }: ClusterStepContext,
   { to, row }: { to: FileRecipients; row: string },
-  action: (one: NodeOnHost) => Promise<StepResult>,
+  action: (one: NodeOnHost) => Promise<OperationStepResult>,
 ): Promise<void> {
   const orLeftOut = (one: NodeOnHost) =>
-    action(one).catch((error: unknown): StepResult => {
+    action(one).catch((error: unknown): OperationStepResult => {
       const { kind, message } = failureOf(error);
       if (run.signal.aborted || kind === 'lockLost') throw error;
       to.leftOut.set(one, error);
@@ -73,7 +76,7 @@ export async function onEachHost(
     });
   await mapHostsInParallel(
     reachedRecipients(to),
-    async (one) => void (await run.step(stepName(one.host, row), () => orLeftOut(one))),
+    async (one) => void (await run.step(stepNameOnHost(one.host, row), () => orLeftOut(one))),
   );
   if (reachedRecipients(to).length === 0) throw [...to.leftOut.values()][0];
 }
@@ -103,7 +106,7 @@ interface Delivery {
     work: ClusterStepContext,
     one: NodeOnHost,
     loading: FileLoadResult,
-  ) => StepResult | Promise<StepResult>;
+  ) => OperationStepResult | Promise<OperationStepResult>;
 }
 
 /** Writes the files on the hosts, and waits for the nodes to load them. */
@@ -114,7 +117,7 @@ export function deliverFiles({ title, says, to, rows, filesOf, versionIn, judge 
     risk: 'changesHost',
     async run(work) {
       const versions = new Map<NodeOnHost, NodeFiles['version']>();
-      const write = async (one: NodeOnHost): Promise<StepResult> => {
+      const write = async (one: NodeOnHost): Promise<OperationStepResult> => {
         const { resourcesIn, version } = await filesOf(work, one.member);
         await writeOnHost(work, one, resourcesIn);
         versions.set(one, version);
@@ -132,18 +135,18 @@ export function deliverFiles({ title, says, to, rows, filesOf, versionIn, judge 
 
 /** Fails if the node is not installed. Throws SshError, FailureError. */
 async function writeOnHost(
-  { parts, cluster, claim, log, run: { signal } }: ClusterStepContext,
+  { deps, cluster, claim, log, run: { signal } }: ClusterStepContext,
   { member, host }: NodeOnHost,
   resourcesIn: NodeFiles['resourcesIn'],
 ): Promise<void> {
-  const place = hostPathsOf(cluster, parts.hosts.get(host.hostId).facts?.home ?? '');
+  const place = hostPathsOf(cluster, deps.hosts.get(host.hostId).facts?.home ?? '');
   const { config, runDir } = place.node(member.nodeId);
   const resources = resourcesIn(place);
   const [what = ''] = resources.map(resourceLabel);
   const steps = resources.map((resource) => ({ resource, change: 'update', diff: null, why: '' }) as const);
   const input = { steps, place: place.name, runDir, fence: claim.fence(place), onlyWith: config };
-  const call = { login: loginFor(cluster, host), signal, log, what: `update ${what}` };
-  await parts.port.run(applySteps, input, call).catch((error: unknown) => {
+  const call = { login: loginForInstallMode(cluster, host), signal, log, what: `update ${what}` };
+  await deps.port.run(applyHostSteps, input, call).catch((error: unknown) => {
     const failure = scriptFailure(error, { host: host.name, what });
     // A host that came back after the lock was acquired was never locked. `lockLost` then does not mean that another
     // console took the lock.
@@ -167,12 +170,12 @@ function loadingOf(
 }
 
 async function awaitLoading(
-  { parts, cluster, run: { signal } }: ClusterStepContext,
+  { deps, cluster, run: { signal } }: ClusterStepContext,
   { member, host }: NodeOnHost,
   loadingIn: (status: MemberStatus) => FileLoadResult | null,
 ): Promise<FileLoadResult> {
-  parts.agents.attach(agentTarget(host, cluster));
-  await waitForAgentReady(parts.agents, host, signal);
-  const wait = { clusterId: cluster.clusterId, timeoutMs: timeoutsMs.start, signal };
-  return (await waitWhileProgressing(parts.nodes, wait, (now) => loadingIn(memberOf(now, member.nodeId)))) ?? 'notSeen';
+  deps.agents.attach(agentTarget(host, cluster));
+  await waitForAgentReady(deps.agents, host, signal);
+  const wait = { clusterId: cluster.clusterId, timeoutMs: progressTimeoutsMs.start, signal };
+  return (await waitWhileProgressing(deps.nodes, wait, (now) => loadingIn(memberOf(now, member.nodeId)))) ?? 'notSeen';
 }

@@ -3,40 +3,40 @@ import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { hasUnrecordedMembers } from '../../../monitoring/status/unmanaged.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { timeoutsMs } from '../../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../../state/failures/limits.ts';
 import { memberAddressOf, dataFoldersOf, type StoredMember } from '../../../state/store/records.ts';
-import type { ClusterClaim } from '../../cluster-record/claim.ts';
+import type { ExclusiveClusterAccess } from '../../cluster-record/claim.ts';
 import type { ChangeStep } from '../../runner/change.ts';
 import { memberOf } from '../../runner/follow.ts';
-import { stoppedOnPurpose } from '../../runner/stopped-nodes.ts';
+import { nodesStoppedOnPurpose } from '../../runner/stopped-nodes.ts';
 import { waitWhileProgressing } from '../../runner/progress-monitor.ts';
 import { saveHostBaseline } from '../host/baseline.ts';
 import type { ApplyContext, ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
-import type { HostApply } from '../host/host-apply.ts';
-import { awaitStarts, verifyServing, waitForQuorum } from '../host/serving.ts';
-import { type PlanRecord, plannedOnHost, describePlanDrift } from '../plan/plan-record.ts';
+import type { HostApplier } from '../host/host-apply.ts';
+import { awaitNodeStarts, verifyServing, waitForQuorum } from '../host/serving.ts';
+import { type StoredPlan, storedHostPlanOf, describePlanDrift } from '../plan/plan-record.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
-import { loadedDigestOf } from './certificate-hosts.ts';
+import { nodeKeysDigestOf } from './certificate-hosts.ts';
 import { skippedHostsError } from './hosts-away.ts';
-import { type NodeRestart, restartOneByOne } from './rolling.ts';
+import { type NodeRestart, runRollingRestart } from './rolling.ts';
 import { type ClusterStepContext, type Rollout, type RolloutStep, CLUSTER_WIDE_STEP } from './rollout.ts';
 
 export const QUORUM_STEP = { ...CLUSTER_WIDE_STEP, step: 'Quorum' };
 export const WRITE_AND_READ_STEP = { ...CLUSTER_WIDE_STEP, step: 'Write and read' };
 
 /** Comes first, because changes by another console would look like pending changes. */
-export const readRecordStep: ChangeStep<ClusterStepContext & { isRecorded?: boolean }> = {
+export const readClusterRecordStep: ChangeStep<ClusterStepContext & { isRecorded?: boolean }> = {
   title: "Read the cluster's record",
   risk: 'none',
   run: async (work) => (work.isRecorded = await work.claim.poll()),
 };
 
-export const refuseStalePlan = (agreed: PlanRecord): RolloutStep => ({
+export const refuseStalePlan = (agreed: StoredPlan): RolloutStep => ({
   title: 'Compare with the agreed plan',
   risk: 'none',
   run({ hosts }) {
-    const now = hosts.map((one) => plannedOnHost(one.desired.host, one.inspected));
+    const now = hosts.map((one) => storedHostPlanOf(one.desired.host, one.inspected));
     if (JSON.stringify(now) === JSON.stringify(agreed.hosts)) return;
     throw new FailureError({
       kind: 'stalePlan',
@@ -52,13 +52,13 @@ export const skipStoppedNodes: RolloutStep = {
   async run(rollout) {
     // A restore or recovery starts every node, and so does the apply that completes it.
     if (rollout.cluster.beginnings?.at(-1)?.hasServed === false) return;
-    const purpose = stoppedOnPurpose(rollout.parts, rollout.cluster.clusterId);
+    const purpose = nodesStoppedOnPurpose(rollout.deps, rollout.cluster.clusterId);
     rollout.stopped = rollout.hosts.filter((one) => one.mustStart && purpose.has(one.desired.member.nodeId));
     await mapHostsInParallel(rollout.stopped, (one) => one.planWith({ staysStopped: true }));
   },
 };
 
-export const countChanges: RolloutStep = {
+export const countHostChanges: RolloutStep = {
   title: 'Count the changes',
   risk: 'none',
   run: (rollout) => (rollout.changes = rollout.hosts.reduce((sum, one) => sum + one.inspected.steps.length, 0)),
@@ -68,30 +68,30 @@ export const countChanges: RolloutStep = {
 export const captureHostBaselines: RolloutStep = {
   title: 'Note the state of the hosts before the first change',
   risk: 'none',
-  run: ({ parts, hosts }) => captureBaseline(parts, hosts),
+  run: ({ deps, hosts }) => captureBaselinesOfHosts(deps, hosts),
 };
 
-export const ensureAuthority: RolloutStep = {
+export const ensureClusterCa: RolloutStep = {
   title: 'Create the CA if there is none',
   risk: 'none',
-  run: ({ parts, cluster }) => parts.keysOf(cluster.clusterId).ensure(),
+  run: ({ deps, cluster }) => deps.keysOf(cluster.clusterId).ensure(),
 };
 
 export const issueCertificates: RolloutStep = {
   title: "Issue the nodes' certificates",
   risk: 'none',
-  run({ parts, cluster, hosts }) {
-    const keys = parts.keysOf(cluster.clusterId);
+  run({ deps, cluster, hosts }) {
+    const keys = deps.keysOf(cluster.clusterId);
     return mapHostsInParallel(hosts, async (one) => one.planWith({ keys: await keys.ofNode(one.desired.member) }));
   },
 };
 
-export const installFiles: RolloutStep = {
+export const installHostFiles: RolloutStep = {
   title: 'Install the files',
   risk: 'changesHost',
-  async run({ parts, cluster, hosts }) {
+  async run({ deps, cluster, hosts }) {
     await mapHostsInParallel(hosts, (one) => one.put());
-    await parts.keysOf(cluster.clusterId).noteInstalled(hosts.map(({ desired }) => desired.member.nodeId));
+    await deps.keysOf(cluster.clusterId).noteInstalled(hosts.map(({ desired }) => desired.member.nodeId));
   },
 };
 
@@ -109,11 +109,11 @@ export const startNodes: RolloutStep = {
 export const restartNodes = (done: readonly string[]): RolloutStep => ({
   title: 'Restart the nodes one by one',
   risk: 'stopsVoter',
-  run({ parts, cluster: { clusterId }, hosts, away, consent, run, noteDone }) {
+  run({ deps, cluster: { clusterId }, hosts, away, consent, run, noteDone }) {
     const nodes = hosts
       .filter(({ desired }) => !done.includes(desired.member.nodeId))
       .map((one) => restartOf(one, () => one.restart().then(() => noteDone?.(one.desired.member.nodeId))));
-    return restartOneByOne(parts.nodes, { clusterId, nodes, consent, away: slotsOf(away) }, run);
+    return runRollingRestart(deps.nodes, { clusterId, nodes, consent, away: slotsOf(away) }, run);
   },
 });
 
@@ -121,24 +121,24 @@ export const restartNodes = (done: readonly string[]): RolloutStep => ({
  * Must run before the hosts are rechecked, because the recheck discards the planned steps. A node that is slow to load
  * its certificates does not fail a repair.
  */
-export const awaitCertificates: RolloutStep = {
+export const awaitCertificateReload: RolloutStep = {
   title: 'Wait until the nodes that were not restarted have read their new certificates',
   risk: 'none',
   async run(rollout) {
-    const { parts, cluster, hosts, run } = rollout;
-    const wait = { clusterId: cluster.clusterId, timeoutMs: timeoutsMs.start, signal: run.signal };
+    const { deps, cluster, hosts, run } = rollout;
+    const wait = { clusterId: cluster.clusterId, timeoutMs: progressTimeoutsMs.start, signal: run.signal };
     const renewed = hosts.filter(
       (one) =>
         !one.mustStart &&
         !one.mustRestart &&
         one.inspected.steps.some(({ resource }) => resource.phase === 'Certificates'),
     );
-    await waitWhileProgressing(parts.nodes, wait, (status) => {
+    await waitWhileProgressing(deps.nodes, wait, (status) => {
       rollout.behind = renewed.filter(({ desired: { member, keys } }) => {
         const { sample, service } = memberOf(status, member.nodeId);
         if (sample === null) return service === null || service.state === 'running';
         return (
-          keys !== null && sample.certificates !== undefined && sample.certificates.digest !== loadedDigestOf(keys)
+          keys !== null && sample.certificates !== undefined && sample.certificates.digest !== nodeKeysDigestOf(keys)
         );
       });
       return rollout.behind.length > 0 ? null : true;
@@ -157,43 +157,43 @@ export const awaitQuorum: RolloutStep = {
   risk: 'none',
   rows: [QUORUM_STEP],
   applies: shouldServe,
-  run: ({ parts, cluster: { clusterId }, run }) =>
+  run: ({ deps, cluster: { clusterId }, run }) =>
     run.step(QUORUM_STEP, async (report) => {
-      await awaitStarts(parts.nodes, { clusterId, report, signal: run.signal });
-      return waitForQuorum(parts.nodes, { clusterId, report }, run.signal);
+      await awaitNodeStarts(deps.nodes, { clusterId, report, signal: run.signal });
+      return waitForQuorum(deps.nodes, { clusterId, report }, run.signal);
     }),
 };
 
 export const markClusterServing: RolloutStep = {
   title: 'Note that the generation serves',
   risk: 'none',
-  run: ({ parts, cluster, away, emptied }) =>
-    parts.seeds.planted(cluster.clusterId, { isEverywhere: away.length + emptied.length === 0 }),
+  run: ({ deps, cluster, away, emptied }) =>
+    deps.seeds.planted(cluster.clusterId, { isEverywhere: away.length + emptied.length === 0 }),
 };
 
-export const testWrite: RolloutStep = {
+export const testWriteStep: RolloutStep = {
   title: 'Write a key and read it from every node',
   risk: 'touchesData',
   rows: [WRITE_AND_READ_STEP],
   applies: shouldServe,
   run(rollout) {
-    const { parts, cluster, run } = rollout;
+    const { deps, cluster, run } = rollout;
     return run.step(WRITE_AND_READ_STEP, async () =>
       verifyServing(
-        await parts.routes.toPorts(cluster, startedMembers(rollout)),
-        parts.nodes.status(cluster.clusterId),
+        await deps.routes.toPorts(cluster, startedMembers(rollout)),
+        deps.nodes.status(cluster.clusterId),
         run.signal,
       ),
     );
   },
 };
 
-export const recordOtherMembers: RolloutStep = {
+export const recordUnmanagedMembersStep: RolloutStep = {
   title: 'Record members that an etcd client has added',
   risk: 'changesHost',
   applies: shouldServe,
   async run(rollout) {
-    if (await recordUnmanagedMembers(rollout.parts, rollout.cluster.clusterId, rollout.claim)) rollout.changes++;
+    if (await recordUnmanagedMembers(rollout.deps, rollout.cluster.clusterId, rollout.claim)) rollout.changes++;
   },
 };
 
@@ -212,10 +212,10 @@ function isPartial({ away, stopped }: Rollout): boolean {
 }
 
 async function startAll(rollout: Rollout): Promise<void> {
-  const { parts, hosts, run } = rollout;
+  const { deps, hosts, run } = rollout;
   const { clusterId } = rollout.cluster;
   const running = hosts.filter((one) => one.mustRestart);
-  const isDown = !hosts.some((one) => one.mustStart) && isServing(parts.nodes.status(clusterId)) === false;
+  const isDown = !hosts.some((one) => one.mustStart) && isServing(deps.nodes.status(clusterId)) === false;
   await mapHostsInParallel(
     hosts.filter((one) => !running.includes(one)),
     (one) => one.start(),
@@ -223,36 +223,36 @@ async function startAll(rollout: Rollout): Promise<void> {
   if (running.length === 0) return;
   // The hand-over before the leader's restart needs the leader's agent. The hand-over reports any failure.
   await Promise.allSettled(running.map((one) => one.wakeAgent()));
-  if (!isDown) await waitForQuorum(parts.nodes, { clusterId }, run.signal).catch(() => undefined);
+  if (!isDown) await waitForQuorum(deps.nodes, { clusterId }, run.signal).catch(() => undefined);
   const nodes = running.map((one) => ({
     ...restartOf(one, () => one.start()),
     // Changes are not undone, because they may be needed to restore the rest of the cluster.
     ...(isPartial(rollout) && { goBack: () => Promise.resolve(null) }),
   }));
-  await restartOneByOne(parts.nodes, { clusterId, nodes, consent: rollout.consent, away: slotsOf(rollout.away) }, run);
+  await runRollingRestart(deps.nodes, { clusterId, nodes, consent: rollout.consent, away: slotsOf(rollout.away) }, run);
 }
 
-function slotsOf(hosts: readonly HostApply[]): number[] {
+function slotsOf(hosts: readonly HostApplier[]): number[] {
   return hosts.map(({ desired }) => desired.member.memberSlot);
 }
 
-function restartOf(one: HostApply, restart: () => Promise<void>): NodeRestart {
+function restartOf(one: HostApplier, restart: () => Promise<void>): NodeRestart {
   const { member, host } = one.desired;
   return { member, host, restart, goBack: () => one.goBack() };
 }
 
-export async function captureBaseline(parts: ClusterContext, work: readonly HostApply[]): Promise<void> {
+export async function captureBaselinesOfHosts(deps: ClusterContext, work: readonly HostApplier[]): Promise<void> {
   await mapHostsInParallel(work, async ({ desired, inspected }) => {
     if (inspected.steps.length === 0) return;
-    await saveHostBaseline(parts, {
+    await saveHostBaseline(deps, {
       ...baselineRequestOf(desired, inspected),
-      nowUnixMs: parts.clock(),
+      nowUnixMs: deps.clock(),
       isUntouched: !inspected.place.roots.some((root) => inspected.observed.entries.has(root)),
     });
   });
 }
 
-export function baselineRequestOf({ host, member }: DesiredHost, { place, gathered }: HostApply['inspected']) {
+export function baselineRequestOf({ host, member }: DesiredHost, { place, gathered }: HostApplier['inspected']) {
   return { hostId: host.hostId, place, home: gathered.facts.home, dataFolders: dataFoldersOf(member) };
 }
 
@@ -264,7 +264,7 @@ export function baselineRequestOf({ host, member }: DesiredHost, { place, gather
 async function recordUnmanagedMembers(
   { store, nodes }: ApplyContext,
   clusterId: string,
-  claim: ClusterClaim,
+  claim: ExclusiveClusterAccess,
 ): Promise<boolean> {
   const status = nodes.status(clusterId);
   const witness = status.members.find(({ sample }) => sample?.configuration.configId === status.configId);

@@ -2,11 +2,11 @@
 import type { NodeAddresses } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../contract/certificates.ts';
 import { clientCasIn, describeClientCas } from '../../../state/certificates/client-trust.ts';
-import type { ClusterKeys } from '../../../state/certificates/cluster-keys.ts';
-import { checkGoCompatibility } from '../../../state/certificates/go-rules.ts';
+import type { ClusterTlsKeys } from '../../../state/certificates/cluster-keys.ts';
+import { checkChainGoCompatibility } from '../../../state/certificates/go-rules.ts';
 import { isoDayOf, type IntermediateIssuer, issuerViewOf, whyCannotSign } from '../../../state/certificates/issuer.ts';
 import type { CaStore } from '../../../state/certificates/ca-store.ts';
-import { namesForClients } from '../../../state/certificates/names.ts';
+import { clientFacingHostNames } from '../../../state/certificates/names.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import { type Advice, failureAsAdvice } from '../../../state/failures/pure/advice.ts';
 import type { StoredMember } from '../../../state/store/records.ts';
@@ -27,7 +27,7 @@ export async function signingRefusals(
   { members, tlsSans = [], ...at }: Nodes,
 ): Promise<Advice[]> {
   if (issuer === null || members.length === 0) return [];
-  const hosts = [...new Set(members.flatMap((member) => namesForClients(member, tlsSans)))];
+  const hosts = [...new Set(members.flatMap((member) => clientFacingHostNames(member, tlsSans)))];
   const failure = await whyCannotSign(issuer, { ...at, hosts });
   return failure === null ? [] : [failureAsAdvice(failureOf(failure))];
 }
@@ -38,7 +38,7 @@ export async function signingRefusalsForMove(
   { before, moved, ...at }: Omit<Nodes, 'members'> & Record<'before' | 'moved', Moving>,
 ): Promise<Advice[]> {
   const [was, is] = [before, moved].map((member) =>
-    namesForClients(member, at.tlsSans ?? [])
+    clientFacingHostNames(member, at.tlsSans ?? [])
       .toSorted()
       .join(),
   );
@@ -51,7 +51,7 @@ type Moving = NodeAddresses & Pick<StoredMember, 'formerAddresses'>;
  * Why the intermediate cannot sign for these further names. Members whose certificates have them already do not count.
  */
 export async function signingRefusalsForNames(
-  keys: ClusterKeys,
+  keys: ClusterTlsKeys,
   { members, ...rest }: Omit<Nodes, 'members'> & { readonly members: readonly StoredMember[] },
 ): Promise<Advice[]> {
   const issuer = await keys.issuer();
@@ -74,7 +74,7 @@ export async function plannedCas(
 ): Promise<PlannedCas> {
   try {
     const issuer = ca === undefined ? null : cas.get(ca);
-    if (issuer !== null) checkGoCompatibility(issuer.chain);
+    if (issuer !== null) checkChainGoCompatibility(issuer.chain);
     const clientCas = await clientCasIn(files, nodes.nowUnixMs);
     return {
       refusals: await signingRefusals(issuer, nodes),

@@ -10,22 +10,22 @@ import {
   DEFAULT_HEARTBEAT_MS,
 } from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { serializeDuties } from '../../../../../cluster-node/shared/contract/services/duties.ts';
-import type { ClusterPlan, clusterRequestSchema } from '../../../../contract/clusters.ts';
+import type { ClusterPlan, newClusterRequestSchema } from '../../../../contract/clusters.ts';
 import { describeDowngrade, downgradeTo } from '../../../../contract/downgrade.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { HostAddress } from '../../../../contract/model.ts';
-import { changedSettings, newClusterSettings } from '../../../../contract/settings.ts';
+import { applySettingsChange, newClusterSettings } from '../../../../contract/settings.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
-import { emptySiteWarning } from '../../../monitoring/status/leader-site.ts';
+import { emptyLeaderSiteWarning } from '../../../monitoring/status/leader-site.ts';
 import { plannedDomainTolerance, domainLossWarnings } from '../../../monitoring/status/survival.ts';
-import { unfinishedGeneration } from '../../../monitoring/status/unfinished-order.ts';
+import { unfinishedGenerationAdvice } from '../../../monitoring/status/unfinished-order.ts';
 import { certificateWarnings } from '../../../state/certificates/certificate-dates.ts';
 import { loadDuties } from '../../../state/certificates/duty-secrets.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import {
   type Advice,
   joinAdvice,
-  objectionFields,
+  refusalAndWarningFields,
   remediesOf,
   adviceText,
 } from '../../../state/failures/pure/advice.ts';
@@ -34,11 +34,11 @@ import { describeSettingsConflict } from '../../../state/store/pure/pending-sett
 import {
   memberAddressOf,
   foundingMemberFields,
-  hasMoved,
+  hasAddressChanged,
   type StoredCluster,
   type StoredMember,
 } from '../../../state/store/records.ts';
-import { awaitReports } from '../../runner/follow.ts';
+import { awaitHostReports } from '../../runner/follow.ts';
 import type { ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
 import { sha256 } from '../host/inspect-host.ts';
@@ -51,36 +51,36 @@ import { objectionsToHost } from '../plan/fitness.ts';
 import { targetOfStep } from '../plan/host-plan.ts';
 import {
   type ClusterDraft,
-  type PlannedOnHost,
-  type PlanRecord,
-  plannedOnHost,
-  planRecordSchema,
+  type StoredHostPlan,
+  type StoredPlan,
+  storedHostPlanOf,
+  storedPlanSchema,
 } from '../plan/plan-record.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
-import { observeSettings, settingLossWarnings } from './new-settings.ts';
+import { checkPendingSettings, settingLossWarnings } from './new-settings.ts';
 import { plannedCas, signingRefusals } from './planned-cas.ts';
 
 /** The request with its defaults filled in. */
-export type ParsedClusterRequest = z.output<typeof clusterRequestSchema>;
+export type ParsedNewClusterRequest = z.output<typeof newClusterRequestSchema>;
 
 const PLANS = 'plan';
 const PLANS_SEARCHED = 50;
 
 /** Plans a new cluster. */
-export async function planRequest(parts: ClusterContext, request: ParsedClusterRequest): Promise<ClusterPlan> {
-  const judged = await judge(parts, request);
+export async function planNewCluster(deps: ClusterContext, request: ParsedNewClusterRequest): Promise<ClusterPlan> {
+  const judged = await judge(deps, request);
   if (judged.refusals.length > 0) return refusedPlan(judged, []);
-  const plain = draftOf(parts, request, judged);
-  const nodes = { members: plain.members, tlsSans: plain.settings?.tlsSans, nowUnixMs: parts.clock() };
-  const cas = await plannedCas(parts.cas, request, nodes);
+  const plain = draftOf(deps, request, judged);
+  const nodes = { members: plain.members, tlsSans: plain.settings?.tlsSans, nowUnixMs: deps.clock() };
+  const cas = await plannedCas(deps.cas, request, nodes);
   if (cas.refusals.length > 0) return refusedPlan(judged, cas.refusals);
   const draft = { ...plain, ...cas.draft };
-  const { cluster, members } = clusterOfDraft(parts, draft);
+  const { cluster, members } = clusterOfDraft(deps, draft);
   const warnings = [...judged.warnings, ...cas.warnings];
   return planOnHosts(
-    parts,
+    deps,
     { ...judged, warnings },
-    { draft, desiredHosts: await desiredHostsOf(parts, cluster, members) },
+    { draft, desiredHosts: await desiredHostsOf(deps, cluster, members) },
   );
 }
 
@@ -89,11 +89,11 @@ export async function planRequest(parts: ClusterContext, request: ParsedClusterR
  * hosts.
  */
 export async function planStoredCluster(
-  parts: ClusterContext,
+  deps: ClusterContext,
   cluster: StoredCluster,
   wanted?: readonly HostAddress[],
 ): Promise<ClusterPlan> {
-  const { hosts, store, dates, clock } = parts;
+  const { hosts, store, dates, clock } = deps;
   const members = store.listMembers(cluster.clusterId);
   const placed = wanted ?? members.map(({ hostId }) => hosts.get(hostId));
   const survival = plannedDomainTolerance(placed);
@@ -109,27 +109,27 @@ export async function planStoredCluster(
       clientPort: member.clientPort,
     })),
     puts: [],
-    ...objectionFields(
+    ...refusalAndWarningFields(
       [],
       [
-        (cluster.order ? null : unfinishedGeneration(cluster)) ?? [],
+        (cluster.order ? null : unfinishedGenerationAdvice(cluster)) ?? [],
         certificateWarnings(cluster, { dates, nowUnixMs: clock() }),
         settingLossWarnings(cluster),
         domainLossWarnings(survival),
-        emptySiteWarning(cluster.settings?.leaderSite, placed),
+        emptyLeaderSiteWarning(cluster.settings?.leaderSite, placed),
       ].flat(),
     ),
   };
-  const desiredHosts = await desiredHostsOf(parts, withVersions(parts, cluster), members);
+  const desiredHosts = await desiredHostsOf(deps, withThisBuildVersions(deps, cluster), members);
   const refusals = await signingRefusalsForNodes(
-    parts,
+    deps,
     cluster,
     desiredHosts.flatMap(({ keys, member }) => (keys === null ? member : [])),
   );
-  refusals.push(...(await observeSettings(parts, cluster)));
+  refusals.push(...(await checkPendingSettings(deps, cluster)));
   return refusals.length > 0
     ? refusedPlan(judged, refusals)
-    : planOnHosts(parts, judged, { draft: null, desiredHosts, release: cluster.releaseVersion });
+    : planOnHosts(deps, judged, { draft: null, desiredHosts, release: cluster.releaseVersion });
 }
 
 /** Why the cluster's intermediate cannot sign for nodes with these addresses. */
@@ -143,8 +143,8 @@ export async function signingRefusalsForNodes(
 }
 
 /** Uses the versions of this build, whether they are later or earlier. A change that calls this must set `Plan.downgrade`. */
-export function withVersions(parts: ClusterContext, cluster: StoredCluster): StoredCluster {
-  const { runtimeVersion, nodeBundleVersion } = parts.resources;
+export function withThisBuildVersions(deps: ClusterContext, cluster: StoredCluster): StoredCluster {
+  const { runtimeVersion, nodeBundleVersion } = deps.resources;
   return { ...cluster, runtimeVersion, releaseVersion: nodeBundleVersion };
 }
 
@@ -157,7 +157,7 @@ export async function desiredHostsOf(
   const keys = keysOf(cluster.clusterId);
   const duties = await loadDuties(keys.dir, cluster);
   const outside = members.some(({ joined }) => joined !== null) ? await nodesOutside(nodes, cluster) : [];
-  const moved = store.listMembers(cluster.clusterId).filter(hasMoved);
+  const moved = store.listMembers(cluster.clusterId).filter(hasAddressChanged);
   return Promise.all(
     members.map(async (member) => ({
       intent: 'present' as const,
@@ -178,7 +178,7 @@ export async function desiredHostsOf(
 /** Ids of the nodes that have not joined the cluster. They cannot serve clients, so an apply does not start them. */
 async function nodesOutside(nodes: ClusterContext['nodes'], { clusterId }: StoredCluster): Promise<string[]> {
   // An engine that has just started has no samples from the nodes yet.
-  const status = await awaitReports(nodes, { clusterId }, (now) => isServing(now) !== null);
+  const status = await awaitHostReports(nodes, { clusterId }, (now) => isServing(now) !== null);
   const members = isServing(status) ? status.members : [];
   return members.filter(({ standing }) => standing === 'outside').map(({ nodeId }) => nodeId);
 }
@@ -187,9 +187,9 @@ async function nodesOutside(nodes: ClusterContext['nodes'], { clusterId }: Store
  * Without a hash, the newest plan for a new cluster of this name. Otherwise the plan whose hash starts with `hash`.
  * null: there is none. Throws FailureError `noPlan` if there are several.
  */
-export function findPlan(parts: ClusterContext, name: string, hash: string | null): PlanRecord | null {
-  const plans = parts.store
-    .listDocuments(PLANS, planRecordSchema, PLANS_SEARCHED)
+export function findStoredPlan(deps: ClusterContext, name: string, hash: string | null): StoredPlan | null {
+  const plans = deps.store
+    .listDocuments(PLANS, storedPlanSchema, PLANS_SEARCHED)
     .filter((plan) => plan.name === name && plan.hash.startsWith(hash ?? ''));
   if (hash !== null && new Set(plans.map((plan) => plan.hash)).size > 1)
     throw new FailureError({
@@ -200,8 +200,8 @@ export function findPlan(parts: ClusterContext, name: string, hash: string | nul
   return plans[0] ?? null;
 }
 
-async function judge(parts: ClusterContext, request: ParsedClusterRequest) {
-  const { hosts, store, resources } = parts;
+async function judge(deps: ClusterContext, request: ParsedNewClusterRequest) {
+  const { hosts, store, resources } = deps;
   for (const hostId of request.hostIds) hosts.get(hostId);
   // Errors are ignored here: a host that fails is marked unreachable, and the plan is refused for that reason.
   await Promise.allSettled(
@@ -209,13 +209,13 @@ async function judge(parts: ClusterContext, request: ParsedClusterRequest) {
   );
   const planned = [];
   for (const hostId of request.hostIds)
-    planned.push(await plannedHost(parts, hostId, request.ports?.[hostId] ?? request));
-  const elsewhere = request.hostIds.flatMap((hostId) => installModeConflicts(parts, hostId, request.place));
+    planned.push(await plannedHost(deps, hostId, request.ports?.[hostId] ?? request));
+  const elsewhere = request.hostIds.flatMap((hostId) => installModeConflicts(deps, hostId, request.place));
   const judged = planCluster({
     name: request.name,
     hosts: planned,
     place: request.place,
-    settings: changedSettings(newClusterSettings, request.settings),
+    settings: applySettingsChange(newClusterSettings, request.settings),
     takenNames: store.listClusters().map((cluster) => cluster.name),
     runtimeVersion: resources.runtimeVersion,
     releaseVersion: resources.nodeBundleVersion,
@@ -227,7 +227,7 @@ async function judge(parts: ClusterContext, request: ParsedClusterRequest) {
 export function installModeConflicts(
   { hosts, store }: ClusterContext,
   hostId: string,
-  place: ParsedClusterRequest['place'],
+  place: ParsedNewClusterRequest['place'],
 ): string[] {
   return store.listMembersOnHost(hostId).flatMap((member) => {
     const other = store.getCluster(member.clusterId);
@@ -241,12 +241,12 @@ export function installModeConflicts(
 
 /** Repeated requests get the same ids, so that equal plans have equal hashes. */
 function draftOf(
-  parts: ClusterContext,
-  request: ParsedClusterRequest,
+  deps: ClusterContext,
+  request: ParsedNewClusterRequest,
   judged: Pick<ClusterPlan, 'members'>,
 ): ClusterDraft {
-  const { store } = parts;
-  const before = findPlan(parts, request.name, null)?.draft ?? null;
+  const { store } = deps;
+  const before = findStoredPlan(deps, request.name, null)?.draft ?? null;
   const isFree = before !== null && store.getCluster(before.clusterId) === null;
   const nodeIdOf = (hostId: string) => {
     const known = isFree ? before.members.find((member) => member.hostId === hostId)?.nodeId : undefined;
@@ -256,7 +256,7 @@ function draftOf(
     name: request.name,
     clusterId: isFree ? before.clusterId : newId('c'),
     place: request.place,
-    settings: changedSettings(newClusterSettings, request.settings),
+    settings: applySettingsChange(newClusterSettings, request.settings),
     ...(request.timeouts && { timeouts: request.timeouts }),
     members: judged.members.map(({ hostId, nodeName, peerPort, clientPort, ...member }) => ({
       hostId,
@@ -272,13 +272,13 @@ function draftOf(
 
 /** The records of a cluster after its plan was approved. */
 export function clusterOfDraft(
-  parts: ClusterContext,
+  deps: ClusterContext,
   draft: ClusterDraft,
 ): { cluster: StoredCluster; members: StoredMember[] } {
-  const { hosts, clock } = parts;
+  const { hosts, clock } = deps;
   const { clusterId, name, place } = draft;
   const isLab = draft.members.every((member) => hosts.get(member.hostId).origin === 'lab');
-  const cluster = withVersions(parts, {
+  const cluster = withThisBuildVersions(deps, {
     clusterId,
     name,
     origin: isLab ? 'lab' : 'operator',
@@ -288,7 +288,7 @@ export function clusterOfDraft(
     releaseVersion: '',
     heartbeatMs: DEFAULT_HEARTBEAT_MS,
     electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS,
-    ...(draft.timeouts ?? parts.timeouts),
+    ...(draft.timeouts ?? deps.timeouts),
     settings: draft.settings ?? {},
     place,
     founders: [],
@@ -302,7 +302,7 @@ export function clusterOfDraft(
 
 /** `release`: the stored release of an existing cluster. */
 async function planOnHosts(
-  parts: ClusterContext,
+  deps: ClusterContext,
   judged: PreliminaryPlan,
   {
     draft,
@@ -311,14 +311,14 @@ async function planOnHosts(
   }: { draft: ClusterDraft | null; desiredHosts: readonly DesiredHost[]; release?: string },
 ): Promise<ClusterPlan> {
   const inspected = await mapHostsInParallel(desiredHosts, (desired) =>
-    inspectHostOrRefuse(parts, desired, draft === null),
+    inspectHostOrRefuse(deps, desired, draft === null),
   );
-  const left = draft === null ? await deferredHosts(parts, inspected) : [];
+  const left = draft === null ? await deferredHosts(deps, inspected) : [];
   const refusalsOf = (isLeft: boolean) =>
     inspected.flatMap(({ desired, refusal }) =>
       refusal === null || left.includes(desired) !== isLeft
         ? []
-        : [joinAdvice([refusal, ...(draft === null ? unreachableHostAdvice(parts, desired) : [])])],
+        : [joinAdvice([refusal, ...(draft === null ? unreachableHostAdvice(deps, desired) : [])])],
     );
   const refusals = refusalsOf(false);
   if (refusals.length > 0) return refusedPlan(judged, refusals);
@@ -330,12 +330,12 @@ async function planOnHosts(
   const emptied = desiredHosts[0] && wipedHostsRefusal(desiredHosts[0].cluster, seen);
   if (emptied) return refusedPlan(judged, [emptied]);
   const inOrder = inspected.flatMap(({ desired, found }) => (found ? [{ desired, found }] : []));
-  const planned = inOrder.map(({ desired, found }) => plannedOnHost(desired.host, found));
-  const record = planRecordOf(judged.name, draft, planned);
-  parts.store.putDocument(PLANS, record.hash, record);
+  const planned = inOrder.map(({ desired, found }) => storedHostPlanOf(desired.host, found));
+  const record = storedPlanOf(judged.name, draft, planned);
+  deps.store.putDocument(PLANS, record.hash, record);
   const later = refusalsOf(true);
   const doubts = inOrder.flatMap(({ desired, found }) => objectionsToHost(desired.host.name, found.findings).warnings);
-  const downgrade = downgradeTo(parts.resources.nodeBundleVersion, [
+  const downgrade = downgradeTo(deps.resources.nodeBundleVersion, [
     release,
     ...inOrder.map(({ found }) => found.release),
   ]);
@@ -368,7 +368,7 @@ async function planOnHosts(
   };
 }
 
-export function planRecordOf(name: string, draft: ClusterDraft | null, hosts: readonly PlannedOnHost[]): PlanRecord {
+export function storedPlanOf(name: string, draft: ClusterDraft | null, hosts: readonly StoredHostPlan[]): StoredPlan {
   const plan = { name, draft, hosts: [...hosts] };
   return { ...plan, hash: sha256(canonicalJson(plan)).slice(0, 16) };
 }

@@ -1,23 +1,23 @@
 /** Destroys a cluster, or resumes doing so. Each member is deleted once its host is clean; the keys go last. */
 import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { forgetHostAdvice } from '../../../hosts/registry/host-in-use.ts';
+import { adviceToForgetHost } from '../../../hosts/registry/host-in-use.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { advice, asNextStep, joinAdvice, nextStepOf } from '../../../state/failures/pure/advice.ts';
 import { dataFoldersOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
-import { forgetKnownRecord } from '../../../state/store/known-records.ts';
+import { forgetKnownClusterRecord } from '../../../state/store/known-records.ts';
 import { planChange } from '../../runner/admission.ts';
-import type { Change, ReadOnlyContext } from '../../runner/change.ts';
-import { REPLACES_DATA } from '../../runner/conflicts.ts';
+import type { Change, ReadOnlyChangeContext } from '../../runner/change.ts';
+import { DATA_REPLACEMENT_SCOPE } from '../../runner/conflicts.ts';
 import { compareWithBaseline, deleteHostBaseline } from '../host/baseline.ts';
 import type { ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
-import { HostApply, hostStepsOf } from '../host/host-apply.ts';
+import { HostApplier, hostStepTitlesOf } from '../host/host-apply.ts';
 import { isOnlyNodeOnHost, nodeFolderOn } from '../plan/gone.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
 import type { NodeOnHost } from './node-files.ts';
 import { baselineRequestOf } from './phases.ts';
-import { type ClusterStepContext, type ProvisioningParts, stepNamesForHosts, CLUSTER_WIDE_STEP } from './rollout.ts';
+import { type ClusterStepContext, type ProvisioningDeps, stepNamesForHosts, CLUSTER_WIDE_STEP } from './rollout.ts';
 
 interface Facts {
   readonly before: StoredCluster;
@@ -25,11 +25,11 @@ interface Facts {
   readonly nodes: readonly NodeOnHost[];
 }
 
-export const destroyClusterChange: Change<{ clusterId: string }, Facts, ProvisioningParts> = {
+export const destroyClusterChange: Change<{ clusterId: string }, Facts, ProvisioningDeps> = {
   name: 'destroy',
-  observe: (parts, { clusterId }) => ({
-    before: parts.store.cluster(clusterId),
-    nodes: parts.store.listNodes(clusterId).map((member) => ({ member, host: parts.hosts.get(member.hostId) })),
+  observe: (deps, { clusterId }) => ({
+    before: deps.store.cluster(clusterId),
+    nodes: deps.store.listNodes(clusterId).map((member) => ({ member, host: deps.hosts.get(member.hostId) })),
   }),
   plan(_, { before, nodes }) {
     const hosts = nodes.map(({ host }) => host);
@@ -47,13 +47,13 @@ export const destroyClusterChange: Change<{ clusterId: string }, Facts, Provisio
       confirms: { name, refusal: `Destroying ${name} deletes its data, and its name was not typed to confirm that.` },
       unfinished: 'judged',
       resume: { order: { kind: 'destroyCluster', cluster: name } },
-      touches: REPLACES_DATA,
+      touches: DATA_REPLACEMENT_SCOPE,
       lock: 'reachable',
       steps: [
         {
           title: 'Mark the cluster as being destroyed',
           risk: 'none',
-          run: ({ parts }) => parts.store.putCluster(cluster),
+          run: ({ deps }) => deps.store.putCluster(cluster),
         },
         {
           title: 'Take the nodes off their hosts',
@@ -61,26 +61,26 @@ export const destroyClusterChange: Change<{ clusterId: string }, Facts, Provisio
           saysOnHosts: nodes.flatMap((node) => describeTakingOff(before, node)),
           rows: [
             { ...CLUSTER_WIDE_STEP, step: 'Lock' },
-            ...hosts.flatMap((host) => stepNamesForHosts([host], ...hostStepsOf('gone', place))),
+            ...hosts.flatMap((host) => stepNamesForHosts([host], ...hostStepTitlesOf('gone', place))),
           ],
           run(work) {
             isBegun = true;
             return takeAllOff(work, proofs);
           },
         },
-        { title: 'Forget the cluster and its keys', risk: 'none', run: ({ parts }) => forgetCluster(parts, clusterId) },
+        { title: 'Forget the cluster and its keys', risk: 'none', run: ({ deps }) => forgetCluster(deps, clusterId) },
       ],
       outcome: () => [gone, ...proofs.toSorted()].join(' '),
-      onFailure({ parts }, error) {
-        if (!isBegun) parts.store.putCluster(before);
+      onFailure({ deps }, error) {
+        if (!isBegun) deps.store.putCluster(before);
         return error;
       },
     };
   },
 };
 
-export async function previewDestruction(parts: ReadOnlyContext<ProvisioningParts>, clusterId: string) {
-  const { plan } = await planChange(parts, destroyClusterChange, { order: { clusterId } });
+export async function previewClusterDestruction(deps: ReadOnlyChangeContext<ProvisioningDeps>, clusterId: string) {
+  const { plan } = await planChange(deps, destroyClusterChange, { order: { clusterId } });
   return plan.steps.flatMap(({ saysOnHosts = [] }) => saysOnHosts);
 }
 
@@ -101,30 +101,33 @@ export async function forgetCluster({ store, seeds, keysOf }: ClusterContext, cl
   store.removeCluster(clusterId);
   seeds.forget(clusterId);
   await keysOf(clusterId).remove();
-  forgetKnownRecord(store, clusterId);
+  forgetKnownClusterRecord(store, clusterId);
 }
 
 /**
  * Cleans the hosts independently, so that a failing host does not block the others. Adds to `proofs`. Throws
  * FailureError `incomplete` with what remains.
  */
-async function takeAllOff({ parts, cluster, claim, run, log }: ClusterStepContext, proofs: string[]): Promise<void> {
+async function takeAllOff({ deps, cluster, claim, run, log }: ClusterStepContext, proofs: string[]): Promise<void> {
   const { clusterId } = cluster;
-  const nodes = parts.store
+  const nodes = deps.store
     .listNodes(clusterId)
-    .map((member) => new HostApply(parts, desiredRemoval(parts, cluster, member), { run, log, fence: claim.fence }));
+    .map(
+      (member) =>
+        new HostApplier(deps, desiredHostAfterRemoval(deps, cluster, member), { run, log, fence: claim.fence }),
+    );
   try {
     await mapHostsInParallel([...Map.groupBy(nodes, (one) => one.desired.host.hostId).values()], async (onHost) => {
       // If a host has two nodes, removing the second also removes the files that both used.
-      for (const one of onHost) proofs.push(...(await takeOff(parts, one)));
+      for (const one of onHost) proofs.push(...(await takeOff(deps, one)));
     });
   } catch (error) {
-    const left = nodes.filter((one) => parts.store.getMember(one.desired.member.nodeId) !== null);
+    const left = nodes.filter((one) => deps.store.getMember(one.desired.member.nodeId) !== null);
     const away = [...new Set(left.map(({ desired }) => desired.host))].filter(
-      ({ hostId }) => !parts.hosts.isReachable(hostId),
+      ({ hostId }) => !deps.hosts.isReachable(hostId),
     );
     throw incomplete(
-      parts.store.cluster(clusterId),
+      deps.store.cluster(clusterId),
       { left: await Promise.all(left.map(describeLeft)), away: away.map(({ name }) => name) },
       error,
     );
@@ -132,8 +135,8 @@ async function takeAllOff({ parts, cluster, claim, run, log }: ClusterStepContex
 }
 
 /** Returns the result of `verifyHostClean`, if any. */
-async function takeOff(parts: ClusterContext, one: HostApply): Promise<string[]> {
-  const { store } = parts;
+async function takeOff(deps: ClusterContext, one: HostApplier): Promise<string[]> {
+  const { store } = deps;
   await one.check();
   await one.remove((phase) => {
     const now = store.cluster(one.desired.cluster.clusterId);
@@ -142,19 +145,23 @@ async function takeOff(parts: ClusterContext, one: HostApply): Promise<string[]>
       store.putCluster({ ...now, beforeDestroy: phase === 'Stop node' ? 'incomplete' : undefined });
   });
   await one.verify();
-  const proof = await verifyHostClean(parts, one);
+  const proof = await verifyHostClean(deps, one);
   store.removeMember(one.desired.member.nodeId);
   return proof === null ? [] : [proof];
 }
 
-export function desiredRemoval(parts: ClusterContext, cluster: StoredCluster, member: StoredMember): DesiredHost {
+export function desiredHostAfterRemoval(
+  deps: ClusterContext,
+  cluster: StoredCluster,
+  member: StoredMember,
+): DesiredHost {
   return {
     intent: 'gone',
     cluster,
     member,
     members: [member],
     moved: [],
-    host: parts.hosts.get(member.hostId),
+    host: deps.hosts.get(member.hostId),
     keys: null,
     seed: null,
   };
@@ -164,14 +171,14 @@ export function desiredRemoval(parts: ClusterContext, cluster: StoredCluster, me
  * Compares the host with its state before Synod, in one sentence. null: other nodes remain, or that state is unknown.
  */
 export async function verifyHostClean(
-  parts: ClusterContext,
-  { desired, inspected }: HostApply,
+  deps: ClusterContext,
+  { desired, inspected }: HostApplier,
 ): Promise<string | null> {
   if (!isOnlyNodeOnHost(inspected.gone, inspected.observed)) return null;
   const request = baselineRequestOf(desired, inspected);
-  const proof = await compareWithBaseline(parts, request);
+  const proof = await compareWithBaseline(deps, request);
   if (proof === null) return null;
-  deleteHostBaseline(parts.store, desired.host.hostId);
+  deleteHostBaseline(deps.store, desired.host.hostId);
   const since = new Date(proof.takenAtUnixMs).toISOString();
   const { name } = desired.host;
   return proof.differences.length === 0
@@ -180,7 +187,7 @@ export async function verifyHostClean(
 }
 
 /** Describes what remains on a host. */
-async function describeLeft(one: HostApply): Promise<string> {
+async function describeLeft(one: HostApplier): Promise<string> {
   const { host, member, cluster } = one.desired;
   const left = await one.left();
   const where = cluster.place === 'home' ? `~/.synod/nodes/${member.nodeId}` : `/etc/synod/nodes/${member.nodeId}`;
@@ -205,7 +212,7 @@ function incomplete(
         ...(cluster.beforeDestroy
           ? [advice('Nothing was deleted yet, so you can also abandon the operation.', abandon)]
           : []),
-        ...away.map(forgetHostAdvice),
+        ...away.map(adviceToForgetHost),
       ),
     },
     { cause },

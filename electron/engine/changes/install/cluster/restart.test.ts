@@ -3,18 +3,18 @@ import { type ClusterStatus, clusterStatusOf } from '../../../monitoring/status/
 import { nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { previewStepsOf } from '../../runner/admission.ts';
 import { refusePendingChanges, rollingRestartChange } from './restart.ts';
-import type { ProvisioningParts, Rollout } from './rollout.ts';
+import type { ProvisioningDeps, Rollout } from './rollout.ts';
 
 async function continuedWith(working: ClusterStatus['working']) {
   const storedChanges = [{ kind: 'clusterRestart', done: [nodeIdOf(2), nodeIdOf(3)] }];
   const status = { ...clusterStatusOf(observedExample({ voters: 3 })), working, storedChanges };
-  const parts = {
+  const deps = {
     store: { cluster: () => status.cluster, listMembers: () => status.members },
     hosts: { get: (hostId: string) => ({ hostId, name: hostId }) },
     nodes: { status: () => status },
-  } as unknown as ProvisioningParts;
+  } as unknown as ProvisioningDeps;
   const order = { clusterId: status.cluster.clusterId };
-  return previewStepsOf(rollingRestartChange.plan(order, await rollingRestartChange.observe(parts, order))).at(-1);
+  return previewStepsOf(rollingRestartChange.plan(order, await rollingRestartChange.observe(deps, order))).at(-1);
 }
 
 it('a continued restart skips only the restarted nodes that work', async () => {

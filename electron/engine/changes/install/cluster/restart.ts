@@ -4,10 +4,10 @@ import { FailureError } from '../../../state/failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
 import type { Change } from '../../runner/change.ts';
 import { memberOf } from '../../runner/follow.ts';
-import { checkHosts, notRestartedError, reportUnreachableHosts } from './hosts-away.ts';
+import { checkHostsStep, notRestartedError, reportUnreachableHosts } from './hosts-away.ts';
 import { type NodeOnHost, observeNodes } from './node-files.ts';
-import { readRecordStep, restartNodes } from './phases.ts';
-import { onAllHosts, type ProvisioningParts, type RolloutStep, stepNamesForHosts } from './rollout.ts';
+import { readClusterRecordStep, restartNodes } from './phases.ts';
+import { createRolloutSteps, type ProvisioningDeps, type RolloutStep, stepNamesForHosts } from './rollout.ts';
 
 interface Facts {
   readonly cluster: StoredCluster;
@@ -22,14 +22,14 @@ interface Pending extends NodeOnHost {
   readonly needsOnlyStart: boolean;
 }
 
-export const rollingRestartChange: Change<{ clusterId: string }, Facts, ProvisioningParts> = {
+export const rollingRestartChange: Change<{ clusterId: string }, Facts, ProvisioningDeps> = {
   name: 'restart',
   planLater: {
-    outline: ({ store }, { clusterId }) => ({ ...headOf(store.cluster(clusterId)), steps: [readRecordStep] }),
+    outline: ({ store }, { clusterId }) => ({ ...headOf(store.cluster(clusterId)), steps: [readClusterRecordStep] }),
   },
-  observe(parts, { clusterId }) {
-    const { cluster, nodes } = observeNodes(parts, clusterId);
-    const status = parts.nodes.status(clusterId);
+  observe(deps, { clusterId }) {
+    const { cluster, nodes } = observeNodes(deps, clusterId);
+    const status = deps.nodes.status(clusterId);
     const hasNewSettings = cluster.lastApplied !== undefined && cluster.lifecycle === 'provisioned';
     const pending = nodes
       .filter(({ member }) => hasNewSettings || memberOf(status, member.nodeId).service?.state === 'stopped')
@@ -46,8 +46,8 @@ export const rollingRestartChange: Change<{ clusterId: string }, Facts, Provisio
       ...headOf(cluster),
       refusals: pending.length === 0 ? [] : [pendingChanges(cluster, pending)],
       resume: { order: { kind: 'restartCluster', cluster: cluster.name }, skipsDone: true },
-      steps: onAllHosts([
-        { ...checkHosts('majority'), rows: stepNamesForHosts(hostsOf(nodes), 'Connect', 'Check host') },
+      steps: createRolloutSteps([
+        { ...checkHostsStep('majority'), rows: stepNamesForHosts(hostsOf(nodes), 'Connect', 'Check host') },
         { ...refusePendingChanges, says: 'check that the nodes run, and that no host has pending changes' },
         {
           ...restartNodes(skipped.map(({ nodeId }) => nodeId)),

@@ -5,7 +5,7 @@ import { failureOf } from '../../../state/failures/failure.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
 import { foundingMemberFields } from '../../../state/store/records.ts';
 import { down, ScriptedCluster } from '../../actions/cluster-under-test.ts';
-import { restartOneByOne, type NodeRestart } from './rolling.ts';
+import { runRollingRestart, type NodeRestart } from './rolling.ts';
 
 const clusterId = 'c-00000001';
 const leaderless: Change = { sample: { role: 'follower', quorumConnected: false, believedLeader: 0, leaderBallot: 0 } };
@@ -33,7 +33,7 @@ async function restartOfFirst(example: Example, away: number[] = []): Promise<st
   const cluster = new ScriptedCluster(example);
   const { happened } = cluster;
   const nodes = [{ ...restartOf(cluster, 1), goBack: async () => null }];
-  await restartOneByOne(cluster, { clusterId, nodes, away }, run).catch((error) =>
+  await runRollingRestart(cluster, { clusterId, nodes, away }, run).catch((error) =>
     happened.push(failureOf(error).kind),
   );
   return happened.flatMap((what) => (what.endsWith('Turn') ? [] : what.replace(' 1', '')));
@@ -60,7 +60,7 @@ it('waits once for a leader, and not at all where too few nodes run', async () =
 
 it('restarts each node under the maintenance lock', async () => {
   const cluster = new ScriptedCluster({ voters: 3 });
-  await restartOneByOne(cluster, { clusterId, nodes: [restartOf(cluster, 2), restartOf(cluster, 3)] }, run);
+  await runRollingRestart(cluster, { clusterId, nodes: [restartOf(cluster, 2), restartOf(cluster, 3)] }, run);
   expect(cluster.happened.join()).toBe('takeTurn,restarts 2,releaseTurn,takeTurn,restarts 3,releaseTurn');
 });
 
@@ -73,7 +73,7 @@ async function rollback(voters: number, { isSeen }: { isSeen: boolean }) {
     throw new Error('node-3 does not run.');
   };
   const nodes = [restartOf(cluster, 2), restartOf(cluster, 3, fails)];
-  const { message } = await restartOneByOne(cluster, { clusterId, nodes }, run).then(
+  const { message } = await runRollingRestart(cluster, { clusterId, nodes }, run).then(
     () => ({ message: '' }),
     failureOf,
   );
@@ -93,14 +93,14 @@ it('rolls back a node that the quorum can spare, under the maintenance lock', as
 
 it('restarts a node that does not work first', async () => {
   const cluster = new ScriptedCluster({ voters: 5, change: { 3: down('stopped') } });
-  await restartOneByOne(cluster, { clusterId, nodes: [restartOf(cluster, 2), restartOf(cluster, 3)] }, run);
+  await runRollingRestart(cluster, { clusterId, nodes: [restartOf(cluster, 2), restartOf(cluster, 3)] }, run);
   expect(cluster.happened.filter((what) => what.startsWith('restarts'))).toEqual(['restarts 3', 'restarts 2']);
 });
 
 it('ends without a wait, a further restart or a rollback when it is stopped', async () => {
   const [cluster, stop] = [new ScriptedCluster({ voters: 3 }), new AbortController()];
   const nodes = [restartOf(cluster, 2, () => stop.abort()), restartOf(cluster, 3)];
-  await expect(restartOneByOne(cluster, { clusterId, nodes }, { ...run, signal: stop.signal })).rejects.toThrow(
+  await expect(runRollingRestart(cluster, { clusterId, nodes }, { ...run, signal: stop.signal })).rejects.toThrow(
     'abort',
   );
   expect(cluster.happened.filter((what) => !what.endsWith('Turn'))).toEqual(['restarts 2']);

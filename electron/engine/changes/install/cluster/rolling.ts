@@ -6,20 +6,20 @@
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Consent } from '../../../../contract/consent.ts';
 import { inRestartOrder } from '../../../../shared/restart-order.ts';
-import type { NodePort } from '../../../monitoring/live/node-port.ts';
+import type { NodeAccess } from '../../../monitoring/live/node-port.ts';
 import { type ClusterStatus, memberBySlot } from '../../../monitoring/status/cluster-status.ts';
 import { isCutByFault } from '../../../monitoring/status/node-words.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { timeoutsMs } from '../../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../../state/failures/limits.ts';
 import { asNextStep } from '../../../state/failures/pure/advice.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
 import type { StoredMember } from '../../../state/store/records.ts';
-import { successorOf, runFailover } from '../../actions/hand-over.ts';
+import { leaderSuccessorOf, runFailover } from '../../actions/hand-over.ts';
 import { awaitCatchUp, requireCatchUp } from '../../runner/catch-up.ts';
 import { consentOf, needsEveryVoter } from '../../runner/consent.ts';
 import { waitForStatus, catchUpTargetSlot, memberOf } from '../../runner/follow.ts';
 import { canSpareNode, healFirstAdvice, staysWithoutQuorum } from '../../runner/stop-obstacles.ts';
-import { checkStop, type StopRequest, stopVoter } from '../../runner/stop-voter.ts';
+import { checkNodeCanStop, type NodeStopRequest, stopVoter } from '../../runner/stop-voter.ts';
 import { waitWhileProgressing } from '../../runner/progress-monitor.ts';
 
 /** Number of unexpected changes of leader before the operation fails. */
@@ -44,13 +44,13 @@ export interface RollingRestart {
 }
 
 /** What the restarts of one operation share. */
-type Restarts = Omit<StopRequest, 'nodeId'>;
+type Restarts = Omit<NodeStopRequest, 'nodeId'>;
 
 /**
  * Before each restart, may throw the errors of `stopVoter` or FailureError `cutByFault`. Also throws FailureError
  * `notLevel` and the errors of the restart itself.
  */
-export async function restartOneByOne(port: NodePort, rolling: RollingRestart, run: OperationRun): Promise<void> {
+export async function runRollingRestart(port: NodeAccess, rolling: RollingRestart, run: OperationRun): Promise<void> {
   const { clusterId, away } = rolling;
   const restarted: NodeRestart[] = [];
   const left = [...rolling.nodes];
@@ -64,8 +64,8 @@ export async function restartOneByOne(port: NodePort, rolling: RollingRestart, r
       const stop = { ...restarts, nodeId: node.member.nodeId };
       // Even if an outage was accepted, waiting for a node that is about to recover can avoid it.
       if (consent.outage && !needsEveryVoter(found))
-        await checkStop(port, { ...stop, consent: { ...consent, outage: false } }).catch(() => undefined);
-      const status = await checkStop(port, stop);
+        await checkNodeCanStop(port, { ...stop, consent: { ...consent, outage: false } }).catch(() => undefined);
+      const status = await checkNodeCanStop(port, stop);
       if (isKeptOut(status, node)) throw cutByFault(status, node);
       // If the leader has changed meanwhile, another node may be next.
       if (await handOver(port, { stop, isLast: ++lost === HAND_OVERS }, run)) {
@@ -85,8 +85,8 @@ export async function restartOneByOne(port: NodePort, rolling: RollingRestart, r
 }
 
 /** Returns the status once it shows a leader, or once there is no point in waiting for a leader. */
-async function leaderAwaited(port: NodePort, clusterId: string, { signal }: OperationRun): Promise<ClusterStatus> {
-  const wait = { clusterId, timeoutMs: timeoutsMs.election, signal };
+async function leaderAwaited(port: NodeAccess, clusterId: string, { signal }: OperationRun): Promise<ClusterStatus> {
+  const wait = { clusterId, timeoutMs: progressTimeoutsMs.election, signal };
   const status = await waitWhileProgressing(port, wait, (now) =>
     now.leader !== null || staysWithoutQuorum(now) ? now : null,
   );
@@ -104,8 +104,8 @@ function next({ working, leader }: ClusterStatus, left: readonly NodeRestart[]):
 
 /** Hands leadership over if the node leads and can be spared. Returns false if the leader has changed meanwhile. */
 async function handOver(
-  port: NodePort,
-  at: { stop: StopRequest; isLast: boolean },
+  port: NodeAccess,
+  at: { stop: NodeStopRequest; isLast: boolean },
   run: OperationRun,
 ): Promise<boolean> {
   const {
@@ -114,9 +114,9 @@ async function handOver(
   } = at.stop;
   const status = port.status(clusterId);
   const { memberSlot } = memberOf(status, nodeId);
-  const heir = successorOf(status, memberSlot);
+  const heir = leaderSuccessorOf(status, memberSlot);
   if (status.leader?.memberSlot !== memberSlot || !heir || !canSpareNode(status, nodeId)) return true;
-  const wait = { clusterId, timeoutMs: timeoutsMs.election, signal: run.signal };
+  const wait = { clusterId, timeoutMs: progressTimeoutsMs.election, signal: run.signal };
   try {
     await runFailover(port, run, { clusterId, target: heir.nodeId });
     return true;
@@ -160,7 +160,11 @@ function cutByFault(status: ClusterStatus, { member, host }: NodeRestart): Failu
   });
 }
 
-async function restart(port: NodePort, at: { clusterId: string; node: NodeRestart }, run: OperationRun): Promise<void> {
+async function restart(
+  port: NodeAccess,
+  at: { clusterId: string; node: NodeRestart },
+  run: OperationRun,
+): Promise<void> {
   const { clusterId, node } = at;
   const before = port.status(clusterId);
   const exceptPid = memberOf(before, node.member.nodeId).service?.pid ?? null;
@@ -179,7 +183,7 @@ async function restart(port: NodePort, at: { clusterId: string; node: NodeRestar
 
 /** Undoes the restarts in reverse order. Returns the original failure, extended by the rollback's result. */
 async function allBack(
-  port: NodePort,
+  port: NodeAccess,
   at: { restarts: Restarts; restarted: readonly NodeRestart[]; left: readonly NodeRestart[]; error: unknown },
   run: OperationRun,
 ): Promise<FailureError> {
@@ -211,8 +215,8 @@ async function allBack(
 
 /** Returns false if the node may not be stopped. */
 async function restartBack(
-  port: NodePort,
-  { stop, again }: { stop: StopRequest; again: () => Promise<void> },
+  port: NodeAccess,
+  { stop, again }: { stop: NodeStopRequest; again: () => Promise<void> },
   run: OperationRun,
 ): Promise<boolean> {
   const {
@@ -237,7 +241,7 @@ async function restartBack(
     // A stopped node is merely started, which may be exactly what the cluster needs.
     if (service !== null && service.pid === null) await work();
     else {
-      await checkStop(port, stop);
+      await checkNodeCanStop(port, stop);
       await handOver(port, { stop, isLast: false }, run);
       await stopVoter(port, stop, work);
     }

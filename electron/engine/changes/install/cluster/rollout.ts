@@ -1,44 +1,44 @@
 /** The context of changes that work on a cluster's hosts, and the `Rollout` that their steps share. */
 
-import type { StepName } from '../../../state/operations/operations.ts';
+import type { OperationStepName } from '../../../state/operations/operations.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
-import type { ClusterClaim } from '../../cluster-record/claim.ts';
+import type { ExclusiveClusterAccess } from '../../cluster-record/claim.ts';
 import {
-  type ClaimContext,
-  type ClaimRequest,
+  type ClusterLockContext,
+  type ClusterLockRequest,
   sharedStepValue,
-  type RunnerContext,
+  type ChangeRunnerContext,
   type ChangeStep,
-  type StepContext,
+  type ChangeStepContext,
 } from '../../runner/change.ts';
 import type { ApplyContext } from '../host/context.ts';
-import { HostApply, stepName } from '../host/host-apply.ts';
+import { HostApplier, stepNameOnHost } from '../host/host-apply.ts';
 import { desiredHostsOf } from './planning.ts';
 
 export const CLUSTER_WIDE_STEP = { hostId: null, host: null };
 
-export interface ProvisioningParts extends ApplyContext {
-  readonly newClaim: (request: ClaimRequest, at: ClaimContext) => ClusterClaim;
-  readonly newLock: RunnerContext['newLock'];
-  readonly refuseWhileHeld: RunnerContext['refuseWhileHeld'];
+export interface ProvisioningDeps extends ApplyContext {
+  readonly newClaim: (request: ClusterLockRequest, at: ClusterLockContext) => ExclusiveClusterAccess;
+  readonly newLock: ChangeRunnerContext['newLock'];
+  readonly refuseWhileHeld: ChangeRunnerContext['refuseWhileHeld'];
 }
 
-export type ClusterStepContext = StepContext<ProvisioningParts>;
+export type ClusterStepContext = ChangeStepContext<ProvisioningDeps>;
 export type ClusterStep = ChangeStep<ClusterStepContext>;
 export type RolloutStep = ChangeStep<Rollout>;
 
 /** What the steps of one change share about its hosts. */
 export interface Rollout extends ClusterStepContext {
   /** The hosts that the change works on. Invariant: each member is in exactly one of `hosts`, `away` and `emptied`. */
-  hosts: readonly HostApply[];
+  hosts: readonly HostApplier[];
   /** Hosts that do not answer, and are left for later. */
-  away: readonly HostApply[];
+  away: readonly HostApplier[];
   /** Hosts that are left out because they have lost their nodes. */
-  emptied: readonly HostApply[];
+  emptied: readonly HostApplier[];
   /** The subset of `hosts` whose nodes stay stopped. */
-  stopped: readonly HostApply[];
+  stopped: readonly HostApplier[];
   /** The subset of `hosts` whose nodes were not seen to load their new certificates. */
-  behind: readonly HostApply[];
+  behind: readonly HostApplier[];
   /** The hosts hold the cluster's current record. */
   isRecorded: boolean;
   changes: number;
@@ -51,13 +51,13 @@ type Target = (work: ClusterStepContext) => {
 };
 
 /** Prepends a step that creates the `Rollout` without contacting a host. `rollout` is available after that step. */
-export function onAllHosts(steps: readonly RolloutStep[], target?: Target) {
+export function createRolloutSteps(steps: readonly RolloutStep[], target?: Target) {
   const [rollout, handOn] = sharedStepValue<Rollout>();
   const open = async (work: ClusterStepContext) => {
-    const { parts, run, log, claim } = work;
-    const { cluster = work.cluster, members = parts.store.listMembers(cluster.clusterId) } = target?.(work) ?? {};
-    const desiredHosts = await desiredHostsOf(parts, cluster, members);
-    const hosts = desiredHosts.map((desired) => new HostApply(parts, desired, { run, log, fence: claim.fence }));
+    const { deps, run, log, claim } = work;
+    const { cluster = work.cluster, members = deps.store.listMembers(cluster.clusterId) } = target?.(work) ?? {};
+    const desiredHosts = await desiredHostsOf(deps, cluster, members);
+    const hosts = desiredHosts.map((desired) => new HostApplier(deps, desired, { run, log, fence: claim.fence }));
     handOn({ ...work, cluster, hosts, away: [], emptied: [], stopped: [], behind: [], isRecorded: false, changes: 0 });
   };
   const withRollout = ({ applies, checkConsent, run, ...step }: RolloutStep): ClusterStep => ({
@@ -74,6 +74,6 @@ export function onAllHosts(steps: readonly RolloutStep[], target?: Target) {
 export function stepNamesForHosts(
   hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[],
   ...steps: string[]
-): StepName[] {
-  return steps.flatMap((step) => hosts.map((host) => stepName(host, step)));
+): OperationStepName[] {
+  return steps.flatMap((step) => hosts.map((host) => stepNameOnHost(host, step)));
 }

@@ -1,7 +1,7 @@
 /** When an apply may go on without a host that does not answer. */
 import { expect, it } from 'vitest';
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { NodePort } from '../../../monitoring/live/node-port.ts';
+import type { NodeAccess } from '../../../monitoring/live/node-port.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import type { GenerationBeginning } from '../../../monitoring/status/observed-cluster.ts';
 import { type Change, NOW, observedExample } from '../../../monitoring/status/observed-under-test.ts';
@@ -13,7 +13,7 @@ const stopped: Change = { service: { state: 'stopped', pid: null }, sample: fals
 function afterBeginnings(beginnings: GenerationBeginning[]): Promise<boolean> {
   const observed = observedExample({ voters: 3, change: { 1: stopped, 2: stopped, 3: stopped } });
   const status = clusterStatusOf({ ...observed, cluster: { ...observed.cluster, beginnings } });
-  const port = { observations: { waitFor: async () => null }, status: () => status } as unknown as NodePort;
+  const port = { observations: { waitFor: async () => null }, status: () => status } as unknown as NodeAccess;
   return hasStoppedWriting(port, observed.cluster.clusterId, new AbortController().signal);
 }
 

@@ -1,10 +1,10 @@
 /** The steps that keep a node from being installed again on a host that has lost it. */
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { advice, objectionFields } from '../../../state/failures/pure/advice.ts';
+import { advice, refusalAndWarningFields } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { refusalError } from '../../runner/admission.ts';
-import type { HostApply } from '../host/host-apply.ts';
+import type { HostApplier } from '../host/host-apply.ts';
 import { wipedMembers, wipedHostsRefusal, describeWipedNodes } from '../plan/wiped-hosts.ts';
 import { type Rollout, type RolloutStep } from './rollout.ts';
 
@@ -14,7 +14,7 @@ export const refuseWipedHosts = (before: StoredCluster): RolloutStep => ({
   risk: 'none',
   run(rollout) {
     const refusal = wipedHostsRefusal(before, rolloutMembers(rollout));
-    if (refusal !== null) throw refusalError(objectionFields([refusal], []));
+    if (refusal !== null) throw refusalError(refusalAndWarningFields([refusal], []));
   },
 });
 
@@ -31,11 +31,11 @@ export const skipWipedHosts: RolloutStep = {
     const silent = away.map(({ desired }) => desired.host.name);
     const first = `Bring back ${formatList(silent)} first if you can: the only copy of some writes may be there.`;
     const check = silent.length === 0 ? [] : [advice(first, { kind: 'checkHosts', hosts: silent })];
-    throw refusalError(objectionFields([describeWipedNodes(cluster.name, emptied, 'recover'), ...check], []));
+    throw refusalError(refusalAndWarningFields([describeWipedNodes(cluster.name, emptied, 'recover'), ...check], []));
   },
 };
 
-export function memberOnHost({ desired: { member, host } }: HostApply) {
+export function memberOnHost({ desired: { member, host } }: HostApplier) {
   return { ...member, host: host.name };
 }
 

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
-  ownAddressScript,
+  ownAddressCheckScript,
   parseUnusableHostNames,
-  parseOwnAddress,
+  parseOwnAddressCheck,
   resolvePeersScript,
 } from '../../../hosts/registry/own-address.ts';
 import { addressFindings } from '../plan/address-fitness.ts';
@@ -25,7 +25,7 @@ function shell(lines: string, programs: readonly string[], reachedAt = '192.0.2.
 describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
   it.for(['python3', 'perl'])('is resolved and bound by %s', (program) => {
     const tried = (address: string, reachedAt?: string) =>
-      parseOwnAddress(shell(ownAddressScript(address), [program], reachedAt));
+      parseOwnAddressCheck(shell(ownAddressCheckScript(address), [program], reachedAt));
     expect(tried('0x7f000101')).toMatchObject({ state: 'local', resolved: '127.0.1.1' });
     expect(tried('0x7f000101', '127.0.1.1').state).toBe('usable');
     expect(tried('203.0.113.77').state).toBe('foreign');
@@ -33,9 +33,9 @@ describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
   });
 
   it('is still resolved without an interpreter', () => {
-    const lines = ownAddressScript('0x7f000101');
-    expect(parseOwnAddress(shell(lines, ['timeout', 'getent', 'awk'])).state).toBe('local');
-    expect(parseOwnAddress(shell(lines, [])).state).toBe('untried');
+    const lines = ownAddressCheckScript('0x7f000101');
+    expect(parseOwnAddressCheck(shell(lines, ['timeout', 'getent', 'awk'])).state).toBe('local');
+    expect(parseOwnAddressCheck(shell(lines, [])).state).toBe('untried');
   });
 
   it.for([
@@ -43,18 +43,21 @@ describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
     ['fe80::1%2 fe80::2%3', 'fe80::1%2', ['db1']],
   ] as const)('is link-local only if there is no other among %s', ([results, resolved, bad]) => {
     const resolver = `timeout() { printf '%s STREAM db1\\n' ${results}; }\n`;
-    expect(parseOwnAddress(shell(resolver + ownAddressScript('db1'), [])).resolved).toBe(resolved);
+    expect(parseOwnAddressCheck(shell(resolver + ownAddressCheckScript('db1'), [])).resolved).toBe(resolved);
     expect(parseUnusableHostNames(shell(resolver + resolvePeersScript(['db1']), [])).map(({ name }) => name)).toEqual(
       bad,
     );
   });
 
   it.for(['192.0.2.11', '127.0.0.21', 'localhost'])('needs no program if it is %s', (address) => {
-    expect(parseOwnAddress(shell(ownAddressScript(address), []))).toMatchObject({ state: 'usable', resolved: address });
+    expect(parseOwnAddressCheck(shell(ownAddressCheckScript(address), []))).toMatchObject({
+      state: 'usable',
+      resolved: address,
+    });
   });
 
   it('is refused with the line of /etc/hosts that gives it', () => {
-    const own = parseOwnAddress(
+    const own = parseOwnAddressCheck(
       'reachedAt=192.0.2.11\nbind=bound 127.0.1.1\nhostsLine=2 127.0.1.1\nhostsLine=5 192.0.2.11\n',
     );
     expect(addressFindings({ address: 'db1' }, { ownAddress: own })[0]).toMatchObject({

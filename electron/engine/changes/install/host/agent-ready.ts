@@ -3,7 +3,7 @@ import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/progr
 import type { AgentState } from '../../../hosts/agents/agent-session.ts';
 import type { AgentPool } from '../../../hosts/agents/agents.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { timeoutsMs } from '../../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../../state/failures/limits.ts';
 
 /** The session reconnects automatically. After this many failures, waiting does not help. */
 const HOPELESS_AFTER_LOSSES = 3;
@@ -28,7 +28,7 @@ export async function waitForAgentReady(
   // Keep waiting during a connection attempt: if the host is dead, the attempt fails by itself.
   const isSlow = () => agents.stateOf(host.hostId)?.kind === 'connecting';
   const onLate = () => reject(notReady(host.name, agents.stateOf(host.hostId)));
-  const patience = new ProgressTimeout(timeoutsMs.start, onLate, { isSlow });
+  const patience = new ProgressTimeout(progressTimeoutsMs.start, onLate, { isSlow });
   const onAbort = () => reject(signal.reason);
   signal.addEventListener('abort', onAbort);
   if (signal.aborted) onAbort();

@@ -6,8 +6,8 @@
  */
 import * as z from 'zod';
 import type { HostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { type HostReader, loginFor } from '../../../hosts/port/host-port.ts';
-import type { ReadingScript } from '../../../hosts/port/script.ts';
+import { type HostReader, loginForInstallMode } from '../../../hosts/port/host-port.ts';
+import type { ReadOnlyShellScript } from '../../../hosts/port/script.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
 import type { ClusterContext } from './context.ts';
@@ -26,7 +26,7 @@ const stat = `-exec stat -c 'file %n %F %a %U:%G' {} +`;
 /** Excludes the backup copies and the lock file that the shadow tools (`useradd` and others) leave in /etc. */
 const notTheTools = `! -path '/etc/*-' ! -path '/etc/.pwd.lock'`;
 
-function ownPlaces({ place, home }: Pick<BaselineRequest, 'place' | 'home'>): string {
+function ownPlaces({ place, home }: Pick<HostBaselineRequest, 'place' | 'home'>): string {
   return place.name === 'home'
     ? `find ${shellQuote(home)} -maxdepth 1 ${stat} 2>/dev/null
 find ${shellQuote(`${home}/.config`)} -maxdepth 4 ${stat} 2>/dev/null
@@ -49,7 +49,7 @@ ${finds.join('\n')}
 `;
 }
 
-export interface BaselineRequest {
+export interface HostBaselineRequest {
   readonly hostId: string;
   readonly place: HostPaths;
   readonly home: string;
@@ -61,14 +61,14 @@ function inFolders(folders: readonly string[]): string[] {
   return folders.map((folder) => `find ${shellQuote(folder)} -maxdepth 2 ${stat} 2>/dev/null`);
 }
 
-export interface BaselineInput {
+export interface HostBaselineInput {
   /** null: capture only `folders`, not the rest of the host. */
-  readonly whole: Pick<BaselineRequest, 'place' | 'home'> | null;
+  readonly whole: Pick<HostBaselineRequest, 'place' | 'home'> | null;
   readonly folders: readonly string[];
 }
 
 /** Returns sorted lines, such as `file PATH directory 755 root:root`. */
-export const captureHost: ReadingScript<BaselineInput, string[]> = {
+export const listHostBaseline: ReadOnlyShellScript<HostBaselineInput, string[]> = {
   name: 'capture',
   effect: 'reads',
   limits: { maxOutputBytes: 32 << 20 },
@@ -77,19 +77,19 @@ export const captureHost: ReadingScript<BaselineInput, string[]> = {
   read: (stdout) => stdout.split('\n').filter((line) => /^(file|user|group|unit|nft|iptables|linger) /.test(line)),
 };
 
-function capture(port: HostReader, request: BaselineRequest, input: BaselineInput): Promise<string[]> {
-  return port.read(captureHost, input, { login: loginFor({ place: request.place.name }, request) });
+function capture(port: HostReader, request: HostBaselineRequest, input: HostBaselineInput): Promise<string[]> {
+  return port.read(listHostBaseline, input, { login: loginForInstallMode({ place: request.place.name }, request) });
 }
 
 /** Captures the baseline, or adds missing folders to an existing baseline. `isUntouched`: Synod has changed nothing. */
 export async function saveHostBaseline(
-  parts: ClusterContext,
-  request: BaselineRequest & { nowUnixMs: number; isUntouched: boolean },
+  deps: ClusterContext,
+  request: HostBaselineRequest & { nowUnixMs: number; isUntouched: boolean },
 ): Promise<void> {
-  const { store, port } = parts;
+  const { store, port } = deps;
   const { hostId, place, dataFolders, nowUnixMs: takenAtUnixMs } = request;
   const known = store.getDocument(CAPTURES, hostId, captureSchema);
-  if (known !== null) return addFolders(parts, { request, known });
+  if (known !== null) return addFolders(deps, { request, known });
   if (!request.isUntouched) return;
   const lines = await capture(port, request, { whole: request, folders: dataFolders });
   const taken: Capture = { takenAtUnixMs, place: place.name, lines, folders: [...dataFolders] };
@@ -98,7 +98,7 @@ export async function saveHostBaseline(
 
 async function addFolders(
   { store, port }: ClusterContext,
-  { request, known }: { request: BaselineRequest; known: Capture },
+  { request, known }: { request: HostBaselineRequest; known: Capture },
 ): Promise<void> {
   const covered = foldersIn(known, request);
   const added = request.dataFolders.filter((folder) => !covered.includes(folder));
@@ -107,11 +107,11 @@ async function addFolders(
   store.putDocument(CAPTURES, request.hostId, { ...known, lines, folders: [...covered, ...added] });
 }
 
-function foldersIn({ folders, lines }: Capture, { dataFolders }: BaselineRequest): readonly string[] {
+function foldersIn({ folders, lines }: Capture, { dataFolders }: HostBaselineRequest): readonly string[] {
   return folders ?? dataFolders.filter((folder) => lines.some((line) => line.startsWith(`file ${folder} directory `)));
 }
 
-export interface BaselineComparison {
+export interface HostBaselineComparison {
   readonly takenAtUnixMs: number;
   /** Number of compared entries. */
   readonly compared: number;
@@ -122,8 +122,8 @@ export interface BaselineComparison {
 /** null: there is no capture, because the host was adopted from another console. */
 export async function compareWithBaseline(
   { store, port }: ClusterContext,
-  request: BaselineRequest,
-): Promise<BaselineComparison | null> {
+  request: HostBaselineRequest,
+): Promise<HostBaselineComparison | null> {
   const before = store.getDocument(CAPTURES, request.hostId, captureSchema);
   if (before === null || before.place !== request.place.name) return null;
   const found = await capture(port, request, { whole: request, folders: foldersIn(before, request) });

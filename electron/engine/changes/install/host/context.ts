@@ -1,14 +1,14 @@
 /** The contexts of code that plans and installs a cluster. */
 
-import type { HostPort } from '../../../hosts/port/host-port.ts';
-import type { LiveContext } from '../../../monitoring/live/context.ts';
-import type { NodePort } from '../../../monitoring/live/node-port.ts';
-import type { ReadOnlyContext } from '../../runner/change.ts';
+import type { HostAccess } from '../../../hosts/port/host-port.ts';
+import type { LiveFleetContext } from '../../../monitoring/live/context.ts';
+import type { NodeAccess } from '../../../monitoring/live/node-port.ts';
+import type { ReadOnlyChangeContext } from '../../runner/change.ts';
 import type { SeedSnapshots } from './seeds.ts';
 import type { ProgramUploader } from './program-uploader.ts';
 
 /** For previews, and for everything else that only inspects a cluster's hosts. */
-export interface ClusterContext extends ReadOnlyContext<LiveContext> {
+export interface ClusterContext extends ReadOnlyChangeContext<LiveFleetContext> {
   readonly uploader: ProgramUploader;
   readonly seeds: SeedSnapshots;
   /** Replaces the default timeouts of a new cluster. */
@@ -16,9 +16,9 @@ export interface ClusterContext extends ReadOnlyContext<LiveContext> {
 }
 
 /** For code that changes hosts. */
-export interface ApplyContext extends ClusterContext, LiveContext {
-  readonly port: HostPort;
-  readonly nodes: NodePort;
+export interface ApplyContext extends ClusterContext, LiveFleetContext {
+  readonly port: HostAccess;
+  readonly nodes: NodeAccess;
   /** Seconds until an operation lock on a host expires, unless it is renewed. */
   readonly lockSeconds: number;
 }

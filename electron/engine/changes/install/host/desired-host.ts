@@ -1,5 +1,5 @@
 import type { MemberAddress } from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import type { NodeKeys } from '../../../state/certificates/node-keys.ts';
+import type { NodeTlsKeys } from '../../../state/certificates/node-keys.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
 import type { SeedFile } from '../plan/desired.ts';
 
@@ -13,7 +13,7 @@ export interface DesiredHost {
   /** Members whose address differs from the one in the cluster's log, with their present address. */
   readonly moved: readonly MemberAddress[];
   /** null: created when the plan is applied. */
-  readonly keys: NodeKeys | null;
+  readonly keys: NodeTlsKeys | null;
   /** Text of the file of duties, with their secrets. Missing: the cluster has none. */
   readonly duties?: string | undefined;
   /** null: the node starts without data. */

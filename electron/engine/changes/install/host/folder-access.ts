@@ -1,9 +1,9 @@
 /** Checks whether a node in `system` mode can access a data folder. Both its unit and its user restrict access. */
 import { SYSTEM_USER } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { ReadingScript } from '../../../hosts/port/script.ts';
+import type { ReadOnlyShellScript } from '../../../hosts/port/script.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
-import { type CheckFinding, failedCheck, blockingFinding } from '../plan/check-item.ts';
-import { HIDDEN_FOLDERS } from '../plan/unit.ts';
+import { type HostCheckFinding, failedCheck, blockingFinding } from '../plan/check-item.ts';
+import { SANDBOX_HIDDEN_FOLDERS } from '../plan/unit.ts';
 
 /** What keeps the node out: its unit hides `path`, or the mode of `path` does not let its user in. */
 export interface FolderAccessProblem {
@@ -12,7 +12,7 @@ export interface FolderAccessProblem {
 }
 
 /** Runs as root. null: the node can use the folder. */
-export const checkFolderAccess: ReadingScript<string, FolderAccessProblem | null> = {
+export const checkFolderAccess: ReadOnlyShellScript<string, FolderAccessProblem | null> = {
   name: 'closedFolder',
   effect: 'reads',
   shell: folderAccessScript,
@@ -26,7 +26,7 @@ export const checkFolderAccess: ReadingScript<string, FolderAccessProblem | null
 export function folderAccessScript(folder: string): string {
   return `folder=${shellQuote(folder)}
 real=$(readlink -m "$folder")
-for top in ${HIDDEN_FOLDERS.join(' ')} $(readlink -m ${HIDDEN_FOLDERS.join(' ')}); do
+for top in ${SANDBOX_HIDDEN_FOLDERS.join(' ')} $(readlink -m ${SANDBOX_HIDDEN_FOLDERS.join(' ')}); do
   for path in "$folder" "$real"; do case "$path/" in "$top"/*) printf 'closed\\thidden\\t%s\\n' "$top" ;; esac; done
 done
 groups=" ${SYSTEM_USER} $(id -nG ${SYSTEM_USER} 2>/dev/null) "
@@ -46,7 +46,7 @@ export function parseFolderAccess(stdout: string): FolderAccessProblem | null {
   return why === 'hidden' || why === 'mode' ? { why, path } : null;
 }
 
-export function folderAccessFinding(closed: FolderAccessProblem | null, folder: string): CheckFinding | null {
+export function folderAccessFinding(closed: FolderAccessProblem | null, folder: string): HostCheckFinding | null {
   if (closed === null) return null;
   const { why, path } = closed;
   const [found, nextStep] =

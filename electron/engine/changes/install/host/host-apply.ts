@@ -6,44 +6,49 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pluralize, formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { agentTarget } from '../../../hosts/agents/agents.ts';
-import { type HostCall, loginFor } from '../../../hosts/port/host-port.ts';
+import { type HostCallOptions, loginForInstallMode } from '../../../hosts/port/host-port.ts';
 import { isConnectionBroken } from '../../../hosts/ssh/basics/ssh-error.ts';
 import type { CommandLog } from '../../../state/audit/command-log.ts';
 import { consoleIdOf } from '../../../state/audit/this-console.ts';
 import { asFailureBeforeChanges, FailureError, type FailureFacts } from '../../../state/failures/failure.ts';
 import { asNextStep, seeLogAdvice } from '../../../state/failures/pure/advice.ts';
-import type { OperationRun, StepName, StepReport, StepResult } from '../../../state/operations/operations.ts';
-import { transferReport } from '../../../state/operations/transfer.ts';
+import type {
+  OperationRun,
+  OperationStepName,
+  StepProgressReporter,
+  OperationStepResult,
+} from '../../../state/operations/operations.ts';
+import { createTransferReporter } from '../../../state/operations/transfer.ts';
 import { requestServiceState, describeService } from '../../actions/node-service.ts';
 import { isOnlyNodeOnHost, leftoverPaths } from '../plan/gone.ts';
-import { type HostStep, SEEN_AS_NEWER_SECONDS, targetOfStep } from '../plan/host-plan.ts';
-import { shownPath } from '../plan/obstacles.ts';
+import { type HostStep, MIN_FILE_NEWER_GAP_SECONDS, targetOfStep } from '../plan/host-plan.ts';
+import { abbreviateHomePath } from '../plan/obstacles.ts';
 import { removalPhases, type HostPhase, installPhases } from '../plan/resources.ts';
 import { undoStepsFor } from '../plan/undo.ts';
 import { waitForAgentReady } from './agent-ready.ts';
 import type { ApplyContext } from './context.ts';
 import type { DesiredHost } from './desired-host.ts';
 import type { LockFence } from './lock-fence.ts';
-import { type InspectedHost, inspectHost, replanHost, rememberDigest } from './inspect-host.ts';
+import { type InspectedHost, inspectHost, replanHost, cacheHostFileDigest } from './inspect-host.ts';
 import { scriptFailure } from './script-failure.ts';
-import { applySteps, isScriptedStep } from './step-script.ts';
+import { applyHostSteps, isScriptedStep } from './step-script.ts';
 
 /** How often to plan again after a broken connection. */
 const TRIES = 3;
 
 /** Names of the operation's steps on one host. */
-export function hostStepsOf(intent: DesiredHost['intent'], place: 'home' | 'system'): string[] {
+export function hostStepTitlesOf(intent: DesiredHost['intent'], place: 'home' | 'system'): string[] {
   if (intent === 'gone') return ['Connect', ...removalPhases, 'Verify'];
   const phases = installPhases.filter((phase) => place === 'system' || phase !== 'System user');
   return ['Connect', 'Check host', ...phases, 'Verify'];
 }
 
-export function stepName(host: { hostId: string; name: string }, step: string): StepName {
+export function stepNameOnHost(host: { hostId: string; name: string }, step: string): OperationStepName {
   return { hostId: host.hostId, host: host.name, step };
 }
 
 /** The operation that this belongs to. */
-export interface ApplyRun {
+export interface HostApplierContext {
   readonly run: OperationRun;
   readonly log: CommandLog;
   readonly fence: (place: HostPaths) => LockFence;
@@ -51,18 +56,18 @@ export interface ApplyRun {
   readonly isMidway?: boolean;
 }
 
-export class HostApply {
-  readonly #parts: ApplyContext;
+export class HostApplier {
+  readonly #deps: ApplyContext;
   readonly #run: OperationRun;
-  readonly #at: ApplyRun;
+  readonly #at: HostApplierContext;
   #desired: DesiredHost;
   #inspected: InspectedHost | null = null;
   /** The host before the first change. */
   #before: InspectedHost | null = null;
   #changed = 0;
 
-  constructor(parts: ApplyContext, desired: DesiredHost, at: ApplyRun) {
-    this.#parts = parts;
+  constructor(deps: ApplyContext, desired: DesiredHost, at: HostApplierContext) {
+    this.#deps = deps;
     this.#desired = desired;
     this.#run = at.run;
     this.#at = at;
@@ -94,7 +99,7 @@ export class HostApply {
   async check(): Promise<void> {
     const { host } = this.#desired;
     await this.#step('Connect', async () => {
-      await this.#parts.port.connect({ hostId: host.hostId, asRoot: false }, this.#run.signal);
+      await this.#deps.port.connect({ hostId: host.hostId, asRoot: false }, this.#run.signal);
       if (this.#desired.intent === 'gone') await this.#inspect();
       return { state: 'succeeded', detail: `${host.user}@${host.address}` };
     });
@@ -108,7 +113,7 @@ export class HostApply {
 
   async #inspect(): Promise<InspectedHost> {
     const gathered = this.#inspected?.gathered;
-    this.#inspected = await inspectHost(this.#parts, this.#desired, { gathered, signal: this.#run.signal });
+    this.#inspected = await inspectHost(this.#deps, this.#desired, { gathered, signal: this.#run.signal });
     const { obstacle } = this.#inspected;
     if (obstacle === null) return this.#inspected;
     const isMidway = this.#at.isMidway || this.#before !== null || this.#changed > 0;
@@ -118,7 +123,7 @@ export class HostApply {
   /** Replans without inspecting the host again: with newly created keys, or for a node that must not start. */
   async planWith(change: Partial<Pick<DesiredHost, 'keys' | 'staysStopped'>>): Promise<void> {
     this.#desired = { ...this.#desired, ...change };
-    this.#inspected = await replanHost(this.#parts, this.#desired, this.inspected);
+    this.#inspected = await replanHost(this.#deps, this.#desired, this.inspected);
   }
 
   /** The next check of the host plans for this desired state. */
@@ -128,7 +133,7 @@ export class HostApply {
 
   /** Gathers the host's facts again, because the node's ports may have become free. */
   async recheck(): Promise<void> {
-    const gathered = await this.#parts.port.gather(this.#desired.host.hostId, this.#run.signal, { again: true });
+    const gathered = await this.#deps.port.gather(this.#desired.host.hostId, this.#run.signal, { again: true });
     this.#inspected = { ...this.inspected, gathered };
     await this.#inspect();
   }
@@ -159,7 +164,7 @@ export class HostApply {
     // would not see that the node still needs a restart.
     const { ageSeconds = Number.POSITIVE_INFINITY } =
       this.inspected.observed.services.get(this.#desired.member.nodeId) ?? {};
-    const waitMs = (SEEN_AS_NEWER_SECONDS - Math.max(0, ageSeconds)) * 1000;
+    const waitMs = (MIN_FILE_NEWER_GAP_SECONDS - Math.max(0, ageSeconds)) * 1000;
     if (this.mustRestart && waitMs > 0) await sleep(waitMs, undefined, { signal: this.#run.signal });
     for (const phase of installPhases) if (this.#hasPhase(phase)) await this.#phase(phase);
   }
@@ -176,7 +181,7 @@ export class HostApply {
         // Another cluster may have started to use the same files.
         const { gone, observed } = await this.#inspect();
         // The agent runs from files that are removed here.
-        if (isOnlyNodeOnHost(gone, observed)) await this.#parts.agents.detach(this.#desired.host.hostId);
+        if (isOnlyNodeOnHost(gone, observed)) await this.#deps.agents.detach(this.#desired.host.hostId);
       }
       await this.#phase(phase);
     }
@@ -196,7 +201,7 @@ export class HostApply {
     const { resources, gathered } = this.inspected;
     const shipped = resources.find((resource) => resource.phase === phase && resource.kind === 'shipped');
     if (shipped?.kind === 'shipped')
-      return `${shownPath(shipped.path, gathered.facts.home)}, ${formatBytes(shipped.bytes)}`;
+      return `${abbreviateHomePath(shipped.path, gathered.facts.home)}, ${formatBytes(shipped.bytes)}`;
     return changed === 0 ? 'nothing to do' : `${changed} changed, ${all} checked`;
   }
 
@@ -213,7 +218,7 @@ export class HostApply {
     }
   }
 
-  async #carryOut(steps: readonly HostStep[], report: StepReport): Promise<void> {
+  async #carryOut(steps: readonly HostStep[], report: StepProgressReporter): Promise<void> {
     for (let at = 0; at < steps.length; ) {
       const step = steps[at];
       if (step === undefined) return;
@@ -229,18 +234,20 @@ export class HostApply {
     }
   }
 
-  #call(what: string): HostCall & { signal: AbortSignal } {
+  #call(what: string): HostCallOptions & { signal: AbortSignal } {
     const { cluster, host } = this.#desired;
-    return { login: loginFor(cluster, host), signal: this.#run.signal, log: this.#at.log, what };
+    return { login: loginForInstallMode(cluster, host), signal: this.#run.signal, log: this.#at.log, what };
   }
 
   async #script(steps: readonly HostStep[]): Promise<void> {
     const { place, gathered } = this.inspected;
     const { runDir } = place.node(this.#desired.member.nodeId);
     const at = { place: place.name, runDir, fence: this.#at.fence(place) };
-    const what = steps.map((step) => `${step.change} ${shownPath(targetOfStep(step), gathered.facts.home)}`).join('; ');
+    const what = steps
+      .map((step) => `${step.change} ${abbreviateHomePath(targetOfStep(step), gathered.facts.home)}`)
+      .join('; ');
     try {
-      await this.#parts.port.run(applySteps, { ...at, steps }, this.#call(what));
+      await this.#deps.port.run(applyHostSteps, { ...at, steps }, this.#call(what));
       this.#changed += steps.length;
     } catch (error) {
       throw scriptFailure(error, {
@@ -250,27 +257,27 @@ export class HostApply {
     }
   }
 
-  async #ship({ resource }: HostStep, report: StepReport): Promise<void> {
+  async #ship({ resource }: HostStep, report: StepProgressReporter): Promise<void> {
     if (resource.kind !== 'shipped') return;
-    const { identity } = await this.#parts.uploader.ship(this.#parts.port, resource, {
+    const { identity } = await this.#deps.uploader.ship(this.#deps.port, resource, {
       ...this.#call(`upload ${resource.source} to ${resource.path}`),
       host: this.#desired.host.name,
       architecture: this.inspected.gathered.facts.architecture,
-      seedPath: resource.source === 'seed' ? this.#parts.seeds.fileFor(this.#desired) : null,
-      consoleId: consoleIdOf(this.#parts.store),
-      onProgress: transferReport(report),
+      seedPath: resource.source === 'seed' ? this.#deps.seeds.fileFor(this.#desired) : null,
+      consoleId: consoleIdOf(this.#deps.store),
+      onProgress: createTransferReporter(report),
     });
     const { path, digest } = resource;
-    if (identity) rememberDigest(this.#parts.store, this.#desired.host.hostId, { path, identity, digest });
+    if (identity) cacheHostFileDigest(this.#deps.store, this.#desired.host.hostId, { path, identity, digest });
     this.#changed++;
   }
 
   /** Starts the agent, if its programs were missing before. */
   async wakeAgent(): Promise<void> {
     const { cluster, host } = this.#desired;
-    if (this.#parts.agents.stateOf(host.hostId)?.kind === 'ready') return;
-    this.#parts.agents.attach(agentTarget(host, cluster));
-    await waitForAgentReady(this.#parts.agents, host, this.#run.signal);
+    if (this.#deps.agents.stateOf(host.hostId)?.kind === 'ready') return;
+    this.#deps.agents.attach(agentTarget(host, cluster));
+    await waitForAgentReady(this.#deps.agents, host, this.#run.signal);
   }
 
   /** Starts or restarts the node as planned. Call `put` before. Throws FailureError. */
@@ -279,9 +286,9 @@ export class HostApply {
       const { cluster, member, host, staysStopped } = this.#desired;
       if (staysStopped) return { state: 'skipped', detail: `${member.name} was already stopped and stays stopped` };
       const step = this.inspected.steps.find((one) => one.resource.kind === 'service');
-      this.#parts.agents.attach(agentTarget(host, cluster));
+      this.#deps.agents.attach(agentTarget(host, cluster));
       if (!step) return { state: 'unchanged', detail: `${member.name} is running` };
-      await waitForAgentReady(this.#parts.agents, host, this.#run.signal);
+      await waitForAgentReady(this.#deps.agents, host, this.#run.signal);
       const result = await this.ask(step.change === 'restart' ? 'restart' : 'start');
       this.#changed++;
       return result;
@@ -292,11 +299,11 @@ export class HostApply {
    * Asks the agent to start or restart the node. Call it inside a progress row. Needs no inspection. Throws
    * FailureError, AgentError.
    */
-  async ask(call: 'start' | 'restart'): Promise<StepResult> {
+  async ask(call: 'start' | 'restart'): Promise<OperationStepResult> {
     const { cluster, member, host } = this.#desired;
     const at = { clusterId: cluster.clusterId, nodeId: member.nodeId, hostId: host.hostId };
     const service = await this.#at.log.record(host.name, `agent: ${call} ${member.nodeId}`, () =>
-      requestServiceState(this.#parts.nodes, { ...at, call, wanted: 'running' }, this.#run.signal),
+      requestServiceState(this.#deps.nodes, { ...at, call, wanted: 'running' }, this.#run.signal),
     );
     if (service?.state === 'running')
       return { state: 'succeeded', detail: `${member.name} is ${describeService(service)}` };
@@ -325,8 +332,8 @@ export class HostApply {
   async restart(): Promise<void> {
     await this.#startingStep('Restart node', async () => {
       const { cluster, host } = this.#desired;
-      this.#parts.agents.attach(agentTarget(host, cluster));
-      await waitForAgentReady(this.#parts.agents, host, this.#run.signal);
+      this.#deps.agents.attach(agentTarget(host, cluster));
+      await waitForAgentReady(this.#deps.agents, host, this.#run.signal);
       return this.ask('restart');
     });
   }
@@ -345,7 +352,7 @@ export class HostApply {
       const detail = this.#desired.intent === 'gone' ? 'nothing is left' : 'the host matches the plan';
       if (left.length === 0 && steps.length === 0) return { state: 'succeeded', detail };
       const shown = [...new Set([...left, ...steps.map(targetOfStep)])].map((path) =>
-        shownPath(path, gathered.facts.home),
+        abbreviateHomePath(path, gathered.facts.home),
       );
       throw this.#failure(stateMismatchFailure(this.#desired.intent, shown));
     });
@@ -354,19 +361,22 @@ export class HostApply {
   /** Remains of this node on the host, as text. null: the host cannot be examined. */
   async left(): Promise<string[] | null> {
     try {
-      const { gone, observed, gathered } = await inspectHost(this.#parts, this.#desired, { signal: this.#run.signal });
-      return leftoverPaths(gone, observed).map((path) => shownPath(path, gathered.facts.home));
+      const { gone, observed, gathered } = await inspectHost(this.#deps, this.#desired, { signal: this.#run.signal });
+      return leftoverPaths(gone, observed).map((path) => abbreviateHomePath(path, gathered.facts.home));
     } catch {
       return null;
     }
   }
 
-  #step(step: string, action: (report: StepReport) => Promise<StepResult>): Promise<StepResult> {
-    return this.#run.step(stepName(this.#desired.host, step), action);
+  #step(
+    step: string,
+    action: (report: StepProgressReporter) => Promise<OperationStepResult>,
+  ): Promise<OperationStepResult> {
+    return this.#run.step(stepNameOnHost(this.#desired.host, step), action);
   }
 
-  #startingStep(step: string, action: () => Promise<StepResult>): Promise<StepResult> {
-    return this.#run.step({ ...stepName(this.#desired.host, step), verb: 'start' }, action);
+  #startingStep(step: string, action: () => Promise<OperationStepResult>): Promise<OperationStepResult> {
+    return this.#run.step({ ...stepNameOnHost(this.#desired.host, step), verb: 'start' }, action);
   }
 
   #failure(facts: FailureFacts): FailureError {

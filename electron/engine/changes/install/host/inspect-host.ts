@@ -9,12 +9,12 @@ import {
   firstStartPathOf,
   type HostPaths,
   hostPaths,
-  KNOWN_DISKS_FILE,
+  PEER_DISKS_FILE,
   type NodePaths,
   nodeLayout,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { loginFor } from '../../../hosts/port/host-port.ts';
-import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
+import { loginForInstallMode } from '../../../hosts/port/host-port.ts';
+import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
 import { parseJsonAs } from '../../../state/basics/attempt.ts';
 import type { FailureFacts } from '../../../state/failures/failure.ts';
 import {
@@ -25,11 +25,11 @@ import {
   type StoredMember,
 } from '../../../state/store/records.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
-import { consoleTooOld } from '../../runner/downgrade.ts';
-import type { CheckFinding } from '../plan/check-item.ts';
+import { oldConsoleFailure } from '../../runner/downgrade.ts';
+import type { HostCheckFinding } from '../plan/check-item.ts';
 import { type DesiredStateInput, dataDirOf, desiredHostResources } from '../plan/desired.ts';
 import { type NodeFilesOnHost, parseKnownMemberSlots } from '../plan/wiped-hosts.ts';
-import { type RemovalInput, resourcesToRemove } from '../plan/gone.ts';
+import { type NodeRemovalInput, resourcesToRemove } from '../plan/gone.ts';
 import { type HostStep, planHost } from '../plan/host-plan.ts';
 import type { ObservedHost } from '../plan/observed-host.ts';
 import { findInstallObstacle } from '../plan/obstacles.ts';
@@ -38,17 +38,17 @@ import { preexistingFolders } from './baseline.ts';
 import type { ClusterContext } from './context.ts';
 import type { DesiredHost } from './desired-host.ts';
 import { fitnessFindingsFor, fitnessChecksFor } from './node-fitness.ts';
-import { type KnownDigest, observeHost } from './observe-script.ts';
+import { type CachedFileDigest, observeHost } from './observe-script.ts';
 
 export interface InspectedHost {
   readonly place: HostPaths;
-  readonly gathered: GatheredFacts;
+  readonly gathered: GatheredHostFacts;
   readonly observed: ObservedHost;
   readonly resources: readonly HostResource[];
   readonly steps: readonly HostStep[];
-  readonly findings: readonly CheckFinding[];
+  readonly findings: readonly HostCheckFinding[];
   readonly obstacle: (FailureFacts & { host: string }) | null;
-  readonly gone: RemovalInput;
+  readonly gone: NodeRemovalInput;
   readonly holds: NodeFilesOnHost;
   /** The version of the release that the node's files name. Empty: it is not installed. */
   readonly release: string;
@@ -60,30 +60,30 @@ const digestsSchema = z.array(z.object({ path: z.string(), identity: z.string(),
 
 /** `gathered`: recent facts. Throws SshError, FailureError. */
 export async function inspectHost(
-  parts: ClusterContext,
+  deps: ClusterContext,
   desired: DesiredHost,
-  options: { gathered?: GatheredFacts | undefined; signal?: AbortSignal | undefined } = {},
+  options: { gathered?: GatheredHostFacts | undefined; signal?: AbortSignal | undefined } = {},
 ): Promise<InspectedHost> {
   const { hostId } = desired.host;
-  const gathered = options.gathered ?? (await parts.port.gather(hostId, options.signal, { again: true }));
+  const gathered = options.gathered ?? (await deps.port.gather(hostId, options.signal, { again: true }));
   const place = hostPathsOf(desired.cluster, gathered.facts.home);
-  const shipped = await parts.uploader.describe(gathered.facts.architecture, desired.host.name);
+  const shipped = await deps.uploader.describe(gathered.facts.architecture, desired.host.name);
   const input = { ...inputOf(desired, gathered), place, shipped };
-  const gone: RemovalInput = {
+  const gone: NodeRemovalInput = {
     place,
     nodeId: desired.member.nodeId,
     clusterId: desired.cluster.clusterId,
     dataFolders: dataFoldersOf(desired.member),
-    isClusterStaying: othersOnHost(parts.store, desired.member).some(
+    isClusterStaying: othersOnHost(deps.store, desired.member).some(
       (one) => one.clusterId === desired.member.clusterId,
     ),
-    keepVersions: versionsOfOthers(parts.store, desired.member),
-    kept: preexistingFolders(parts.store, hostId),
+    keepVersions: versionsOfOthers(deps.store, desired.member),
+    kept: preexistingFolders(deps.store, hostId),
     observed: null,
   };
   const isGone = desired.intent === 'gone';
   const asked = isGone ? resourcesToRemove(gone) : desiredHostResources(input);
-  const known = parts.store.getDocument(DIGESTS, hostId, digestsSchema) ?? [];
+  const known = deps.store.getDocument(DIGESTS, hostId, digestsSchema) ?? [];
   const request = {
     host: desired.host.name,
     login: gathered.facts.user,
@@ -95,18 +95,18 @@ export async function inspectHost(
     known,
     ...(!isGone && fitnessChecksFor(desired)),
   };
-  const login = loginFor(desired.cluster, desired.host);
-  const observation = await parts.port.read(observeHost, request, { login, signal: options.signal });
+  const login = loginForInstallMode(desired.cluster, desired.host);
+  const observation = await deps.port.read(observeHost, request, { login, signal: options.signal });
   const { observed } = observation;
   // The inspection for a removal reads no digests, so it must not overwrite the cached digests.
-  if (!isGone) rememberDigests(parts.store, hostId, { observed, known });
-  const resources = isGone ? resourcesToRemove({ ...gone, observed }) : desiredGiven(parts.store, input, observed);
+  if (!isGone) rememberDigests(deps.store, hostId, { observed, known });
+  const resources = isGone ? resourcesToRemove({ ...gone, observed }) : desiredGiven(deps.store, input, observed);
   const steps = planHost(resources, observed);
   const at = { place, home: gathered.facts.home, clusterId: desired.cluster.clusterId, nodeId: desired.member.nodeId };
   const seen = { ...observation, place, gathered, steps, dataDir: dataDirOf(input) };
-  const findings = isGone ? [] : fitnessFindingsFor(parts.store, desired, seen);
+  const findings = isGone ? [] : fitnessFindingsFor(deps.store, desired, seen);
   // An older console would install its own program under the name of the cluster's later release.
-  const tooOld = isGone ? null : consoleTooOld(desired.cluster, parts.resources.nodeBundleVersion);
+  const tooOld = isGone ? null : oldConsoleFailure(desired.cluster, deps.resources.nodeBundleVersion);
   const problem =
     tooOld ??
     findInstallObstacle({ ...at, dataDir: seen.dataDir, desired: resources, observed }) ??
@@ -126,7 +126,7 @@ export async function inspectHost(
       data: observed.filled.has(seen.dataDir),
       generationId: observed.dataOwner?.clusterId,
       seed: resources.some(isSeed) && !steps.some(({ resource }) => isSeed(resource)),
-      met: parseKnownMemberSlots(observed.contents.get(`${seen.dataDir}/${KNOWN_DISKS_FILE}`)),
+      met: parseKnownMemberSlots(observed.contents.get(`${seen.dataDir}/${PEER_DISKS_FILE}`)),
     },
   };
 }
@@ -140,7 +140,7 @@ function isSeed(resource: HostResource): boolean {
   return resource.kind === 'shipped' && resource.source === 'seed';
 }
 
-function firstRefusal(findings: readonly CheckFinding[]): FailureFacts | null {
+function firstRefusal(findings: readonly HostCheckFinding[]): FailureFacts | null {
   for (const { refusal, found, nextStep, remedies } of findings)
     if (refusal !== undefined)
       return {
@@ -166,14 +166,14 @@ function versionsOfOthers(store: FleetStore, member: StoredMember): string[] {
 
 /** Plans again for a different desired state, without examining the host again. */
 export async function replanHost(
-  parts: ClusterContext,
+  deps: ClusterContext,
   desired: DesiredHost,
   inspected: InspectedHost,
 ): Promise<InspectedHost> {
   const { place, observed, gathered } = inspected;
-  const shipped = await parts.uploader.describe(gathered.facts.architecture, desired.host.name);
+  const shipped = await deps.uploader.describe(gathered.facts.architecture, desired.host.name);
   const input = { ...inputOf(desired, gathered), place, shipped };
-  const resources = desiredGiven(parts.store, input, observed);
+  const resources = desiredGiven(deps.store, input, observed);
   return { ...inspected, resources, steps: planHost(resources, observed) };
 }
 
@@ -189,7 +189,7 @@ function desiredGiven(store: FleetStore, input: DesiredStateInput, observed: Obs
   });
 }
 
-function inputOf(desired: DesiredHost, { life: { lingering }, facts: { user } }: GatheredFacts) {
+function inputOf(desired: DesiredHost, { life: { lingering }, facts: { user } }: GatheredHostFacts) {
   const { cluster, member, members } = desired;
   const { dataFolder, joined } = member;
   const founders = cluster.founders.length > 0 ? cluster.founders : members.map(loggedAddressOf);
@@ -213,7 +213,7 @@ export function sha256(text: string): string {
 function rememberDigests(
   store: FleetStore,
   hostId: string,
-  { observed, known }: { observed: ObservedHost; known: readonly KnownDigest[] },
+  { observed, known }: { observed: ObservedHost; known: readonly CachedFileDigest[] },
 ): void {
   const seen = [...observed.identities].map(([path, identity]) => {
     return { path, identity, digest: observed.digests.get(path) ?? '' };
@@ -222,7 +222,7 @@ function rememberDigests(
 }
 
 /** Caches a digest that the host has just computed, so that the next inspection does not read the file again. */
-export function rememberDigest(store: FleetStore, hostId: string, file: KnownDigest): void {
+export function cacheHostFileDigest(store: FleetStore, hostId: string, file: CachedFileDigest): void {
   const others = (store.getDocument(DIGESTS, hostId, digestsSchema) ?? []).filter(({ path }) => path !== file.path);
   store.putDocument(DIGESTS, hostId, [...others, file]);
 }

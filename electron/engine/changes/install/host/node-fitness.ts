@@ -4,21 +4,21 @@ import type { HostPaths } from '../../../../../cluster-node/shared/contract/host
 import { listenAddressesOf } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { FileSystemInfo } from '../../../hosts/registry/disk.ts';
-import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
-import { isLocalOnly } from '../../../hosts/registry/own-address.ts';
+import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
+import { isLocalOnlyAddress } from '../../../hosts/registry/own-address.ts';
 import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
 import { sharesPort } from '../../../state/store/records.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
 import { addressFindings, peerNameFinding } from '../plan/address-fitness.ts';
-import { type CheckFinding, failedCheck, blockingFinding } from '../plan/check-item.ts';
-import { diskFindings, type FolderRequirement } from '../plan/disk-fitness.ts';
-import { judgeHostFitness, NEEDED_FOR_DATA_BYTES, NEEDED_FREE_BYTES } from '../plan/fitness.ts';
+import { type HostCheckFinding, failedCheck, blockingFinding } from '../plan/check-item.ts';
+import { diskFindings, type FolderSpaceRequirement } from '../plan/disk-fitness.ts';
+import { judgeHostFitness, MIN_DATA_FREE_BYTES, MIN_INSTALL_FREE_BYTES } from '../plan/fitness.ts';
 import type { HostStep } from '../plan/host-plan.ts';
-import { lifetimeFinding } from '../plan/lifetime-fitness.ts';
+import { rebootSurvivalFinding } from '../plan/lifetime-fitness.ts';
 import { metricsPortProblem } from '../plan/metrics-port.ts';
 import { folderAccessFinding } from './folder-access.ts';
 import type { DesiredHost } from './desired-host.ts';
-import type { InstallObservation, ObserveRequest } from './observe-script.ts';
+import type { InstallObservation, ObserveHostRequest } from './observe-script.ts';
 import { memberPortsAt } from './planned-host.ts';
 
 const SYSTEM_PROGRAMS = '/opt/synod';
@@ -28,7 +28,7 @@ const NEEDED_FOR_FILES_BYTES = 2 ** 20;
 
 interface Seen extends InstallObservation {
   readonly place: HostPaths;
-  readonly gathered: GatheredFacts;
+  readonly gathered: GatheredHostFacts;
   readonly steps: readonly HostStep[];
   readonly dataDir: string;
 }
@@ -38,7 +38,7 @@ export function fitnessChecksFor({
   cluster,
   member,
   members,
-}: DesiredHost): Pick<ObserveRequest, 'disks' | 'peers' | 'mustEnter'> {
+}: DesiredHost): Pick<ObserveHostRequest, 'disks' | 'peers' | 'mustEnter'> {
   const isSystem = cluster.place === 'system';
   const { dataFolder } = member;
   return {
@@ -51,7 +51,7 @@ export function fitnessChecksFor({
   };
 }
 
-export function fitnessFindingsFor(store: FleetStore, desired: DesiredHost, seen: Seen): CheckFinding[] {
+export function fitnessFindingsFor(store: FleetStore, desired: DesiredHost, seen: Seen): HostCheckFinding[] {
   const { place, gathered, observed } = seen;
   const { cluster, member, members, freed } = desired;
   const isRunning = observed.services.get(member.nodeId)?.hasProcess === true;
@@ -87,7 +87,7 @@ export function fitnessFindingsFor(store: FleetStore, desired: DesiredHost, seen
 function replacedFinding(
   store: FleetStore,
   { cluster, member, host, isNewcomer, members }: DesiredHost,
-): CheckFinding | null {
+): HostCheckFinding | null {
   const old = store.listMembers(cluster.clusterId).find((one) => sharesPort(one, member));
   if (old === undefined || old.nodeId === member.nodeId || isNewcomer) return null;
   if (!members.some(({ nodeId }) => nodeId === old.nodeId)) return null;
@@ -110,26 +110,26 @@ function replacedFinding(
 }
 
 /** These findings refuse only a new cluster. An existing cluster must remain repairable, so its plan only warns. */
-function surroundings({ host, member }: DesiredHost, seen: Seen, isNew: boolean): CheckFinding[] {
+function surroundings({ host, member }: DesiredHost, seen: Seen, isNew: boolean): HostCheckFinding[] {
   const { place, gathered } = seen;
   // The gathered facts describe the host's addresses, so they apply only if the member uses the same addresses.
   const isAsked = isDeepStrictEqual(nodeAddressesOf(host), nodeAddressesOf(member));
   // If the node's own name deliberately resolves to loopback, all hosts are the same machine.
-  const isOneMachine = gathered.ownAddress.state === 'usable' && isLocalOnly(gathered.ownAddress.resolved ?? '');
+  const isOneMachine = gathered.ownAddress.state === 'usable' && isLocalOnlyAddress(gathered.ownAddress.resolved ?? '');
   const badNames = seen.badNames.filter(({ resolved }) => resolved === null || !isOneMachine);
   const findings = [
     ...(isAsked ? addressFindings(member, gathered) : []),
     ...badNames.map(peerNameFinding),
-    ...(place.name === 'home' ? [lifetimeFinding(gathered, host.origin)] : []),
+    ...(place.name === 'home' ? [rebootSurvivalFinding(gathered, host.origin)] : []),
   ];
   return isNew ? findings : findings.map(({ refusal: _refusal, ...item }) => item);
 }
 
 interface Folders {
-  readonly programs: FolderRequirement;
-  readonly data: (FolderRequirement & { readonly exists: boolean }) | null;
+  readonly programs: FolderSpaceRequirement;
+  readonly data: (FolderSpaceRequirement & { readonly exists: boolean }) | null;
   /** The folder that holds a backup until the node reads it, if that is neither the program nor the data folder. */
-  readonly state: FolderRequirement | null;
+  readonly state: FolderSpaceRequirement | null;
 }
 
 function foldersOf({ member: { dataFolder }, freed }: DesiredHost, seen: Seen): Folders {
@@ -138,8 +138,8 @@ function foldersOf({ member: { dataFolder }, freed }: DesiredHost, seen: Seen): 
   const uploads = steps.flatMap(({ resource }) => (resource.kind === 'shipped' ? [resource] : []));
   // The node stores a copy of the seed as its first snapshot.
   const seedBytes = uploads.find(({ source }) => source === 'seed')?.bytes ?? 0;
-  const forData = (observed.filled.size > 0 ? NEEDED_FOR_FILES_BYTES : NEEDED_FOR_DATA_BYTES) + seedBytes;
-  const folder = (path: string, disk: FileSystemInfo | null, bytes: number): FolderRequirement => ({
+  const forData = (observed.filled.size > 0 ? NEEDED_FOR_FILES_BYTES : MIN_DATA_FREE_BYTES) + seedBytes;
+  const folder = (path: string, disk: FileSystemInfo | null, bytes: number): FolderSpaceRequirement => ({
     path,
     disk,
     neededBytes: steps.length === 0 ? 0 : bytes,
@@ -150,11 +150,11 @@ function foldersOf({ member: { dataFolder }, freed }: DesiredHost, seen: Seen): 
   const data =
     dataFolder === null ? null : { ...folder(dataFolder, withFreed(chosen), forData), exists: chosen !== null };
   if (state === null || state.mountPoint === disk?.mountPoint) {
-    const bytes = (uploads.length > 0 ? NEEDED_FREE_BYTES : forData) + 2 * seedBytes;
+    const bytes = (uploads.length > 0 ? MIN_INSTALL_FREE_BYTES : forData) + 2 * seedBytes;
     return { programs: folder(path, data === null ? withFreed(disk) : disk, bytes), data, state: null };
   }
   const hasPrograms = uploads.some(({ source }) => source !== 'seed');
-  const programs = folder(path, disk, hasPrograms ? NEEDED_FREE_BYTES : NEEDED_FOR_FILES_BYTES);
+  const programs = folder(path, disk, hasPrograms ? MIN_INSTALL_FREE_BYTES : NEEDED_FOR_FILES_BYTES);
   if (data !== null) return { programs, data, state: folder(SYSTEM_STATE, state, NEEDED_FOR_FILES_BYTES + seedBytes) };
   return {
     programs,

@@ -13,7 +13,7 @@ const NOT_YET_VALID = 'CERT_NOT_YET_VALID';
 const OF_TLS = /^ERR_(SSL|TLS)_|CERT|^UNABLE_TO_/;
 
 /** True if the port is open, but a certificate error prevented the call from being sent. */
-export function failedInTls(error: unknown): boolean {
+export function isTlsFailure(error: unknown): boolean {
   return error instanceof EtcdCallError && error.kind === 'notSent' && OF_TLS.test(codeOf(error.cause));
 }
 

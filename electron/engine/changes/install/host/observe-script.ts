@@ -5,11 +5,11 @@
 
 import {
   type HostPaths,
-  KNOWN_DISKS_FILE,
+  PEER_DISKS_FILE,
   SYSTEM_USER,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { ReadingScript } from '../../../hosts/port/script.ts';
-import { type FileSystemInfo, diskShellFunction, parseDisk } from '../../../hosts/registry/disk.ts';
+import type { ReadOnlyShellScript } from '../../../hosts/port/script.ts';
+import { type FileSystemInfo, diskShellFunction, parseFileSystemInfo } from '../../../hosts/registry/disk.ts';
 import {
   type UnusableHostName,
   parseUnusableHostNames,
@@ -19,28 +19,28 @@ import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
 import { DIGEST_SHELL_FUNCTION, STAT_IDENTITY_FORMAT } from '../../../hosts/ssh/upload.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { readSuperblockScript } from '../plan/data-owner.ts';
-import { type ObservedHost, parseObserved } from '../plan/observed-host.ts';
-import { recordedProcessFunctions } from '../plan/recorded-process.ts';
+import { type ObservedHost, parseObservedHost } from '../plan/observed-host.ts';
+import { processIdentityShellFunctions } from '../plan/recorded-process.ts';
 import { type HostResource, resourceUnitsOf } from '../plan/resources.ts';
 import { type FolderAccessProblem, folderAccessScript, parseFolderAccess } from './folder-access.ts';
 import { groupMembersScript } from './system-user.ts';
 
 /** A known digest, and the file that it belongs to. */
-export interface KnownDigest {
+export interface CachedFileDigest {
   readonly path: string;
   readonly identity: string;
   readonly digest: string;
 }
 
-export interface ObserveRequest {
+export interface ObserveHostRequest {
   readonly place: HostPaths;
   readonly nodeId: string;
   readonly resources: readonly HostResource[];
   /** Folder in which to look for data. */
   readonly dataDir: string;
-  readonly known: readonly KnownDigest[];
+  readonly known: readonly CachedFileDigest[];
   /**
-   * The file systems to inspect, keyed by the name that `parseDisk` uses. Each is found through the first existing
+   * The file systems to inspect, keyed by the name that `parseFileSystemInfo` uses. Each is found through the first existing
    * folder in its list.
    */
   readonly disks?: Readonly<Record<string, readonly string[]>>;
@@ -61,13 +61,16 @@ export interface InstallObservation {
 }
 
 /** `host`: its name. `login`: the user of its login. Throws FailureError `badObservation`. */
-export const observeHost: ReadingScript<ObserveRequest & { host: string; login: string }, InstallObservation> = {
+export const observeHost: ReadOnlyShellScript<
+  ObserveHostRequest & { host: string; login: string },
+  InstallObservation
+> = {
   name: 'observe',
   effect: 'reads',
-  shell: observeScript,
+  shell: observeHostScript,
   read: (stdout, { disks = {}, host, login }) => ({
     observed: parse(stdout, { host, login }),
-    disks: Object.fromEntries(Object.keys(disks).map((name) => [name, parseDisk(stdout, name)])),
+    disks: Object.fromEntries(Object.keys(disks).map((name) => [name, parseFileSystemInfo(stdout, name)])),
     badNames: parseUnusableHostNames(stdout),
     closed: parseFolderAccess(stdout),
   }),
@@ -75,7 +78,7 @@ export const observeHost: ReadingScript<ObserveRequest & { host: string; login: 
 
 function parse(stdout: string, { host, login }: { host: string; login: string }): ObservedHost {
   try {
-    return parseObserved(stdout, login);
+    return parseObservedHost(stdout, login);
   } catch (cause) {
     throw new FailureError(
       {
@@ -98,7 +101,7 @@ const ODD = `-name '*[[:cntrl:]]*' -o -lname '*[[:cntrl:]]*'`;
 const ODD_ENTRY = 'e\t%h/?\t0\t%u\t%g\t%s\t0\n';
 
 /** Returns a script for `sh -s`. */
-export function observeScript(request: ObserveRequest): string {
+export function observeHostScript(request: ObserveHostRequest): string {
   const { place, nodeId, resources, dataDir, known, disks = {}, checked = [], peers = [], mustEnter } = request;
   const { unit, configDir } = place.node(nodeId);
   const conditions = resources.flatMap((one) => (one.kind === 'file' ? (one.onlyWith ?? []) : []));
@@ -139,7 +142,7 @@ for link in ${resources.flatMap((one) => (one.kind === 'link' ? [shellQuote(one.
 done
 ${withThose(files, `sha256sum -- "$@" | sed 's/^\\(.\\{64\\}\\)  \\(.*\\)/d\t\\2\t\\1/'`)}
 for file in ${texts.map(shellQuote).join(' ')} ${shellQuote(place.nodesDir)}/*/launch.json ${shellQuote(`${configDir}/config.json`)}; do text "$file"; done
-${isRemoval ? '' : `text ${shellQuote(`${dataDir}/${KNOWN_DISKS_FILE}`)} 2>/dev/null`}
+${isRemoval ? '' : `text ${shellQuote(`${dataDir}/${PEER_DISKS_FILE}`)} 2>/dev/null`}
 ${isRemoval ? '' : `data=${shellQuote(dataDir)}\n${readSuperblockScript}`}
 ${shipped.map((path) => `shipped ${shellQuote(path)} ${shellQuote(identityOf(path)?.identity ?? '')} ${shellQuote(identityOf(path)?.digest ?? '')}`).join('\n')}
 [ ! -d ${shellQuote(dataDir)} ] || [ -z "$(ls -A ${shellQuote(dataDir)})" ] || printf 'n\\t%s\\n' ${shellQuote(dataDir)}
@@ -195,7 +198,7 @@ fi`;
 
 function homeService(nodeId: string, { place, isRemoval }: { place: HostPaths; isRemoval: boolean }): string {
   const { runDir, unit } = place.node(nodeId);
-  return `${recordedProcessFunctions}running=inactive
+  return `${processIdentityShellFunctions}running=inactive
 if [ -f ${shellQuote(`${runDir}/supervisor.json`)} ] && recorded ${shellQuote(`${runDir}/supervisor.json`)} && lives "$pid" "$start"; then running=active
 elif [ -f ${shellQuote(unit.path)} ] && XDG_RUNTIME_DIR=/run/user/$(id -u) systemctl --user is-active ${unit.name} >/dev/null 2>&1
 then running=active

@@ -20,17 +20,17 @@ export interface WantedPorts {
 
 /** Does not contact the host. */
 export async function plannedHost(
-  parts: { hosts: HostRegistry; store: FleetStore },
+  deps: { hosts: HostRegistry; store: FleetStore },
   hostId: string,
   ports: WantedPorts,
 ): Promise<PlannedHost> {
-  const host = parts.hosts.get(hostId);
-  const memberPorts = memberPortsAt(parts.store, nodeAddressesOf(host).address);
+  const host = deps.hosts.get(hostId);
+  const memberPorts = memberPortsAt(deps.store, nodeAddressesOf(host).address);
   const free = await portsFor(host, new Set(memberPorts.map((one) => one.port)));
   return {
-    view: parts.hosts.view(hostId),
+    view: deps.hosts.view(hostId),
     place: host.place,
-    gathered: parts.hosts.gathered(hostId),
+    gathered: deps.hosts.gathered(hostId),
     memberPorts,
     peerPort: ports.peerPort ?? free.peerPort,
     clientPort: ports.clientPort ?? free.clientPort,

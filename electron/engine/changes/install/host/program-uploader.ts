@@ -5,16 +5,16 @@
 
 import pLimit, { type LimitFunction } from 'p-limit';
 import { SYSTEM_USER } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { HostCall, HostPort } from '../../../hosts/port/host-port.ts';
+import type { HostCallOptions, HostAccess } from '../../../hosts/port/host-port.ts';
 import type { UploadedFile } from '../../../hosts/port/transport.ts';
-import { acquireSlot } from '../../../hosts/ssh/basics/concurrency-limit.ts';
+import { acquireConcurrencySlot } from '../../../hosts/ssh/basics/concurrency-limit.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';
 import type { UploadedResource } from '../plan/resources.ts';
 import type { FileDigest, HostRuntimes } from './runtimes.ts';
 
 export type ProgramDigests = Readonly<Record<'runtime' | 'release', FileDigest>>;
 
-export interface ProgramUploadOptions extends HostCall {
+export interface ProgramUploadOptions extends HostCallOptions {
   /** The host's name. */
   readonly host: string;
   /** Path of the snapshot for a restored cluster. null: none. */
@@ -33,9 +33,9 @@ export class ProgramUploader {
   /** Keyed by host and path. */
   readonly #limits = new Map<string, LimitFunction>();
 
-  constructor(parts: { resources: EngineResources; runtimes: HostRuntimes }) {
-    this.#resources = parts.resources;
-    this.#runtimes = parts.runtimes;
+  constructor(deps: { resources: EngineResources; runtimes: HostRuntimes }) {
+    this.#resources = deps.resources;
+    this.#runtimes = deps.runtimes;
   }
 
   /** The files for a host with this architecture. Throws FailureError `wrongArchitecture`. */
@@ -52,14 +52,14 @@ export class ProgramUploader {
    * time, the second one waits and then finds the files. Throws SshError, and FailureError `noRuntime`.
    */
   async ship(
-    port: Pick<HostPort, 'upload'>,
+    port: Pick<HostAccess, 'upload'>,
     file: UploadedResource,
     options: ProgramUploadOptions,
   ): Promise<UploadedFile> {
     const place = `${options.login.hostId} ${file.path}`;
     const limit = this.#limits.get(place) ?? pLimit(1);
     this.#limits.set(place, limit);
-    const release = await acquireSlot(limit, options.signal);
+    const release = await acquireConcurrencySlot(limit, options.signal);
     try {
       const upload = {
         localPath: await this.#pathOf(file.source, options),

@@ -15,7 +15,7 @@ const SILENT_MS = 60_000;
 const MAX_REDIRECTS = 5;
 
 /** null: npm's registry is not a URL. */
-export function downloadUrl({ name, version }: RuntimePackage): URL | null {
+export function runtimeDownloadUrl({ name, version }: RuntimePackage): URL | null {
   return URL.parse(`${name}/-/${name}-${version}.tgz`, registryUrl());
 }
 

@@ -51,8 +51,8 @@ export class HostRuntimes {
       if (facts?.digest === pinned.sha256) return path;
       damage.push(` ${path} ${facts === null ? 'cannot be read' : 'has the wrong digest and is not used'}.`);
     }
-    const { downloadUrl, unpackRuntime } = await import('./runtime-download.ts');
-    const url = downloadUrl(pinned);
+    const { runtimeDownloadUrl, unpackRuntime } = await import('./runtime-download.ts');
+    const url = runtimeDownloadUrl(pinned);
     const brought = join(this.#resources.runtimeCacheDir, `${pinned.name}-${pinned.version}.tgz`);
     const from = existsSync(brought) ? brought : url;
     const fetching = this.#fetching.get(cached) ?? install(pinned, cached, (to) => unpackRuntime(from, pinned, to));

@@ -12,7 +12,7 @@ import pLimit from 'p-limit';
 import type { BackupContent, RestoreRequest } from '../../../../contract/backup.ts';
 import { syncFolder } from '../../../state/computer/private-files.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { generationOf, type StoredCluster, seedSchema } from '../../../state/store/records.ts';
+import { generationOf, type StoredCluster, seedSnapshotSchema } from '../../../state/store/records.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
 import { readBackup } from '../../backup/backup-file.ts';
 import type { SeedFile } from '../plan/desired.ts';
@@ -26,14 +26,14 @@ export class SeedSnapshots {
   readonly #store: FleetStore;
   readonly #clustersDir: string;
 
-  constructor(parts: { store: FleetStore; clustersDir: string }) {
-    this.#store = parts.store;
-    this.#clustersDir = parts.clustersDir;
+  constructor(deps: { store: FleetStore; clustersDir: string }) {
+    this.#store = deps.store;
+    this.#clustersDir = deps.clustersDir;
   }
 
   /** The seed of the cluster's present generation. null: it started without data. */
   of({ clusterId, beginnings }: StoredCluster): SeedFile | null {
-    return beginnings?.at(-1)?.seed ?? this.#store.getDocument(SEEDS, clusterId, seedSchema);
+    return beginnings?.at(-1)?.seed ?? this.#store.getDocument(SEEDS, clusterId, seedSnapshotSchema);
   }
 
   pathOf(clusterId: string, generation = 1): string {

@@ -3,29 +3,29 @@
  * be readable through all of them.
  */
 import { randomBytes } from 'node:crypto';
-import { VERIFY_PREFIX } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
+import { VERIFY_KEY_PREFIX } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { formatDuration, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { renewalRemedy } from '../../../../contract/certificates.ts';
+import { certificateRenewalRemedy } from '../../../../contract/certificates.ts';
 import type { Remedy } from '../../../../contract/remedies.ts';
 import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
-import { DEFAULT_TIMEOUTS, EtcdClient } from '../../../hosts/etcd/client.ts';
+import { DEFAULT_ETCD_TIMEOUTS, EtcdClient } from '../../../hosts/etcd/client.ts';
 import type { PinnedRoute } from '../../../hosts/registry/client-routes.ts';
-import type { ServicePort } from '../../../monitoring/live/node-port.ts';
+import type { NodeServiceAccess } from '../../../monitoring/live/node-port.ts';
 import { type ClusterStatus, leaderMember } from '../../../monitoring/status/cluster-status.ts';
 import { isSilentMember, type MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { nextStepsOrDefault } from '../../../monitoring/status/next-steps.ts';
-import type { StatusWait } from '../../../monitoring/telemetry/observations.ts';
+import type { StatusWaitOptions } from '../../../monitoring/telemetry/observations.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { timeoutsMs } from '../../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../../state/failures/limits.ts';
 import { advice, asNextStep, joinAdvice } from '../../../state/failures/pure/advice.ts';
-import type { StepReport, StepResult } from '../../../state/operations/operations.ts';
+import type { StepProgressReporter, OperationStepResult } from '../../../state/operations/operations.ts';
 import type { StoredMember } from '../../../state/store/records.ts';
 import type { StatusSource } from '../../runner/follow.ts';
 import {
   waitWhileProgressing,
   isTooBusyToReport,
   describeNodeWork,
-  type ProgressTarget,
+  type NodeProgressTarget,
 } from '../../runner/progress-monitor.ts';
 import { notServingError } from './not-serving.ts';
 
@@ -36,25 +36,25 @@ const RETRY_MS = 100;
  * state of each node.
  */
 export async function waitForQuorum(
-  port: Pick<ServicePort, 'observations' | 'status'>,
-  wanted: { clusterId: string; including?: Pick<StoredMember, 'memberSlot'>; report?: StepReport },
+  port: Pick<NodeServiceAccess, 'observations' | 'status'>,
+  wanted: { clusterId: string; including?: Pick<StoredMember, 'memberSlot'>; report?: StepProgressReporter },
   signal: AbortSignal,
-): Promise<StepResult> {
+): Promise<OperationStepResult> {
   const { clusterId, including, report } = wanted;
-  const wait = { clusterId, report, timeoutMs: timeoutsMs.agreement, signal };
+  const wait = { clusterId, report, timeoutMs: progressTimeoutsMs.agreement, signal };
   const leader = await waitWhileProgressing(port, wait, (status) => agreedLeader(status, including));
   if (leader) return { state: 'succeeded', detail: `${leader.name} is the leader` };
   throw noQuorum(port.status(clusterId));
 }
 
 /** Used before a test write that needs every node, because a node may still be loading after a quorum has formed. */
-export async function awaitStarts(
+export async function awaitNodeStarts(
   port: StatusSource,
-  wait: Omit<StatusWait, 'timeoutMs'> & ProgressTarget,
+  wait: Omit<StatusWaitOptions, 'timeoutMs'> & NodeProgressTarget,
 ): Promise<void> {
   await waitWhileProgressing(
     port,
-    { ...wait, timeoutMs: timeoutsMs.start },
+    { ...wait, timeoutMs: progressTimeoutsMs.start },
     ({ members }) => !members.some(isStarting) || null,
   );
 }
@@ -99,7 +99,7 @@ function noQuorum(status: ClusterStatus): FailureError {
     : advice("Read the nodes' logs.", showLog);
   return new FailureError({
     kind: 'noQuorum',
-    message: `The nodes did not agree on a leader, and no progress was observed for at least ${formatDuration(timeoutsMs.agreement)}: ${words.join('; ')}.`,
+    message: `The nodes did not agree on a leader, and no progress was observed for at least ${formatDuration(progressTimeoutsMs.agreement)}: ${words.join('; ')}.`,
     ...asNextStep(joinAdvice([...nextStepsOrDefault(status, otherwise), 'Then run this again.'])),
   });
 }
@@ -115,10 +115,13 @@ export async function verifyServing(
   routes: readonly PinnedRoute[],
   { cluster, keys }: ClusterStatus,
   signal: AbortSignal,
-): Promise<StepResult> {
+): Promise<OperationStepResult> {
   const clients = routes.map((route) => ({ member: route.member, client: new EtcdClient(route) }));
-  const probe = { key: `${VERIFY_PREFIX}${randomBytes(6).toString('hex')}`, value: randomBytes(12).toString('hex') };
-  const trying = { signal, renew: renewalRemedy(cluster.name, keys) };
+  const probe = {
+    key: `${VERIFY_KEY_PREFIX}${randomBytes(6).toString('hex')}`,
+    value: randomBytes(12).toString('hex'),
+  };
+  const trying = { signal, renew: certificateRenewalRemedy(cluster.name, keys) };
   const remove = (client: EtcdClient) => client.deleteRange({ key: Buffer.from(probe.key) });
   let isRemoved = false;
   const each = routes.length === 1 ? 'its node' : 'each node';
@@ -149,7 +152,7 @@ export async function verifyServing(
     close();
     const tidying = isRemoved
       ? []
-      : routes.map((route) => new EtcdClient(route, { ...DEFAULT_TIMEOUTS, isPatient: false }));
+      : routes.map((route) => new EtcdClient(route, { ...DEFAULT_ETCD_TIMEOUTS, isPatient: false }));
     await Promise.any(tidying.map(remove)).catch(() => undefined);
     for (const client of tidying) client.close();
   }
@@ -178,7 +181,7 @@ async function persist<T>(
   at: { member: StoredMember; signal: AbortSignal; renew: Remedy },
   attempt: () => Promise<T>,
 ): Promise<T> {
-  const deadline = performance.now() + timeoutsMs.start;
+  const deadline = performance.now() + progressTimeoutsMs.start;
   for (;;) {
     at.signal.throwIfAborted();
     try {

@@ -7,18 +7,18 @@ import { BACKUP_FOLDER } from '../../../../../cluster-node/shared/contract/servi
 import {
   type NodePaths,
   type InstallMode,
-  SET_ASIDE_PREFIX,
+  OLD_GENERATION_PREFIX,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { isNodeFolder, NODE_USER_FUNCTIONS } from '../../../../../cluster-node/shared/contract/host/node-user.ts';
-import { FORMER_SUPERBLOCK } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { isNodeFolder, NODE_USER_SHELL_FUNCTIONS } from '../../../../../cluster-node/shared/contract/host/node-user.ts';
+import { FORMER_SUPERBLOCK_FILE } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { asNodeUser } from '../../../hosts/port/as-node-user.ts';
-import type { Script } from '../../../hosts/port/script.ts';
+import type { HostShellScript } from '../../../hosts/port/script.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
-import { timeoutsMs } from '../../../state/failures/limits.ts';
+import { progressTimeoutsMs } from '../../../state/failures/limits.ts';
 import type { HostStep } from '../plan/host-plan.ts';
-import { parentOf } from '../plan/observed-host.ts';
-import { recordedProcessFunctions } from '../plan/recorded-process.ts';
-import { type FileAccess, type HostResource, resourceUnitsOf } from '../plan/resources.ts';
+import { parentPathOf } from '../plan/observed-host.ts';
+import { processIdentityShellFunctions } from '../plan/recorded-process.ts';
+import { type FileOwnerAndMode, type HostResource, resourceUnitsOf } from '../plan/resources.ts';
 import { lockFenceScript, type LockFence } from './lock-fence.ts';
 import { addUserScript, deleteUserScript } from './system-user.ts';
 
@@ -34,7 +34,7 @@ export function isScriptedStep({ resource }: HostStep): boolean {
   return resource.kind !== 'shipped' && resource.kind !== 'service';
 }
 
-export interface ScriptContext {
+export interface HostScriptContext {
   readonly place: InstallMode;
   /** The node's `run/` folder for nodes in the home folder. It has the records of the node's processes. */
   readonly runDir: string;
@@ -43,16 +43,16 @@ export interface ScriptContext {
   readonly onlyWith?: string;
 }
 
-export interface StepsInput extends ScriptContext {
+export interface HostStepsInput extends HostScriptContext {
   /** Only steps for which `isScriptedStep` is true. */
   readonly steps: readonly HostStep[];
 }
 
-export const applySteps: Script<StepsInput> = {
+export const applyHostSteps: HostShellScript<HostStepsInput> = {
   name: 'applySteps',
   effect: 'changes',
-  limits: { patienceMs: timeoutsMs.queuedScript },
-  shell: ({ steps, ...at }) => stepScript(steps, at),
+  limits: { patienceMs: progressTimeoutsMs.queuedScript },
+  shell: ({ steps, ...at }) => hostStepsScript(steps, at),
   read: (stdout, { steps }) => {
     if (countStepsDone(stdout) < steps.length)
       throw new Error(`the host completed ${countStepsDone(stdout)} of ${steps.length} steps`);
@@ -60,7 +60,7 @@ export const applySteps: Script<StepsInput> = {
 };
 
 /** Returns a script that prints `done<TAB><index>` after each step. */
-export function stepScript(steps: readonly HostStep[], at: ScriptContext): string {
+export function hostStepsScript(steps: readonly HostStep[], at: HostScriptContext): string {
   const lines = steps.map((step, index) => `${commandOf(step, at)}\nprintf 'done\\t${index}\\n'`);
   const reload =
     at.place === 'system'
@@ -69,7 +69,7 @@ export function stepScript(steps: readonly HostStep[], at: ScriptContext): strin
   // Reload systemd and sync even after a failure or a lost connection. The next plan would find the files correct, and so
   // would neither reload nor sync.
   return `${head(at.place)}
-${at.place === 'system' ? NODE_USER_FUNCTIONS : ''}
+${at.place === 'system' ? NODE_USER_SHELL_FUNCTIONS : ''}
 ${lockFenceScript(at.fence)}
 ${at.onlyWith === undefined ? '' : requireFile(at.onlyWith)}
 finish() {
@@ -86,7 +86,7 @@ trap - EXIT
 }
 
 /** Returns a script of shell lines that waits for other scripts on the host. */
-export function hostScript(lines: readonly string[], at: Pick<ScriptContext, 'place' | 'fence'>): string {
+export function exclusiveHostScript(lines: readonly string[], at: Pick<HostScriptContext, 'place' | 'fence'>): string {
   return `${head(at.place)}
 ${lockFenceScript(at.fence)}
 ${lines.join('\n')}
@@ -170,7 +170,7 @@ remove_tree() { # path, the command that removes it
 remove_empty() { [ -L "$1" ] || [ ! -d "$1" ] || rmdir -- "$1" 2>/dev/null || true; }`;
 }
 
-function commandOf({ resource, change, to }: HostStep, at: ScriptContext): string {
+function commandOf({ resource, change, to }: HostStep, at: HostScriptContext): string {
   switch (resource.kind) {
     case 'user':
       return addUserScript(resource.name, resource.home);
@@ -192,7 +192,7 @@ function commandOf({ resource, change, to }: HostStep, at: ScriptContext): strin
       return endLingering(resource);
     case 'setAside':
       return `${stopNodeScript(at.place, resource.node)}
-${asNodeUser(at.place, [parentOf(resource.path)], setAside(resource.path, to ?? ''))}`;
+${asNodeUser(at.place, [parentPathOf(resource.path)], setAside(resource.path, to ?? ''))}`;
     case 'noFile':
       return `remove_file ${words(resource.path)}`;
     case 'noTree': {
@@ -226,7 +226,7 @@ function words(...all: readonly string[]): string {
   return all.map(shellQuote).join(' ');
 }
 
-function accessWords({ owner, group, mode }: FileAccess): [string, string] {
+function accessWords({ owner, group, mode }: FileOwnerAndMode): [string, string] {
   return [owner === null ? '' : `${owner}:${group}`, mode.toString(8).padStart(4, '0')];
 }
 
@@ -257,14 +257,14 @@ function setAside(dataDir: string, to: string): string {
   return `to=${words(to)}
 ${refuseSymlinkScript('$to.part')}
 for entry in ${words(`${dataDir}/superblock`)} ${words(dataDir)}/*; do
-  case "\${entry##*/}" in recorder|${BACKUP_FOLDER}|lost+found|${SET_ASIDE_PREFIX}*) continue ;; esac
+  case "\${entry##*/}" in recorder|${BACKUP_FOLDER}|lost+found|${OLD_GENERATION_PREFIX}*) continue ;; esac
   [ -e "$entry" ] || [ -L "$entry" ] || continue
   [ -d "$to.part" ] || mkdir -- "$to.part"
   mv -T --backup=numbered -- "$entry" "$to.part/\${entry##*/}"
   sync "$to.part" ${words(dataDir)}
 done
 if [ -d "$to.part" ]; then
-  [ ! -f "$to.part/${FORMER_SUPERBLOCK}" ] || mv -T -- "$to.part/${FORMER_SUPERBLOCK}" "$to.part/superblock"
+  [ ! -f "$to.part/${FORMER_SUPERBLOCK_FILE}" ] || mv -T -- "$to.part/${FORMER_SUPERBLOCK_FILE}" "$to.part/superblock"
   if [ -e "$to" ]; then mv -T -- "$to.part" "$to.$(date +%s%N)"; else mv -T -- "$to.part" "$to"; fi
   sync ${words(dataDir)}
 fi`;
@@ -306,7 +306,7 @@ function stopRecorded(runDir: string, unit: { name: string; path: string }, verb
 fi
 XDG_RUNTIME_DIR=/run/user/$(id -u) systemctl --user reset-failed ${words(unit.name)} 2>/dev/null || true
 set +e
-${recordedProcessFunctions}end() { # pid, start time, tenths of a second from SIGTERM to SIGKILL
+${processIdentityShellFunctions}end() { # pid, start time, tenths of a second from SIGTERM to SIGKILL
   kill -TERM "$1" 2>/dev/null
   kill -CONT "$1" 2>/dev/null
   tenths=0

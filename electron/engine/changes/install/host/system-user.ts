@@ -2,7 +2,7 @@
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
 
 /** Comment of a system user that Synod has created together with its group. */
-export const USER_COMMENT = 'Synod nodes';
+export const SYSTEM_USER_COMMENT = 'Synod nodes';
 /** Comment of a system user that was given a group that the host had already. */
 const IN_EXISTING_GROUP = 'Synod nodes in an existing group';
 
@@ -15,7 +15,7 @@ export function addUserScript(name: string, home: string): string {
   const useradd = `useradd --system --no-create-home --home-dir ${shellQuote(home)} --shell "$(command -v nologin || echo /usr/sbin/nologin)"`;
   return `if id -u ${who} >/dev/null 2>&1; then :
 elif getent group ${who} >/dev/null; then ${useradd} --gid ${who} --comment ${shellQuote(IN_EXISTING_GROUP)} ${who}
-else ${useradd} --user-group --comment ${shellQuote(USER_COMMENT)} ${who}
+else ${useradd} --user-group --comment ${shellQuote(SYSTEM_USER_COMMENT)} ${who}
 fi`;
 }
 
@@ -30,7 +30,7 @@ export function deleteUserScript(name: string): string {
   userdel ${who}
   if ! getent group ${who} >/dev/null; then
     [ "$comment" != ${shellQuote(IN_EXISTING_GROUP)} ] || [ -z "$gid" ] || groupadd --gid "$gid" ${who}
-  elif [ "$comment" = ${shellQuote(USER_COMMENT)} ] && [ -z "$(${groupMembersScript(name)})" ]; then groupdel ${who}
+  elif [ "$comment" = ${shellQuote(SYSTEM_USER_COMMENT)} ] && [ -z "$(${groupMembersScript(name)})" ]; then groupdel ${who}
   fi
 fi`;
 }

@@ -1,13 +1,13 @@
 /** Judges whether a node can listen at its addresses, and find the others by their names. */
 import {
   clientAddressOf,
-  isWildcard,
+  isWildcardAddress,
   listenAddressesOf,
   type NodeAddresses,
 } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
-import type { UnusableHostName, OwnAddress } from '../../../hosts/registry/own-address.ts';
-import { type CheckFinding, failedCheck, passedCheck, blockingFinding, unknownCheck } from './check-item.ts';
+import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
+import type { UnusableHostName, OwnAddressCheck } from '../../../hosts/registry/own-address.ts';
+import { type HostCheckFinding, failedCheck, passedCheck, blockingFinding, unknownCheck } from './check-item.ts';
 
 const CHECK = 'node address';
 
@@ -25,8 +25,8 @@ interface Port {
 /** One finding, and a second if clients have another address than peers. */
 export function addressFindings(
   node: NodeAddresses,
-  { ownAddress, ownClientAddress = ownAddress }: Pick<GatheredFacts, 'ownAddress' | 'ownClientAddress'>,
-): CheckFinding[] {
+  { ownAddress, ownClientAddress = ownAddress }: Pick<GatheredHostFacts, 'ownAddress' | 'ownClientAddress'>,
+): HostCheckFinding[] {
   const { peer, client } = listenAddressesOf(node);
   const advertised = clientAddressOf(node);
   const forPeers = node.listenPeer === undefined ? 'peer address' : 'listen address for peers';
@@ -40,9 +40,9 @@ export function addressFindings(
   return [first, findingOf(second, ownClientAddress)];
 }
 
-function findingOf(port: Port, { state, resolved, hostsLine, reachedAt }: OwnAddress): CheckFinding {
+function findingOf(port: Port, { state, resolved, hostsLine, reachedAt }: OwnAddressCheck): HostCheckFinding {
   const { check, who, advertised, listen, field } = port;
-  const isName = resolved !== listen && !isWildcard(listen) && !listen.includes(':');
+  const isName = resolved !== listen && !isWildcardAddress(listen) && !listen.includes(':');
   const source = hostsLine === null ? '' : ` (line ${hostsLine} of /etc/hosts)`;
   const means = `On the host itself, ${listen} resolves to ${resolved}${source}`;
   const real = reachedAt ?? `an address of the host that ${who} can reach`;
@@ -78,7 +78,7 @@ function findingOf(port: Port, { state, resolved, hostsLine, reachedAt }: OwnAdd
 }
 
 /** Detects a port that can be bound, but would not accept connections to the advertised address. */
-function mismatchOf({ check, who, advertised, listen, field }: Port): CheckFinding | null {
+function mismatchOf({ check, who, advertised, listen, field }: Port): HostCheckFinding | null {
   const refused = (why: string, instead: string) =>
     blockingFinding(
       'wrongAddress',
@@ -99,7 +99,7 @@ function isLoopback(address: string): boolean {
   return /^(127(\.\d+){3}|::1|localhost)$/.test(address);
 }
 
-export function peerNameFinding({ name, resolved }: UnusableHostName): CheckFinding {
+export function peerNameFinding({ name, resolved }: UnusableHostName): HostCheckFinding {
   const found =
     resolved === null
       ? `The name ${name} cannot be resolved on this host`

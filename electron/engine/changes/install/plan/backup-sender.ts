@@ -9,8 +9,8 @@ import {
   SYSTEM_USER,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { HostResource } from './resources.ts';
-import { socketService } from './socket-service.ts';
-import { hardeningSettings, nodeProgramOf } from './unit.ts';
+import { socketServiceResources } from './socket-service.ts';
+import { unitHardeningSettings, nodeProgramOf } from './unit.ts';
 
 export function backupSenderResources(
   nodeId: string,
@@ -18,7 +18,7 @@ export function backupSenderResources(
   digest: (text: string) => string,
 ): HostResource[] {
   const [, etc = '', state = '', run = ''] = hostPaths('system').roots;
-  return socketService(backupSenderUnits(nodeId), {
+  return socketServiceResources(backupSenderUnits(nodeId), {
     node,
     digest,
     socketTitle: `Socket for sending the backups of the Synod node ${nodeId}`,
@@ -37,7 +37,7 @@ export function backupSenderResources(
       ['InaccessiblePaths', `${etc} -${run}`],
       ['ReadOnlyPaths', state],
       ['RestrictAddressFamilies', 'AF_UNIX'],
-      ...hardeningSettings(''),
+      ...unitHardeningSettings(''),
       // Lets the sender give files the group of a shared directory. It has no capabilities, so its user must be in that
       // group.
       ['SystemCallFilter', 'fchown'],

@@ -20,20 +20,26 @@ import {
 import type { ClusterPlan } from '../../../../contract/clusters.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { HostView } from '../../../../contract/model.ts';
-import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
-import { emptySiteWarning } from '../../../monitoring/status/leader-site.ts';
+import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
+import { emptyLeaderSiteWarning } from '../../../monitoring/status/leader-site.ts';
 import { plannedDomainTolerance, domainLossWarnings } from '../../../monitoring/status/survival.ts';
-import { type Advice, advice, joinAdvice, nextStepOf, objectionFields } from '../../../state/failures/pure/advice.ts';
+import {
+  type Advice,
+  advice,
+  joinAdvice,
+  nextStepOf,
+  refusalAndWarningFields,
+} from '../../../state/failures/pure/advice.ts';
 import type { StoredHost } from '../../../state/store/records.ts';
 import { addressFindings } from './address-fitness.ts';
 import {
   type HostFitnessInput,
   judgeHostFitness,
-  NEEDED_FREE_BYTES,
+  MIN_INSTALL_FREE_BYTES,
   objectionsToHost,
   MAX_CLOCK_OFFSET_MS,
 } from './fitness.ts';
-import { lifetimeFinding, rebootWarnings } from './lifetime-fitness.ts';
+import { rebootSurvivalFinding, rebootWarnings } from './lifetime-fitness.ts';
 
 /** The part of a plan that needs no inspection of the hosts' files. */
 export type PreliminaryPlan = Omit<ClusterPlan, 'hash' | 'hosts' | 'changes'>;
@@ -46,7 +52,7 @@ export interface PlannedHost extends Pick<HostFitnessInput, 'memberPorts'> {
   readonly place: StoredHost['place'];
   /** null: the host has not described itself since the engine started. */
   readonly gathered: Pick<
-    GatheredFacts,
+    GatheredHostFacts,
     'facts' | 'homeWritable' | 'homeDisk' | 'listeners' | 'life' | 'ownAddress' | 'ownClientAddress'
   > | null;
   readonly peerPort: number;
@@ -82,7 +88,7 @@ export function planCluster(input: ClusterPlanInput): PreliminaryPlan {
     name: input.name,
     members,
     puts: putsOf(input),
-    ...objectionFields(refusals, [...warningsOf(input), ...domainLossWarnings(survival)]),
+    ...refusalAndWarningFields(refusals, [...warningsOf(input), ...domainLossWarnings(survival)]),
     ...(survival.length > 0 && { survival }),
   };
 }
@@ -125,7 +131,7 @@ function alsoListening({ settings }: ClusterPlanInput, { view }: PlannedHost): s
 }
 
 function refusalsOfWhole(input: ClusterPlanInput): string[] {
-  const refusals = emptySiteWarning(
+  const refusals = emptyLeaderSiteWarning(
     input.settings?.leaderSite,
     input.hosts.map(({ view }) => view),
   );
@@ -151,7 +157,7 @@ function refusalsOfHost(host: PlannedHost, input: ClusterPlanInput): Advice[] {
   return objectionsToHost(name, [
     ...judgeHostFitness(newNodeRequirements(host, host.gathered, input.place)),
     ...addressFindings(nodeAddressesOf(host.view), host.gathered),
-    ...(input.place === 'home' ? [lifetimeFinding(host.gathered, host.view.origin)] : []),
+    ...(input.place === 'home' ? [rebootSurvivalFinding(host.gathered, host.view.origin)] : []),
   ]).refusals;
 }
 
@@ -161,7 +167,7 @@ export function newNodeRequirements(
   gathered: NonNullable<PlannedHost['gathered']>,
   place: HostFitnessInput['place'],
 ): HostFitnessInput {
-  const home = { path: gathered.facts.home, disk: gathered.homeDisk, neededBytes: NEEDED_FREE_BYTES };
+  const home = { path: gathered.facts.home, disk: gathered.homeDisk, neededBytes: MIN_INSTALL_FREE_BYTES };
   const programs = place === 'home' ? home : null;
   const listen = listenAddressesOf(nodeAddressesOf(view));
   return { place, gathered, programs, data: null, listen, ports: [peerPort, clientPort], memberPorts };

@@ -1,9 +1,9 @@
 /** Selects the disks that may be combined. Combining divergent logs would produce a state that never existed. Pure. */
-import type { DiskSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import type { SalvageSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 
 interface Compared {
   readonly memberSlot: number;
-  readonly survey: Pick<DiskSurvey, 'chosenUpTo' | 'differsAt' | 'differsFrom'>;
+  readonly survey: Pick<SalvageSurvey, 'chosenUpTo' | 'differsAt' | 'differsFrom'>;
 }
 
 export interface UnusedDisk<Disk> {
@@ -17,7 +17,7 @@ export interface UnusedDisk<Disk> {
   readonly why: 'odd' | 'noData' | 'leftOut' | 'undecided';
 }
 
-export interface DiskGroups<Disk> {
+export interface DiskCompatibilityOptions<Disk> {
   /** Whether these disks hold more data than the generation began with. */
   readonly haveData: (disks: readonly Disk[]) => boolean;
   /** Member slots whose disks are excluded if logs diverge and no version has a majority. */
@@ -26,7 +26,7 @@ export interface DiskGroups<Disk> {
 
 export function incompatibleDisks<Disk extends Compared>(
   disks: readonly Disk[],
-  { haveData, without }: DiskGroups<Disk>,
+  { haveData, without }: DiskCompatibilityOptions<Disk>,
 ): UnusedDisk<Disk>[] {
   const good = disks.filter((disk) => !hasDivergedLog(disk));
   const isOddNeeded = good.length < disks.length && haveData(disks.filter(hasDivergedLog)) && !haveData(good);

@@ -5,10 +5,10 @@ import {
   type NodeConfig,
   nodeConfigSchema,
 } from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { TRUST_FILE } from '../../../../../cluster-node/shared/contract/cluster/trust.ts';
+import { TRUST_STORE_FILE } from '../../../../../cluster-node/shared/contract/cluster/trust.ts';
 import {
   firstStartPathOf,
-  dataDirOn,
+  dataDirUnder,
   type HostPaths,
   lingerFileOf,
   lingerMarkerPath,
@@ -18,14 +18,14 @@ import {
   unitWantsLinkOf,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Labelled, labelOf } from '../../../../contract/labels.ts';
-import type { NodeKeys } from '../../../state/certificates/node-keys.ts';
+import type { NodeTlsKeys } from '../../../state/certificates/node-keys.ts';
 import type { GenerationStart, StoredCluster } from '../../../state/store/records.ts';
 import { backupSenderResources } from './backup-sender.ts';
-import { drivesTimerResources } from './drives-timer.ts';
-import { parentOf } from './observed-host.ts';
-import type { FileAccess, FileResource, HostPhase, HostResource } from './resources.ts';
+import { smartTimerResources } from './drives-timer.ts';
+import { parentPathOf } from './observed-host.ts';
+import type { FileOwnerAndMode, FileResource, HostPhase, HostResource } from './resources.ts';
 import { storageReaderResources } from './storage-reader.ts';
-import { DOWNGRADE_NOTE, nodeUnitText } from './unit.ts';
+import { UNIT_FILE_DOWNGRADE_NOTE, nodeUnitText } from './unit.ts';
 
 export interface DesiredStateInput {
   readonly place: HostPaths;
@@ -53,7 +53,7 @@ export interface DesiredStateInput {
   /** Snapshot for a restored cluster. null: the cluster starts empty. */
   readonly seed: SeedFile | null;
   /** null: the keys are created when the plan is applied. */
-  readonly keys: NodeKeys | null;
+  readonly keys: NodeTlsKeys | null;
   /** Text of the file of duties. Missing: the cluster has none. */
   readonly duties?: string | undefined;
   /** Do not start the node. */
@@ -67,28 +67,28 @@ export type SeedFile = GenerationStart['seed'];
 /** Folder of the node's data. */
 export function dataDirOf(input: Pick<DesiredStateInput, 'place' | 'member' | 'dataFolder'>): string {
   const { place, member, dataFolder } = input;
-  return dataFolder === null ? place.node(member.nodeId).dataDir : dataDirOn(dataFolder, member.nodeId);
+  return dataFolder === null ? place.node(member.nodeId).dataDir : dataDirUnder(dataFolder, member.nodeId);
 }
 
 export function desiredHostResources(input: DesiredStateInput): HostResource[] {
   return input.place.name === 'home' ? homeResources(input) : systemResources(input);
 }
 
-const login = (mode: number): FileAccess => ({ owner: null, group: null, mode });
-const root = (mode: number): FileAccess => ({ owner: 'root', group: 'root', mode });
+const login = (mode: number): FileOwnerAndMode => ({ owner: null, group: null, mode });
+const root = (mode: number): FileOwnerAndMode => ({ owner: 'root', group: 'root', mode });
 /** Readable by the node's user, writable only by root. */
-const shared = (mode: number): FileAccess => ({ owner: 'root', group: SYSTEM_USER, mode });
-const own = (mode: number): FileAccess => ({ owner: SYSTEM_USER, group: SYSTEM_USER, mode });
+const shared = (mode: number): FileOwnerAndMode => ({ owner: 'root', group: SYSTEM_USER, mode });
+const own = (mode: number): FileOwnerAndMode => ({ owner: SYSTEM_USER, group: SYSTEM_USER, mode });
 
 function homeResources(input: DesiredStateInput): HostResource[] {
   const { place, cluster, member } = input;
   const node = place.node(member.nodeId);
   const launch = {
-    note: DOWNGRADE_NOTE,
+    note: UNIT_FILE_DOWNGRADE_NOTE,
     runtime: place.runtime(cluster.runtimeVersion),
     release: place.release(cluster.releaseVersion),
   };
-  const configuration = (path: string, access: FileAccess): HostResource => folder('Configuration', path, access);
+  const configuration = (path: string, access: FileOwnerAndMode): HostResource => folder('Configuration', path, access);
   return [
     ...programResources(input),
     folder('Certificates', place.nodesDir, login(0o700)),
@@ -125,15 +125,15 @@ function systemResources(input: DesiredStateInput): HostResource[] {
     ...dataFolders(input, own),
     ...seed(input, own(0o600)),
     ...setAside(input),
-    folder('Configuration', parentOf(node.versionLinks.dir), root(0o755)),
+    folder('Configuration', parentPathOf(node.versionLinks.dir), root(0o755)),
     folder('Configuration', node.versionLinks.dir, root(0o755)),
     ...versionLinks(input),
     file(input, { path: node.config, access: shared(0o640), content: configTextOf(input) }),
-    folder('Configuration', parentOf(unitWantsLinkOf(node.unit)), root(0o755)),
+    folder('Configuration', parentPathOf(unitWantsLinkOf(node.unit)), root(0o755)),
     ...unit(input, root(0o644)),
     ...backupSenderResources(member.nodeId, node, input.digest),
     ...storageReaderResources(member.nodeId, node, input.digest),
-    ...drivesTimerResources(member.nodeId, node, input.digest),
+    ...smartTimerResources(member.nodeId, node, input.digest),
     needrestartOverride(member.nodeId, input.digest),
     ...service(input),
   ];
@@ -163,13 +163,13 @@ function linger({ place, linger: wanted }: DesiredStateInput): HostResource[] {
 function versionLinks({ place, cluster, member }: DesiredStateInput): HostResource[] {
   const { runtime, release } = place.node(member.nodeId).versionLinks;
   return [
-    link(runtime, parentOf(place.runtime(cluster.runtimeVersion))),
-    link(release, parentOf(place.release(cluster.releaseVersion))),
+    link(runtime, parentPathOf(place.runtime(cluster.runtimeVersion))),
+    link(release, parentPathOf(place.release(cluster.releaseVersion))),
   ];
 }
 
 /** The unit, and the link that starts it with the host. */
-function unit(input: DesiredStateInput, access: FileAccess): HostResource[] {
+function unit(input: DesiredStateInput, access: FileOwnerAndMode): HostResource[] {
   const { place, cluster, member } = input;
   const { nodeId, name: nodeName, peerPort, clientPort } = member;
   const node = place.node(nodeId);
@@ -188,8 +188,8 @@ export function programResources({
   const [top = ''] = place.roots;
   const mode = place.name === 'home' ? 0o700 : 0o755;
   const one = (phase: HostPhase, source: 'runtime' | 'release', path: string, fileMode: number): HostResource[] => [
-    folder(phase, parentOf(parentOf(path)), access(mode)),
-    folder(phase, parentOf(path), access(mode)),
+    folder(phase, parentPathOf(parentPathOf(path)), access(mode)),
+    folder(phase, parentPathOf(path), access(mode)),
     { phase, kind: 'shipped', path, access: access(fileMode), source, ...shipped[source] },
   ];
   return [
@@ -215,7 +215,7 @@ export function certificateResources(
   });
   return [
     folder('Certificates', tlsDir, ofFolder),
-    ...(keys?.trust === undefined ? [] : [one(TRUST_FILE, keys.trust)]),
+    ...(keys?.trust === undefined ? [] : [one(TRUST_STORE_FILE, keys.trust)]),
     one('ca.pem', keys?.authority ?? null),
     one('peer.pem', keys?.peer.certificate ?? null),
     one('peer.key', keys?.peer.key ?? null),
@@ -235,7 +235,7 @@ export function dutiesResources(
 }
 
 /** Only needed until the node has run once. */
-function seed({ place, member, seed: wanted, cluster }: DesiredStateInput, access: FileAccess): HostResource[] {
+function seed({ place, member, seed: wanted, cluster }: DesiredStateInput, access: FileOwnerAndMode): HostResource[] {
   if (wanted === null || wanted.isPlanted) return [];
   const firstStart = firstStartPathOf(place.node(member.nodeId), cluster.generation?.number ?? 1);
   const { sha256: digest, bytes } = wanted;
@@ -257,14 +257,14 @@ export function seedPath(place: HostPaths, nodeId: string): string {
   return `${place.node(nodeId).stateDir}/seed.snapshot`;
 }
 
-function dataFolders(input: DesiredStateInput, access: (mode: number) => FileAccess): HostResource[] {
+function dataFolders(input: DesiredStateInput, access: (mode: number) => FileOwnerAndMode): HostResource[] {
   const { dataFolder, member, place } = input;
   if (dataFolder === null) return [folder('Configuration', place.node(member.nodeId).dataDir, access(0o700))];
-  const dataDir = dataDirOn(dataFolder, member.nodeId);
+  const dataDir = dataDirUnder(dataFolder, member.nodeId);
   const shell = place.name === 'home' ? login(0o700) : root(0o755);
   return [
-    folder('Configuration', parentOf(parentOf(dataDir)), shell),
-    nodeFolder(input, parentOf(dataDir), access(0o700)),
+    folder('Configuration', parentPathOf(parentPathOf(dataDir)), shell),
+    nodeFolder(input, parentPathOf(dataDir), access(0o700)),
     folder('Configuration', dataDir, access(0o700)),
   ];
 }
@@ -273,7 +273,7 @@ function dataFolders(input: DesiredStateInput, access: (mode: number) => FileAcc
  * On a reinstalled host, also changes the owner of the folder's files. Only root can do that, and it does so only
  * before it writes the configuration, which the node cannot delete.
  */
-function nodeFolder({ place, isReinstalled }: DesiredStateInput, path: string, access: FileAccess): HostResource {
+function nodeFolder({ place, isReinstalled }: DesiredStateInput, path: string, access: FileOwnerAndMode): HostResource {
   const withFiles = isReinstalled === true && place.name === 'system';
   return { phase: 'Configuration', kind: 'folder', path, access, ...(withFiles && { withFiles }) };
 }
@@ -332,13 +332,13 @@ function nodeConfigOf(input: DesiredStateInput): NodeConfig {
 
 function file(
   { digest }: Pick<DesiredStateInput, 'digest'>,
-  { path, access, content }: { path: string; access: FileAccess; content: string | null },
+  { path, access, content }: { path: string; access: FileOwnerAndMode; content: string | null },
 ): FileResource {
   const known = content === null ? null : digest(content);
   return { phase: 'Configuration', kind: 'file', path, access, content, digest: known, secret: false };
 }
 
-function folder(phase: HostPhase, path: string, access: FileAccess): HostResource {
+function folder(phase: HostPhase, path: string, access: FileOwnerAndMode): HostResource {
   return { phase, kind: 'folder', path, access };
 }
 
@@ -393,7 +393,7 @@ $nrconf{override_rc}{qr(^synod\\w*-${nodeId}\\b)} = 0;
     phase: 'Configuration',
     kind: 'file',
     path,
-    onlyWith: parentOf(path),
+    onlyWith: parentPathOf(path),
     access: { owner: 'root', group: 'root', mode: 0o644 },
     content,
     digest: digest(content),

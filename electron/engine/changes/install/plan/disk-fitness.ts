@@ -1,8 +1,8 @@
 /** Judges the file system of a folder that a node needs. */
-import { formatBytes, formatBytesApart } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, formatDistinctByteSizes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FileSystemInfo } from '../../../hosts/registry/disk.ts';
 import {
-  type CheckFinding,
+  type HostCheckFinding,
   failedCheck,
   passedCheck,
   blockingFinding,
@@ -10,7 +10,7 @@ import {
   warningCheck,
 } from './check-item.ts';
 
-export interface FolderRequirement {
+export interface FolderSpaceRequirement {
   readonly path: string;
   /** null: unknown. */
   readonly disk: FileSystemInfo | null;
@@ -30,7 +30,7 @@ const slowSyncs: Readonly<Record<string, string>> = {
   zfs: 'syncs go through its intent log',
 };
 
-export function diskFindings({ path, disk, neededBytes }: FolderRequirement): CheckFinding[] {
+export function diskFindings({ path, disk, neededBytes }: FolderSpaceRequirement): HostCheckFinding[] {
   if (neededBytes === 0) return [];
   if (disk !== null)
     return [fileSystemFinding(path, disk), spaceFinding({ path, neededBytes }, disk), inodesFinding(path, disk)];
@@ -40,7 +40,7 @@ export function diskFindings({ path, disk, neededBytes }: FolderRequirement): Ch
 }
 
 /** Checks that the file system is writable and syncs reliably, as the log requires. */
-function fileSystemFinding(path: string, { type, mountPoint, options }: FileSystemInfo): CheckFinding {
+function fileSystemFinding(path: string, { type, mountPoint, options }: FileSystemInfo): HostCheckFinding {
   const check = 'file system';
   if (type === null) return unknownCheck(check, 'not reported', `See \`df -T ${path}\` on the host.`);
   if (options.some((option) => READ_ONLY.has(option))) {
@@ -68,12 +68,12 @@ function fileSystemFinding(path: string, { type, mountPoint, options }: FileSyst
 }
 
 function spaceFinding(
-  { path, neededBytes }: Omit<FolderRequirement, 'disk'>,
+  { path, neededBytes }: Omit<FolderSpaceRequirement, 'disk'>,
   { freeBytes, totalBytes }: FileSystemInfo,
-): CheckFinding {
+): HostCheckFinding {
   const check = 'free space';
   if (freeBytes < neededBytes) {
-    const [free, needed] = formatBytesApart(freeBytes, neededBytes);
+    const [free, needed] = formatDistinctByteSizes(freeBytes, neededBytes);
     const found = `${path} has ${free} free; ${needed} are needed`;
     return blockingFinding('noSpace', failedCheck(check, found, 'Free space on that file system (`df -h` shows it).'));
   }
@@ -82,7 +82,7 @@ function spaceFinding(
   return freeBytes < COMFORTABLE_FREE_BYTES ? warningCheck(check, found, more) : passedCheck(check, found);
 }
 
-function inodesFinding(path: string, { freeInodes, type }: FileSystemInfo): CheckFinding {
+function inodesFinding(path: string, { freeInodes, type }: FileSystemInfo): HostCheckFinding {
   const check = 'inodes';
   const nextStep = 'Remove files that are no longer needed.';
   if (freeInodes === 0 && ['ext4', 'ext3', 'xfs'].includes(type ?? ''))

@@ -1,40 +1,36 @@
 /** The timer that reads SMART as root for a node in `system` mode, which may not open any device itself. */
 import {
-  drivesTimerOf,
+  smartTimerUnitsOf,
   hostPaths,
   type NodePaths,
   SYSTEM_USER,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { DRIVES_INTERVAL_MS } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
+import { DRIVE_POLL_INTERVAL_MS } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
 import type { HostResource } from './resources.ts';
-import { enabledUnits, absentUnitFiles, nodeProgramOf, unitText } from './unit.ts';
+import { enabledUnitResources, absentUnitResources, nodeProgramOf, systemdUnitText } from './unit.ts';
 
-export function drivesTimerResources(
-  nodeId: string,
-  node: NodePaths,
-  digest: (text: string) => string,
-): HostResource[] {
-  const { timer, service } = drivesTimerOf(nodeId);
+export function smartTimerResources(nodeId: string, node: NodePaths, digest: (text: string) => string): HostResource[] {
+  const { timer, service } = smartTimerUnitsOf(nodeId);
   const texts = { [service.path]: serviceText(nodeId, node), [timer.path]: timerText(nodeId) };
-  return [...enabledUnits(timer, texts, digest), { phase: 'Configuration', kind: 'timer', name: timer.name }];
+  return [...enabledUnitResources(timer, texts, digest), { phase: 'Configuration', kind: 'timer', name: timer.name }];
 }
 
-export function absentDrivesTimer(nodeId: string): HostResource[] {
-  const { timer, service, folder } = drivesTimerOf(nodeId);
+export function absentSmartTimerResources(nodeId: string): HostResource[] {
+  const { timer, service, folder } = smartTimerUnitsOf(nodeId);
   return [
     { phase: 'Stop node', kind: 'noTimer', name: timer.name, service: service.name },
-    ...absentUnitFiles(timer, service),
+    ...absentUnitResources(timer, service),
     // The timer may create the folder until it is stopped, so delete it in this phase, after the host is inspected again.
     { phase: 'Remove programs', kind: 'noTree', path: folder },
   ];
 }
 
 function timerText(nodeId: string): string {
-  return unitText({
+  return systemdUnitText({
     Unit: [['Description', `Regular reading of SMART for the Synod node ${nodeId}`]],
     Timer: [
       ['OnActiveSec', '5'],
-      ['OnUnitActiveSec', String(DRIVES_INTERVAL_MS / 1000)],
+      ['OnUnitActiveSec', String(DRIVE_POLL_INTERVAL_MS / 1000)],
       ['AccuracySec', '5'],
     ],
     Install: [['WantedBy', 'multi-user.target']],
@@ -43,8 +39,8 @@ function timerText(nodeId: string): string {
 
 /** PrivateDevices and ProtectClock cannot be used: both hide the drives. */
 function serviceText(nodeId: string, node: NodePaths): string {
-  const { name, reading } = drivesTimerOf(nodeId);
-  return unitText({
+  const { name, reading } = smartTimerUnitsOf(nodeId);
+  return systemdUnitText({
     Unit: [
       ['Description', `Reading of SMART for the Synod node ${nodeId}`],
       // Consoles of earlier releases leave this unit behind when they remove the node.

@@ -2,36 +2,36 @@
  * Judges whether a host can run a node: platform, privileges, disks and ports. A host check lists all findings. A plan
  * is refused for findings that have a `refusal`, and shows the other failed findings as warnings.
  */
-import { isWildcard } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { isWildcardAddress } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostFacts } from '../../../../contract/host-facts.ts';
-import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
+import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
 import { type Advice, advice, remediesOf, adviceText } from '../../../state/failures/pure/advice.ts';
 import {
-  type CheckFinding,
+  type HostCheckFinding,
   failedCheck,
   passedCheck,
   blockingFinding,
   unknownCheck,
   warningCheck,
 } from './check-item.ts';
-import { diskFindings, type FolderRequirement } from './disk-fitness.ts';
-import { OLDEST_GLIBC, isSupportedLibc, runtimeArchitectures } from './platform.ts';
+import { diskFindings, type FolderSpaceRequirement } from './disk-fitness.ts';
+import { MIN_GLIBC_VERSION, isSupportedLibc, runtimeArchitectures } from './platform.ts';
 
 /** Space for the runtime (about 120 MB), the release and the beginning of the log. */
-export const NEEDED_FREE_BYTES = 512 * 2 ** 20;
+export const MIN_INSTALL_FREE_BYTES = 512 * 2 ** 20;
 /** Space for two log segments and a snapshot. */
-export const NEEDED_FOR_DATA_BYTES = 48 * 2 ** 20;
+export const MIN_DATA_FREE_BYTES = 48 * 2 ** 20;
 /** With a clock offset this large, timelines are wrong and new certificates are not valid yet. */
 export const MAX_CLOCK_OFFSET_MS = 10_000;
 
 export interface HostFitnessInput {
   readonly place: 'home' | 'system';
-  readonly gathered: Pick<GatheredFacts, 'facts' | 'homeWritable' | 'listeners'>;
+  readonly gathered: Pick<GatheredHostFacts, 'facts' | 'homeWritable' | 'listeners'>;
   /** Holds the programs, and also the data if `data` is null. null: not examined yet. */
-  readonly programs: FolderRequirement | null;
+  readonly programs: FolderSpaceRequirement | null;
   /** The folder that was chosen for the data. */
-  readonly data: (FolderRequirement & { readonly exists: boolean }) | null;
+  readonly data: (FolderSpaceRequirement & { readonly exists: boolean }) | null;
   /** Where the node listens. */
   readonly listen: { readonly peer: string; readonly client: string };
   /** The peer and client ports to check. Empty if the node already listens on them. */
@@ -42,7 +42,7 @@ export interface HostFitnessInput {
   readonly otherPorts?: Advice;
 }
 
-export function judgeHostFitness(input: HostFitnessInput): CheckFinding[] {
+export function judgeHostFitness(input: HostFitnessInput): HostCheckFinding[] {
   const { gathered, programs, data, ports } = input;
   const withData = data ?? programs;
   const missing = `The data directory ${data?.path} does not exist`;
@@ -59,9 +59,9 @@ export function judgeHostFitness(input: HostFitnessInput): CheckFinding[] {
 /** For a plan: the reasons to refuse the host, and the host checks that would fail. */
 export function objectionsToHost(
   host: string,
-  findings: readonly CheckFinding[],
+  findings: readonly HostCheckFinding[],
 ): Record<'refusals' | 'warnings', Advice[]> {
-  const say = ({ found, nextStep, remedies = [] }: CheckFinding) =>
+  const say = ({ found, nextStep, remedies = [] }: HostCheckFinding) =>
     advice(`${host}: ${found}. ${nextStep}`, ...remedies);
   return {
     refusals: findings.filter(({ refusal }) => refusal !== undefined).map(say),
@@ -70,14 +70,14 @@ export function objectionsToHost(
 }
 
 /** Whether the runtime that Synod installs can run there. */
-function platformFindings({ architecture, kernel, libc }: HostFacts): CheckFinding[] {
+function platformFindings({ architecture, kernel, libc }: HostFacts): HostCheckFinding[] {
   const judged = (check: string, found: string, needed: string | null) =>
     needed === null
       ? passedCheck(check, found)
       : blockingFinding('wrongArchitecture', failedCheck(check, found, `Use a host with ${needed}.`));
   const isKnown = kernel.startsWith('Linux') && architecture in runtimeArchitectures;
   const linux = `Linux on ${formatList([...new Set(Object.values(runtimeArchitectures))], 'or')}`;
-  const glibc = `glibc ${OLDEST_GLIBC} or later`;
+  const glibc = `glibc ${MIN_GLIBC_VERSION} or later`;
   return [
     judged('architecture', `${kernel}, ${architecture}`, isKnown ? null : linux),
     libc === null
@@ -87,7 +87,7 @@ function platformFindings({ architecture, kernel, libc }: HostFacts): CheckFindi
 }
 
 /** Whether the programs can be installed and run in the chosen installation mode. */
-function placeFinding({ place, gathered, programs, data }: HostFitnessInput): CheckFinding {
+function placeFinding({ place, gathered, programs, data }: HostFitnessInput): HostCheckFinding {
   const { home, user, serviceManager } = gathered.facts;
   const check = place === 'home' ? 'home folder' : 'system folders';
   if (place === 'system' && serviceManager !== 'systemd') {
@@ -113,7 +113,7 @@ function placeFinding({ place, gathered, programs, data }: HostFitnessInput): Ch
 }
 
 /** A port that cannot be used refuses the node, but does not make the host unfit: other ports may be given. */
-function portFinding(port: number, input: HostFitnessInput): CheckFinding {
+function portFinding(port: number, input: HostFitnessInput): HostCheckFinding {
   const { place, gathered, listen, ports, memberPorts, otherPorts = 'specify other ports' } = input;
   const address = port === ports[0] ? listen.peer : listen.client;
   const check = `port ${port}`;
@@ -146,5 +146,5 @@ function portFinding(port: number, input: HostFitnessInput): CheckFinding {
 /** True if a listener at `listening` prevents a node from using `wanted`. Host names count as overlapping. */
 export function listenerOverlaps(listening: string, wanted: string): boolean {
   const isPlainAddress = /^[\d.]+$/.test(wanted);
-  return isWildcard(listening) || isWildcard(wanted) || !isPlainAddress || listening === wanted;
+  return isWildcardAddress(listening) || isWildcardAddress(wanted) || !isPlainAddress || listening === wanted;
 }

@@ -4,22 +4,22 @@
  */
 import {
   backupSenderUnits,
-  dataDirOn,
+  dataDirUnder,
   type HostPaths,
   lingerMarkerPath,
   needrestartOverrideOf,
   nodeLayout,
-  packetFaultsOf,
+  kernelFaultLocationsOf,
   SYSTEM_USER,
   storageReaderUnits,
   unitWantsLinkOf,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { absentDrivesTimer } from './drives-timer.ts';
-import { childrenOf, type ObservedHost, parentOf } from './observed-host.ts';
+import { absentSmartTimerResources } from './drives-timer.ts';
+import { observedChildPaths, type ObservedHost, parentPathOf } from './observed-host.ts';
 import type { HostPhase, HostResource } from './resources.ts';
-import { absentSocketService } from './socket-service.ts';
+import { absentSocketServiceResources } from './socket-service.ts';
 
-export interface RemovalInput {
+export interface NodeRemovalInput {
   readonly place: HostPaths;
   readonly nodeId: string;
   readonly clusterId: string;
@@ -35,7 +35,7 @@ export interface RemovalInput {
   readonly observed: ObservedHost | null;
 }
 
-export function resourcesToRemove(input: RemovalInput): HostResource[] {
+export function resourcesToRemove(input: NodeRemovalInput): HostResource[] {
   const { observed } = input;
   return [...service(input), ...data(input), ...(observed ? [...checks(observed), ...programs(input, observed)] : [])];
 }
@@ -47,19 +47,19 @@ function checks(observed: ObservedHost): HostResource[] {
     .map((path) => ({ phase: 'Remove data', kind: 'noFile', path }));
 }
 
-function service({ place, nodeId, kept }: RemovalInput): HostResource[] {
+function service({ place, nodeId, kept }: NodeRemovalInput): HostResource[] {
   const { unit } = place.node(nodeId);
-  const folder = parentOf(unit.path);
+  const folder = parentPathOf(unit.path);
   const wants = unitWantsLinkOf(unit);
   const overrides = place.name === 'system' ? [needrestartOverrideOf(nodeId)] : [];
   const files = [wants, unit.path, ...overrides].flatMap((path) => [path, `${path}.synod-new`]);
-  const ours = unit.scope === 'system' ? [parentOf(wants)] : [parentOf(wants), ...ancestors(folder, 3)];
+  const ours = unit.scope === 'system' ? [parentPathOf(wants)] : [parentPathOf(wants), ...ancestors(folder, 3)];
   return [
     { phase: 'Stop node', kind: 'noService', nodeId, unit },
     ...(place.name === 'system'
       ? [
-          ...absentDrivesTimer(nodeId),
-          ...[backupSenderUnits(nodeId), storageReaderUnits(nodeId)].flatMap(absentSocketService),
+          ...absentSmartTimerResources(nodeId),
+          ...[backupSenderUnits(nodeId), storageReaderUnits(nodeId)].flatMap(absentSocketServiceResources),
           noPacketFaults(nodeId),
         ]
       : []),
@@ -70,10 +70,10 @@ function service({ place, nodeId, kept }: RemovalInput): HostResource[] {
 
 /** The folder and its parents, innermost first, `count` in total. */
 function ancestors(folder: string, count: number): string[] {
-  return count === 0 ? [] : [folder, ...ancestors(parentOf(folder), count - 1)];
+  return count === 0 ? [] : [folder, ...ancestors(parentPathOf(folder), count - 1)];
 }
 
-function data({ place, nodeId, clusterId, isClusterStaying, dataFolders }: RemovalInput): HostResource[] {
+function data({ place, nodeId, clusterId, isClusterStaying, dataFolders }: NodeRemovalInput): HostResource[] {
   const node = place.node(nodeId);
   const trees = new Set([node.configDir, node.stateDir, node.runDir]);
   if (place.name === 'system') trees.add(node.versionLinks.dir);
@@ -88,38 +88,38 @@ function data({ place, nodeId, clusterId, isClusterStaying, dataFolders }: Remov
     ]),
     ...dataFolders.flatMap((chosen): HostResource[] => {
       const path = nodeFolderOn(chosen, nodeId);
-      return [{ phase: 'Remove data', kind: 'noTree', path }, emptyFolder('Remove data', parentOf(path))];
+      return [{ phase: 'Remove data', kind: 'noTree', path }, emptyFolder('Remove data', parentPathOf(path))];
     }),
   ];
 }
 
 /** Folder that contains the data, and remains of an interrupted move. */
 export function nodeFolderOn(dataFolder: string, nodeId: string): string {
-  return parentOf(dataDirOn(dataFolder, nodeId));
+  return parentPathOf(dataDirUnder(dataFolder, nodeId));
 }
 
-function programs(input: RemovalInput, observed: ObservedHost): HostResource[] {
+function programs(input: NodeRemovalInput, observed: ObservedHost): HostResource[] {
   const { place, nodeId } = input;
   if (othersAreAtWork(input, observed)) return [];
   const used = usedVersions(input, observed);
-  const families = [parentOf(parentOf(place.runtime('v'))), parentOf(parentOf(place.release('v')))];
+  const families = [parentPathOf(parentPathOf(place.runtime('v'))), parentPathOf(parentPathOf(place.release('v')))];
   const files = [nameOf(place.runtime('v')), nameOf(place.release('v'))];
   const versions = families.flatMap((family, at) =>
-    childrenOf(family, observed)
+    observedChildPaths(family, observed)
       .filter((folder) => !used.has(nameOf(folder)) && observed.entries.get(folder)?.type === 'folder')
       .flatMap((folder): HostResource[] => [
-        ...childrenOf(folder, observed)
+        ...observedChildPaths(folder, observed)
           .filter((path) => nameOf(path) === files[at] || nameOf(path).startsWith(`${files[at]}.part`))
           .map((path): HostResource => ({ phase: 'Remove programs', kind: 'noFile', path })),
         emptyFolder('Remove programs', folder),
       ]),
   );
-  const record = parentOf(place.clusterRecord('c'));
-  const lock = parentOf(place.operationLock('c'));
+  const record = parentPathOf(place.clusterRecord('c'));
+  const lock = parentPathOf(place.operationLock('c'));
   const folders = new Set([
     ...families,
     place.nodesDir,
-    parentOf(place.node(nodeId).versionLinks.dir),
+    parentPathOf(place.node(nodeId).versionLinks.dir),
     record,
     lock,
     ...place.roots,
@@ -140,8 +140,8 @@ function programs(input: RemovalInput, observed: ObservedHost): HostResource[] {
 }
 
 /** Folders of other nodes in this installation mode. */
-function otherNodes({ place, nodeId }: RemovalInput, observed: ObservedHost): string[] {
-  return childrenOf(place.nodesDir, observed)
+function otherNodes({ place, nodeId }: NodeRemovalInput, observed: ObservedHost): string[] {
+  return observedChildPaths(place.nodesDir, observed)
     .map(nameOf)
     .filter((name) => /^n-[a-z0-9]{8}$/.test(name) && name !== nodeId);
 }
@@ -149,18 +149,18 @@ function otherNodes({ place, nodeId }: RemovalInput, observed: ObservedHost): st
 /**
  * True if another cluster is being changed on this host, perhaps by another console. It may need any of the programs.
  */
-function othersAreAtWork({ place, clusterId }: RemovalInput, observed: ObservedHost): boolean {
+function othersAreAtWork({ place, clusterId }: NodeRemovalInput, observed: ObservedHost): boolean {
   const own = place.operationLock(clusterId);
-  return childrenOf(parentOf(own), observed).some((path) => path.endsWith('.json') && path !== own);
+  return observedChildPaths(parentPathOf(own), observed).some((path) => path.endsWith('.json') && path !== own);
 }
 
 /** True if no other node on this host needs files of Synod. */
-export function isOnlyNodeOnHost(input: RemovalInput, observed: ObservedHost): boolean {
+export function isOnlyNodeOnHost(input: NodeRemovalInput, observed: ObservedHost): boolean {
   const hasOthers = otherNodes(input, observed).length > 0 || input.keepVersions.length > 0;
   return !hasOthers && !othersAreAtWork(input, observed);
 }
 
-function usedVersions(input: RemovalInput, observed: ObservedHost): Set<string> {
+function usedVersions(input: NodeRemovalInput, observed: ObservedHost): Set<string> {
   const { place, keepVersions } = input;
   const advertised = otherNodes(input, observed).flatMap((other) => {
     const { configDir, versionLinks } = place.node(other);
@@ -172,7 +172,7 @@ function usedVersions(input: RemovalInput, observed: ObservedHost): Set<string> 
 }
 
 /** Paths that should be gone but still exist. */
-export function leftoverPaths(input: RemovalInput, observed: ObservedHost): string[] {
+export function leftoverPaths(input: NodeRemovalInput, observed: ObservedHost): string[] {
   const { place, nodeId, dataFolders } = input;
   const own = isOnlyNodeOnHost(input, observed)
     ? place.roots
@@ -194,6 +194,6 @@ function nameOf(path: string): string {
 }
 
 function noPacketFaults(nodeId: string): HostResource {
-  const { folder, tablePrefix } = packetFaultsOf(nodeId);
+  const { folder, tablePrefix } = kernelFaultLocationsOf(nodeId);
   return { phase: 'Remove data', kind: 'noTree', path: folder, tablePrefix };
 }

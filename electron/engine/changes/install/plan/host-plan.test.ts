@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { canonicalJson } from './canonical-json.ts';
-import { type RemovalInput, resourcesToRemove, leftoverPaths } from './gone.ts';
+import { type NodeRemovalInput, resourcesToRemove, leftoverPaths } from './gone.ts';
 import { planHost, targetOfStep } from './host-plan.ts';
 import { desired, HostUnderTest, nodeId, placeOf } from './host-under-test.ts';
-import { parseObserved } from './observed-host.ts';
-import { plannedOnHost, describePlanDrift } from './plan-record.ts';
+import { parseObservedHost } from './observed-host.ts';
+import { storedHostPlanOf, describePlanDrift } from './plan-record.ts';
 import { undoStepsFor } from './undo.ts';
 
 const places = ['home', 'system'] as const;
@@ -13,8 +13,8 @@ const dataFolders = [null, '/srv/data'];
 function gone(
   place: (typeof places)[number],
   host: HostUnderTest | null,
-  change: Partial<RemovalInput> = {},
-): RemovalInput {
+  change: Partial<NodeRemovalInput> = {},
+): NodeRemovalInput {
   return {
     place: placeOf(place),
     nodeId,
@@ -85,7 +85,7 @@ describe.each(places)('a plan in the %s place', (place) => {
   it('gives a running node a new supervisor, and restarts it only if its files change', () => {
     const host = new HostUnderTest();
     host.carryOut(planHost(desired(place), host));
-    for (const [name, service] of parseObserved(`s\t${nodeId}\torphan\tno\t1000`, 'ops').services)
+    for (const [name, service] of parseObservedHost(`s\t${nodeId}\torphan\tno\t1000`, 'ops').services)
       host.services.set(name, service);
     expect(planHost(desired(place), host)).toMatchObject([
       { change: 'start', onlySupervises: true, why: 'it is running, but needs a new supervisor' },
@@ -143,7 +143,7 @@ describe.each(places)('a plan in the %s place', (place) => {
 
   it('shows keys as digests only', () => {
     const host = new HostUnderTest();
-    const shown = () => JSON.stringify(plannedOnHost({ hostId: 'h-aaaaaaaa', name: 'db1' }, of(host)));
+    const shown = () => JSON.stringify(storedHostPlanOf({ hostId: 'h-aaaaaaaa', name: 'db1' }, of(host)));
     const of = (seen: HostUnderTest) => {
       const wanted = desired(place);
       return { resources: wanted, observed: seen, steps: planHost(wanted, seen) };
@@ -187,7 +187,7 @@ it('goes back by files and links only, and to what they were', () => {
 describe('the hash of a plan', () => {
   const planned = (host: HostUnderTest) => {
     const wanted = desired('system');
-    return plannedOnHost(
+    return storedHostPlanOf(
       { hostId: 'h-aaaaaaaa', name: 'db1' },
       { resources: wanted, observed: host, steps: planHost(wanted, host) },
     );

@@ -5,15 +5,20 @@
  */
 import { structuredPatch } from 'diff';
 import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { childrenOf, type ObservedEntry, type ObservedHost, type ObservedService } from './observed-host.ts';
 import {
-  type FileAccess,
+  observedChildPaths,
+  type ObservedFileEntry,
+  type ObservedHost,
+  type ObservedService,
+} from './observed-host.ts';
+import {
+  type FileOwnerAndMode,
   type FileResource,
   type HostResource,
   type ServiceResource,
   resourceLabel,
 } from './resources.ts';
-import { setAsideTarget } from './set-aside.ts';
+import { oldGenerationTargetDir } from './set-aside.ts';
 
 /** Only compares this many lines. Configurations have some dozens. */
 const MAX_LINES = 400;
@@ -63,7 +68,7 @@ function stepFor(
     case 'service':
       return serviceStep(resource, seen, { desired, before });
     case 'setAside': {
-      const to = setAsideTarget(resource, seen);
+      const to = oldGenerationTargetDir(resource, seen);
       const why = 'it holds an earlier generation, which is set aside once the node is stopped';
       return to === null ? null : { change: 'update', diff: `+ ${to}`, why, to };
     }
@@ -111,7 +116,7 @@ function folderStep(resource: Extract<HostResource, { kind: 'folder' }>, seen: O
   return { change: 'update', diff: `+ ${wanted}, and the same owner for its files`, why };
 }
 
-function accessStep(entry: ObservedEntry, access: FileAccess, seen: ObservedHost): Found | null {
+function accessStep(entry: ObservedFileEntry, access: FileOwnerAndMode, seen: ObservedHost): Found | null {
   if (hasAccess(entry, access, seen)) return null;
   const is = describeAccess({
     owner: access.owner === null ? null : entry.owner,
@@ -121,12 +126,12 @@ function accessStep(entry: ObservedEntry, access: FileAccess, seen: ObservedHost
   return { change: 'update', diff: `- ${is}\n+ ${describeAccess(access)}`, why: 'its owner or mode differs' };
 }
 
-function hasAccess(entry: ObservedEntry, access: FileAccess, seen: ObservedHost): boolean {
+function hasAccess(entry: ObservedFileEntry, access: FileOwnerAndMode, seen: ObservedHost): boolean {
   const isOwner = entry.owner === (access.owner ?? seen.login);
   return isOwner && (access.group === null || entry.group === access.group) && entry.mode === access.mode;
 }
 
-function describeAccess({ owner, group, mode }: FileAccess): string {
+function describeAccess({ owner, group, mode }: FileOwnerAndMode): string {
   const octal = mode.toString(8).padStart(4, '0');
   return owner === null ? octal : `${owner}:${group} ${octal}`;
 }
@@ -184,7 +189,7 @@ function isReadAtStart(resource: HostResource): boolean {
 /** Difference that is allowed between the host's clock and times of its file system, in seconds. */
 const SAME_TIME_SECONDS = 1;
 /** A file must change this long after a node's start to count as newer. File times are rounded down to seconds. */
-export const SEEN_AS_NEWER_SECONDS = SAME_TIME_SECONDS + 1.1;
+export const MIN_FILE_NEWER_GAP_SECONDS = SAME_TIME_SECONDS + 1.1;
 
 function serviceStep(
   resource: ServiceResource,
@@ -230,7 +235,7 @@ export function targetOfStep(step: HostStep): string {
 function emptiesWith(folder: string, seen: ObservedHost, before: readonly HostStep[]): boolean {
   if (seen.entries.get(folder)?.type !== 'folder') return false;
   const gone = new Set(before.filter((step) => step.change === 'remove').map(targetOfStep));
-  return childrenOf(folder, seen).every((path) => gone.has(path));
+  return observedChildPaths(folder, seen).every((path) => gone.has(path));
 }
 
 /** `- ` marks removed lines, `+ ` new ones, and two spaces one unchanged line before and after. */

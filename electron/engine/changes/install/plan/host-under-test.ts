@@ -2,8 +2,8 @@
 import { type HostPaths, hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type DesiredStateInput, desiredHostResources } from './desired.ts';
 import type { HostStep } from './host-plan.ts';
-import type { ObservedEntry, ObservedHost, ObservedService } from './observed-host.ts';
-import type { FileAccess } from './resources.ts';
+import type { ObservedFileEntry, ObservedHost, ObservedService } from './observed-host.ts';
+import type { FileOwnerAndMode } from './resources.ts';
 
 export const homePath = '/home/ops';
 export const nodeId = 'n-aaaaaaaa';
@@ -48,7 +48,7 @@ export function desired(name: 'home' | 'system', change: Partial<DesiredStateInp
 
 export class HostUnderTest implements ObservedHost {
   readonly login = 'ops';
-  readonly entries = new Map<string, ObservedEntry>();
+  readonly entries = new Map<string, ObservedFileEntry>();
   readonly digests = new Map<string, string>();
   readonly identities = new Map<string, string>();
   readonly contents = new Map<string, string>();
@@ -64,8 +64,8 @@ export class HostUnderTest implements ObservedHost {
 
   entry(
     path: string,
-    type: ObservedEntry['type'],
-    access: FileAccess = { owner: null, group: null, mode: 0o644 },
+    type: ObservedFileEntry['type'],
+    access: FileOwnerAndMode = { owner: null, group: null, mode: 0o644 },
   ): void {
     const owner = access.owner ?? this.login;
     const group = access.group ?? this.login;

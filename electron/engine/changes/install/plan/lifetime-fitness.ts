@@ -1,18 +1,18 @@
 /** Checks whether a node in `home` mode survives a logout and a reboot. */
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostView } from '../../../../contract/model.ts';
-import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
-import { type CheckFinding, failedCheck, passedCheck, blockingFinding, warningCheck } from './check-item.ts';
+import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
+import { type HostCheckFinding, failedCheck, passedCheck, blockingFinding, warningCheck } from './check-item.ts';
 
-type Login = Pick<GatheredFacts, 'facts' | 'life'>;
+type Login = Pick<GatheredHostFacts, 'facts' | 'life'>;
 
 const CHECK = 'service manager';
 
 /** Lab hosts are folders on this computer, and are not meant to outlive anything. */
-export function lifetimeFinding(
+export function rebootSurvivalFinding(
   { facts: { serviceManager, user }, life }: Login,
   origin: HostView['origin'],
-): CheckFinding {
+): HostCheckFinding {
   if (serviceManager !== 'systemd' || origin === 'lab')
     return passedCheck(CHECK, "none; Synod's own supervisor keeps nodes running, but not across a reboot");
   if (life.lingering === 'on')
@@ -36,7 +36,7 @@ export function rebootWarnings(hosts: readonly { view: HostView; gathered: Login
   const warnings = hosts.flatMap(({ view, gathered }) => {
     if (gathered === null || view.origin === 'lab') return [];
     if (gathered.facts.serviceManager === 'none') bare.push(view.name);
-    const { verdict, found, nextStep } = lifetimeFinding(gathered, view.origin);
+    const { verdict, found, nextStep } = rebootSurvivalFinding(gathered, view.origin);
     return verdict === 'warn' ? [`${view.name}: ${found}. ${nextStep}`] : [];
   });
   if (bare.length === 0) return warnings;

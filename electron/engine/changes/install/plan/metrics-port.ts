@@ -5,16 +5,16 @@ import {
   metricsListenerOf,
 } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import {
-  isWildcard,
+  isWildcardAddress,
   listenAddressesOf,
   type NodeAddresses,
 } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import type { Listener } from '../../../hosts/registry/facts.ts';
-import { type CheckFinding, failedCheck, blockingFinding } from './check-item.ts';
+import type { TcpListener } from '../../../hosts/registry/facts.ts';
+import { type HostCheckFinding, failedCheck, blockingFinding } from './check-item.ts';
 import { type HostFitnessInput, listenerOverlaps } from './fitness.ts';
 
 export interface MetricsPortInput extends Pick<HostFitnessInput, 'memberPorts'> {
-  readonly listeners: readonly Listener[];
+  readonly listeners: readonly TcpListener[];
   readonly cluster: { readonly name: string; readonly settings?: ClusterSettings | undefined };
   readonly member: NodeAddresses & { readonly peerPort: number; readonly clientPort: number };
   /** Other nodes of the cluster use the same network interfaces, as in a lab. */
@@ -23,7 +23,7 @@ export interface MetricsPortInput extends Pick<HostFitnessInput, 'memberPorts'> 
   readonly runningConfig: string | null;
 }
 
-export function metricsPortProblem(input: MetricsPortInput): CheckFinding | null {
+export function metricsPortProblem(input: MetricsPortInput): HostCheckFinding | null {
   const { cluster, member, runningConfig } = input;
   const { client } = listenAddressesOf(member);
   const wanted = metricsListenerOf(cluster.settings, client);
@@ -35,7 +35,7 @@ export function metricsPortProblem(input: MetricsPortInput): CheckFinding | null
       failedCheck(`port ${port}`, `The metrics port ${port} of ${address} ${why}`, nextStep),
     );
   if (port === member.peerPort || port === member.clientPort) return refusal('is already the peer or client port');
-  if (input.sharesNetwork && (address !== client || isWildcard(address)))
+  if (input.sharesNetwork && (address !== client || isWildcardAddress(address)))
     return refusal('would be shared by all nodes on this computer', 'Specify the metrics port without an address.');
   const owner = input.memberPorts.find((one) => one.port === port && one.cluster !== cluster.name);
   if (owner) return refusal(`belongs to the cluster ${owner.cluster}`);

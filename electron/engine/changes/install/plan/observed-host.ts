@@ -4,10 +4,10 @@
  * may print text before.
  */
 import * as z from 'zod';
-import type { DataOwner } from '../../../../../cluster-node/shared/formats/superblock-format.ts';
+import type { DataFolderOwner } from '../../../../../cluster-node/shared/formats/superblock-format.ts';
 import { parseDataOwner } from './data-owner.ts';
 
-export interface ObservedEntry {
+export interface ObservedFileEntry {
   readonly type: 'folder' | 'file' | 'link' | 'other';
   readonly mode: number;
   readonly owner: string;
@@ -38,7 +38,7 @@ export interface ObservedHost {
   /** User name of the login. */
   readonly login: string;
   /** Keyed by absolute path. A path without an entry does not exist on the host. */
-  readonly entries: ReadonlyMap<string, ObservedEntry>;
+  readonly entries: ReadonlyMap<string, ObservedFileEntry>;
   /** SHA-256 of regular files. */
   readonly digests: ReadonlyMap<string, string>;
   /** Device, inode, size and times of a large file. If they are unchanged, its known digest is still valid. */
@@ -48,7 +48,7 @@ export interface ObservedHost {
   /** Folders that are not empty, among those that were checked. */
   readonly filled: ReadonlySet<string>;
   /** The owner according to the data folder's superblock. null: there is no intact superblock. */
-  readonly dataOwner: DataOwner | null;
+  readonly dataOwner: DataFolderOwner | null;
   readonly users: ReadonlyMap<string, { readonly comment: string; readonly shell: string }>;
   /** The users in the group of the system user. */
   readonly groupMembers: readonly string[];
@@ -58,12 +58,12 @@ export interface ObservedHost {
   readonly firewalls: readonly string[];
 }
 
-const types: Readonly<Record<number, ObservedEntry['type']>> = { 4: 'folder', 8: 'file', 10: 'link' };
+const types: Readonly<Record<number, ObservedFileEntry['type']>> = { 4: 'folder', 8: 'file', 10: 'link' };
 const hex = z.string().regex(/^[0-9a-f]{1,8}$/);
 const digestSchema = z.string().regex(/^[0-9a-f]{64}$/);
 
-/** Throws if this is not the output of `observeScript`. */
-export function parseObserved(stdout: string, login: string): ObservedHost {
+/** Throws if this is not the output of `observeHostScript`. */
+export function parseObservedHost(stdout: string, login: string): ObservedHost {
   const lines = stdout.split('\n').map((line) => line.split('\t'));
   const of = (key: string) => lines.filter((fields) => fields[0] === key);
   const byPath = (key: string) => new Map(of(key).map(([, path = '', value = '']) => [path, value]));
@@ -97,7 +97,13 @@ export function parseObserved(stdout: string, login: string): ObservedHost {
   };
 }
 
-function entryOf([raw = '', owner = '', group = '', bytes = '', changedAtUnixSeconds = '']: string[]): ObservedEntry {
+function entryOf([
+  raw = '',
+  owner = '',
+  group = '',
+  bytes = '',
+  changedAtUnixSeconds = '',
+]: string[]): ObservedFileEntry {
   const mode = Number.parseInt(hex.parse(raw), 16);
   return {
     type: types[mode >> 12] ?? 'other',
@@ -109,10 +115,10 @@ function entryOf([raw = '', owner = '', group = '', bytes = '', changedAtUnixSec
   };
 }
 
-export function childrenOf(folder: string, { entries }: ObservedHost): string[] {
-  return [...entries.keys()].filter((path) => path !== folder && parentOf(path) === folder);
+export function observedChildPaths(folder: string, { entries }: ObservedHost): string[] {
+  return [...entries.keys()].filter((path) => path !== folder && parentPathOf(path) === folder);
 }
 
-export function parentOf(path: string): string {
+export function parentPathOf(path: string): string {
   return path.slice(0, path.lastIndexOf('/')) || '/';
 }

@@ -5,15 +5,18 @@
 import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
   backupSenderUnits,
-  drivesTimerOf,
+  smartTimerUnitsOf,
   type HostPaths,
   storageReaderUnits,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { type DataOwner, parseOwnerJson } from '../../../../../cluster-node/shared/formats/superblock-format.ts';
+import {
+  type DataFolderOwner,
+  parseDataFolderOwner,
+} from '../../../../../cluster-node/shared/formats/superblock-format.ts';
 import { dataBelongsTo } from './data-owner.ts';
 import type { ObservedHost } from './observed-host.ts';
 import type { HostResource } from './resources.ts';
-import { generationInConfig, setAsideTarget } from './set-aside.ts';
+import { generationInConfig, oldGenerationTargetDir } from './set-aside.ts';
 
 export interface InstallObstacle {
   readonly kind: 'foreignFiles' | 'foreignData' | 'foreignUser';
@@ -21,7 +24,7 @@ export interface InstallObstacle {
   readonly nextStep: string;
 }
 
-export interface ObstacleInput {
+export interface InstallObstacleInput {
   readonly place: HostPaths;
   /** The login's home folder. In messages, paths in it begin with `~`. */
   readonly home: string;
@@ -37,21 +40,21 @@ const ownNames = /^(runtime|releases|nodes|clusters|locks|n-[a-z0-9]{8}|\.removi
 const MAX_NAMED = 5;
 
 /** The first obstacle, or null. */
-export function findInstallObstacle(input: ObstacleInput): InstallObstacle | null {
+export function findInstallObstacle(input: InstallObstacleInput): InstallObstacle | null {
   const strangers = [...strangersIn(input), ...misplaced(input)];
   if (strangers.length > 0)
-    return foreign([...new Set(strangers)].slice(0, MAX_NAMED).map((path) => shownPath(path, input.home)));
+    return foreign([...new Set(strangers)].slice(0, MAX_NAMED).map((path) => abbreviateHomePath(path, input.home)));
   return (
     ownerObstacle(input) ?? dataObstacle(input) ?? laterGeneration(input) ?? unitObstacle(input) ?? userObstacle(input)
   );
 }
 
 /** Replaces the login's home folder by `~`. */
-export function shownPath(path: string, home: string): string {
+export function abbreviateHomePath(path: string, home: string): string {
   return home !== '/' && path.startsWith(`${home}/`) ? `~${path.slice(home.length)}` : path;
 }
 
-function strangersIn({ place, observed }: ObstacleInput): string[] {
+function strangersIn({ place, observed }: InstallObstacleInput): string[] {
   return [...observed.entries].flatMap(([path, entry]) => {
     if (place.roots.includes(path)) return entry.type === 'folder' ? [] : [path];
     const root = place.roots.find((one) => path.startsWith(`${one}/`));
@@ -71,7 +74,7 @@ const wantedTypes: Partial<Record<HostResource['kind'], string>> = {
 };
 
 /** Foreign files at paths that Synod uses or needs. */
-function misplaced({ desired, observed }: ObstacleInput): string[] {
+function misplaced({ desired, observed }: InstallObstacleInput): string[] {
   return desired.flatMap((resource) => {
     const wanted = wantedTypes[resource.kind];
     if (!('path' in resource) || wanted === undefined) return [];
@@ -81,29 +84,33 @@ function misplaced({ desired, observed }: ObstacleInput): string[] {
 }
 
 /** The configuration identifies the data's owner. If it is missing, as on a reinstalled host, the superblock does. */
-function dataObstacle(input: ObstacleInput): InstallObstacle | null {
+function dataObstacle(input: InstallObstacleInput): InstallObstacle | null {
   const { place, clusterId, nodeId, observed, dataDir, desired } = input;
   const { config, configDir } = place.node(nodeId);
   const text = observed.contents.get(config);
-  const configured = parseOwnerJson(text);
+  const configured = parseDataFolderOwner(text);
   const owner = configured ?? observed.dataOwner;
   if (owner !== null)
     return dataBelongsTo(owner, input)
       ? null
-      : othersData(shownPath(configured ? configDir : dataDir, input.home), owner, input);
+      : othersData(abbreviateHomePath(configured ? configDir : dataDir, input.home), owner, input);
   // A damaged node can be removed, or begin a new generation, but not be started.
   const isRemoval = desired.some((one) => one.kind === 'noTree');
-  const isSetAside = desired.some((one) => one.kind === 'setAside' && setAsideTarget(one, observed) !== null);
+  const isSetAside = desired.some((one) => one.kind === 'setAside' && oldGenerationTargetDir(one, observed) !== null);
   if (isRemoval || isSetAside || (text === undefined && !observed.filled.has(dataDir))) return null;
   return {
     kind: 'foreignData',
-    message: `${shownPath(dataDir, input.home)} cannot be identified as data of ${clusterId}: it has no intact superblock, and the node has no valid configuration.`,
+    message: `${abbreviateHomePath(dataDir, input.home)} cannot be identified as data of ${clusterId}: it has no intact superblock, and the node has no valid configuration.`,
     nextStep:
       'Check that the right disk is mounted. If it is, replace the node. Without a quorum, recover the cluster, which reads what is left of the log.',
   };
 }
 
-function othersData(where: string, owner: DataOwner, { clusterId, nodeId }: ObstacleInput): InstallObstacle {
+function othersData(
+  where: string,
+  owner: DataFolderOwner,
+  { clusterId, nodeId }: InstallObstacleInput,
+): InstallObstacle {
   const cluster = parseGenerationId(owner.clusterId).clusterId;
   const whose =
     cluster === clusterId
@@ -117,7 +124,14 @@ function othersData(where: string, owner: DataOwner, { clusterId, nodeId }: Obst
 }
 
 /** Detects a later generation on the host: another console restored or recovered the cluster, but could not record that. */
-function laterGeneration({ place, nodeId, desired, observed, home, dataDir }: ObstacleInput): InstallObstacle | null {
+function laterGeneration({
+  place,
+  nodeId,
+  desired,
+  observed,
+  home,
+  dataDir,
+}: InstallObstacleInput): InstallObstacle | null {
   const { config, configDir } = place.node(nodeId);
   const file = desired.find((one) => one.kind === 'file' && one.path === config);
   const wanted = file?.kind === 'file' ? generationInConfig(file.content ?? undefined) : null;
@@ -126,7 +140,7 @@ function laterGeneration({ place, nodeId, desired, observed, home, dataDir }: Ob
   if (wanted === null || found === null || found <= wanted) return null;
   return {
     kind: 'foreignData',
-    message: `${shownPath(configured === null ? dataDir : configDir, home)} is in generation ${found} of the cluster, but this console knows only generation ${wanted}: another console has restored or recovered the cluster.`,
+    message: `${abbreviateHomePath(configured === null ? dataDir : configDir, home)} is in generation ${found} of the cluster, but this console knows only generation ${wanted}: another console has restored or recovered the cluster.`,
     nextStep: 'Adopt the cluster from its hosts, then run this again.',
   };
 }
@@ -135,7 +149,7 @@ function laterGeneration({ place, nodeId, desired, observed, home, dataDir }: Ob
  * Detects files that the SSH user does not own. A recreated account may have a new user ID, and only root can transfer
  * the old account's files to it.
  */
-function ownerObstacle({ place, desired, observed }: ObstacleInput): InstallObstacle | null {
+function ownerObstacle({ place, desired, observed }: InstallObstacleInput): InstallObstacle | null {
   if (place.name === 'system') return null;
   const { entries, login } = observed;
   const others = desired.flatMap((resource) => {
@@ -152,24 +166,24 @@ function ownerObstacle({ place, desired, observed }: ObstacleInput): InstallObst
 }
 
 export function chownAdvice(login: string, paths: readonly string[]): string {
-  const command = ['chown -R', ...[`${login}:`, ...paths].map(quoteIfNeeded)].join(' ');
+  const command = ['chown -R', ...[`${login}:`, ...paths].map(shellQuoteIfNeeded)].join(' ');
   return `If the account was created again or replaced, as after a reinstallation, run \`${command}\` as root on the host.`;
 }
 
 /** For a command in a message. */
-export function quoteIfNeeded(text: string): string {
+export function shellQuoteIfNeeded(text: string): string {
   return /^[\w./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
-function unitObstacle({ place, nodeId, observed, home }: ObstacleInput): InstallObstacle | null {
-  const { timer, service } = drivesTimerOf(nodeId);
+function unitObstacle({ place, nodeId, observed, home }: InstallObstacleInput): InstallObstacle | null {
+  const { timer, service } = smartTimerUnitsOf(nodeId);
   const ofSockets = [backupSenderUnits(nodeId), storageReaderUnits(nodeId)].flatMap((one) => [one.socket, one.service]);
   const units = [place.node(nodeId).unit, timer, service, ...ofSockets];
   const other = units.find(({ path }) => observed.contents.get(path)?.includes(nodeId) === false);
-  return other ? foreign([shownPath(other.path, home)]) : null;
+  return other ? foreign([abbreviateHomePath(other.path, home)]) : null;
 }
 
-function userObstacle({ desired, observed }: ObstacleInput): InstallObstacle | null {
+function userObstacle({ desired, observed }: InstallObstacleInput): InstallObstacle | null {
   const wanted = desired.find((one) => one.kind === 'user');
   if (!wanted) return null;
   const user = observed.users.get(wanted.name);

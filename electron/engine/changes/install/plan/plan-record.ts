@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { clusterSettingsSchema } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { timeoutsSchema } from '../../../../contract/clusters.ts';
+import { clusterTimeoutsSchema } from '../../../../contract/clusters.ts';
 import { hostNetworkSchema } from '../../../../contract/host-network.ts';
 import {
   clusterIdSchema,
@@ -19,14 +19,14 @@ import type { HostStep } from './host-plan.ts';
 import type { ObservedHost } from './observed-host.ts';
 import { type HostResource, resourceLabel } from './resources.ts';
 
-export const plannedOnHostSchema = z.object({
+export const storedHostPlanSchema = z.object({
   hostId: hostIdSchema,
   host: z.string(),
   /** Observed state of each resource in the plan, as text. */
   seen: z.record(z.string(), z.string()),
   steps: z.array(planStepSchema),
 });
-export type PlannedOnHost = z.infer<typeof plannedOnHostSchema>;
+export type StoredHostPlan = z.infer<typeof storedHostPlanSchema>;
 
 /** The requested cluster. */
 export const clusterDraftSchema = z.object({
@@ -34,7 +34,7 @@ export const clusterDraftSchema = z.object({
   clusterId: clusterIdSchema,
   place: installModeSchema,
   settings: clusterSettingsSchema.optional(),
-  timeouts: timeoutsSchema.optional(),
+  timeouts: clusterTimeoutsSchema.optional(),
   /** The name of the cluster's intermediate CA. */
   ca: nameSchema.optional(),
   /** As PEM. */
@@ -54,19 +54,19 @@ export const clusterDraftSchema = z.object({
 });
 export type ClusterDraft = z.infer<typeof clusterDraftSchema>;
 
-export const planRecordSchema = z.object({
+export const storedPlanSchema = z.object({
   hash: z.string(),
   name: nameSchema,
   /** null: the cluster already exists. */
   draft: clusterDraftSchema.nullable(),
-  hosts: z.array(plannedOnHostSchema),
+  hosts: z.array(storedHostPlanSchema),
 });
-export type PlanRecord = z.infer<typeof planRecordSchema>;
+export type StoredPlan = z.infer<typeof storedPlanSchema>;
 
-export function plannedOnHost(
+export function storedHostPlanOf(
   host: { hostId: string; name: string },
   inspected: { resources: readonly HostResource[]; observed: ObservedHost; steps: readonly HostStep[] },
-): PlannedOnHost {
+): StoredHostPlan {
   return {
     hostId: host.hostId,
     host: host.name,
@@ -109,7 +109,7 @@ function seenOf(resource: HostResource, observed: ObservedHost): string {
 const MAX_NAMED = 5;
 
 /** Describes what has changed since the plan. */
-export function describePlanDrift(planned: readonly PlannedOnHost[], now: readonly PlannedOnHost[]): string {
+export function describePlanDrift(planned: readonly StoredHostPlan[], now: readonly StoredHostPlan[]): string {
   const changes = now.flatMap((host) => {
     const before = planned.find((one) => one.hostId === host.hostId);
     if (!before) return [`${host.host} was not in the plan`];

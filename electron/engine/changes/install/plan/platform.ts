@@ -9,11 +9,11 @@ export const runtimeArchitectures: Readonly<Record<string, string>> = {
 };
 
 /** Oldest glibc that Node's Linux builds support. RHEL 8, Debian 10 and Ubuntu 20.04 have it. */
-export const OLDEST_GLIBC = '2.28';
+export const MIN_GLIBC_VERSION = '2.28';
 
 /** `libc`: "glibc 2.36", "musl". null: unknown, so it may work. */
 export function isSupportedLibc(libc: string | null): boolean {
   if (libc === null) return true;
   const version = /^glibc (\d+\.\d+)/.exec(libc)?.[1];
-  return version !== undefined && version.localeCompare(OLDEST_GLIBC, 'en', { numeric: true }) >= 0;
+  return version !== undefined && version.localeCompare(MIN_GLIBC_VERSION, 'en', { numeric: true }) >= 0;
 }

@@ -6,7 +6,7 @@
  *   recorded <file>           sets pid and start; true if the file records a process of this boot
  *   lives <pid> <start>       true if the same process is still running; a zombie has ended
  */
-export const recordedProcessFunctions = `
+export const processIdentityShellFunctions = `
 boot=; [ ! -r /proc/sys/kernel/random/boot_id ] || IFS= read -r boot < /proc/sys/kernel/random/boot_id
 field() { sed -n '/.*"'"$2"'" *: *"\\{0,1\\}\\([^",}]*\\).*/{s//\\1/p;q;}' "$1" 2>/dev/null; }
 recorded() {

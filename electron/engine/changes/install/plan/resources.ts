@@ -4,7 +4,7 @@
  * returns steps, which `step-script.ts` executes. Creating, changing and removing nodes only differ in the list of
  * resources.
  */
-import type { NodePaths, NodeUnit } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { NodePaths, NodeSystemdUnit } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 
 export const installPhases = [
   'System user',
@@ -19,7 +19,7 @@ export const removalPhases = ['Stop node', 'Remove data', 'Remove programs'] as 
 export type HostPhase = (typeof installPhases)[number] | (typeof removalPhases)[number];
 
 /** A null owner means the SSH user. That user's umask and group are then ignored. */
-export interface FileAccess {
+export interface FileOwnerAndMode {
   readonly owner: string | null;
   readonly group: string | null;
   /** Permission bits, such as 0o750. */
@@ -30,7 +30,7 @@ export interface FileResource {
   readonly phase: HostPhase;
   readonly kind: 'file';
   readonly path: string;
-  readonly access: FileAccess;
+  readonly access: FileOwnerAndMode;
   /** null: created when the plan is applied, such as the certificates of a new cluster. */
   readonly content: string | null;
   /** SHA-256 of `content` as lower-case hex. null: no content yet. */
@@ -47,7 +47,7 @@ export interface UploadedResource {
   readonly phase: HostPhase;
   readonly kind: 'shipped';
   readonly path: string;
-  readonly access: FileAccess;
+  readonly access: FileOwnerAndMode;
   readonly source: 'runtime' | 'release' | 'seed';
   readonly digest: string;
   readonly bytes: number;
@@ -64,7 +64,7 @@ export interface ServiceResource {
 }
 
 /** A data folder that holds no data of an earlier generation, except in its set-aside folders. */
-export interface SetAsideResource {
+export interface GenerationDataDirResource {
   readonly phase: HostPhase;
   readonly kind: 'setAside';
   /** The data folder. */
@@ -78,13 +78,13 @@ export type HostResource =
   | FileResource
   | UploadedResource
   | ServiceResource
-  | SetAsideResource
+  | GenerationDataDirResource
   | ({ readonly phase: HostPhase } & Other);
 
 type Other =
   | { readonly kind: 'user'; readonly name: string; readonly home: string }
   /** `withFiles`: the files in the folder get the same owner. */
-  | { readonly kind: 'folder'; readonly path: string; readonly access: FileAccess; readonly withFiles?: boolean }
+  | { readonly kind: 'folder'; readonly path: string; readonly access: FileOwnerAndMode; readonly withFiles?: boolean }
   | { readonly kind: 'link'; readonly path: string; readonly to: string; readonly needsNoRestart?: boolean }
   /** An active timer of the host's systemd. */
   | { readonly kind: 'timer'; readonly name: string }
@@ -104,7 +104,7 @@ type Other =
   /** Disables lingering that Synod enabled. `path`: Synod's marker file. */
   | { readonly kind: 'noLinger'; readonly path: string; readonly user: string }
   /** A service that is stopped and disabled. */
-  | { readonly kind: 'noService'; readonly nodeId: string; readonly unit: NodeUnit }
+  | { readonly kind: 'noService'; readonly nodeId: string; readonly unit: NodeSystemdUnit }
   /** A file or link of Synod to delete. */
   | { readonly kind: 'noFile'; readonly path: string }
   /** A folder of Synod to delete with its content. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { firstConfiguration } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { formatRanges, parseRanges } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { formatSlotRanges, parseSlotRanges } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { planSalvage, type SalvagedDisk } from './salvage-plan.ts';
 
 const configurationOf = (slots: readonly number[], configId = 1) => ({
@@ -15,7 +15,7 @@ const configurationOf = (slots: readonly number[], configId = 1) => ({
 
 /** `chosen` as "1..5,7..9". */
 function disk(memberSlot: number, chosen: string, more: Partial<SalvagedDisk['survey']> = {}): SalvagedDisk {
-  const ranges = parseRanges(chosen);
+  const ranges = parseSlotRanges(chosen);
   const chosenUpTo = ranges.at(-1)?.upTo ?? more.snapshot?.slot ?? 0;
   const usual = { snapshot: null, accepted: [], damaged: [], configurations: [], isWhole: true };
   return { memberSlot, survey: { ...usual, chosenUpTo, chosen: ranges, ...more } };
@@ -28,8 +28,8 @@ function plan(...disks: SalvagedDisk[]) {
   return {
     ...figures,
     base: base?.memberSlot,
-    takes: [...takes.values()].map(formatRanges),
-    empty: formatRanges(empty),
+    takes: [...takes.values()].map(formatSlotRanges),
+    empty: formatSlotRanges(empty),
   };
 }
 

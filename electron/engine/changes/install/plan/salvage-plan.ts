@@ -14,8 +14,8 @@ import {
   votersOf,
 } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import {
-  addSlot,
-  type DiskSurvey,
+  addSlotToRanges,
+  type SalvageSurvey,
   type SlotRange,
 } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { hasDivergedLog, type UnusedDisk, incompatibleDisks } from './compatible-disks.ts';
@@ -23,7 +23,7 @@ import { hasDivergedLog, type UnusedDisk, incompatibleDisks } from './compatible
 export interface SalvagedDisk {
   readonly memberSlot: number;
   readonly survey: Pick<
-    DiskSurvey,
+    SalvageSurvey,
     | 'snapshot'
     | 'chosenUpTo'
     | 'chosen'
@@ -60,7 +60,7 @@ export interface SalvagePlan<Disk> {
   readonly unused: readonly UnusedDisk<Disk>[];
 }
 
-type Accepted = DiskSurvey['accepted'];
+type Accepted = SalvageSurvey['accepted'];
 
 export interface SalvageOptions {
   /** Member slots whose disks are excluded if logs diverge and no version has a majority. */
@@ -103,7 +103,7 @@ function combine<Disk extends SalvagedDisk>(
     const sure = disks.find(({ survey }) => rangeOf(survey.chosen, at) !== undefined);
     const source = sure ?? highestAccepted(accepted, { slot, isChosen: slot <= knownUpTo });
     if (source === undefined && slot <= knownUpTo) break;
-    addSlot((source && takes.get(source)) ?? empty, slot, {});
+    addSlotToRanges((source && takes.get(source)) ?? empty, slot, {});
     if (sure !== undefined && chosenUpTo === slot - 1) chosenUpTo = slot;
   }
   const isComplete = chosenUpTo === knownUpTo && isQuorum(disks, first);
@@ -111,7 +111,7 @@ function combine<Disk extends SalvagedDisk>(
 }
 
 /** Cuts each range off after the first barrier of a higher ballot, as `isLeftover` of paxos/rules.ts does. */
-function withoutLeftovers(accepted: Accepted, barriers: NonNullable<DiskSurvey['barriers']>): Accepted {
+function withoutLeftovers(accepted: Accepted, barriers: NonNullable<SalvageSurvey['barriers']>): Accepted {
   return accepted.flatMap((range) => {
     const upTo = barriers.reduce(
       (end, { slot, ballot }) => (range.ballot < ballot ? Math.min(end, slot) : end),

@@ -4,23 +4,26 @@
  */
 import * as z from 'zod';
 import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { firstStartPathOf, setAsideFolder } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { firstStartPathOf, oldGenerationFolder } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ObservedHost } from './observed-host.ts';
-import type { SetAsideResource } from './resources.ts';
+import type { GenerationDataDirResource } from './resources.ts';
 
 const configuredSchema = z.object({ generation: z.object({ number: z.number() }).optional() });
 
 /** The folder that the data goes to. null: the node is in the wanted generation, or was never installed. */
-export function setAsideTarget({ path, node, generation }: SetAsideResource, seen: ObservedHost): string | null {
+export function oldGenerationTargetDir(
+  { path, node, generation }: GenerationDataDirResource,
+  seen: ObservedHost,
+): string | null {
   const hasRunIn = (one: number) => seen.entries.has(firstStartPathOf(node, one));
   const config = seen.contents.get(node.config);
   const named = seen.dataOwner && parseGenerationId(seen.dataOwner.clusterId).number;
   if (hasRunIn(generation) || (generationInConfig(config) ?? named) === generation) return null;
   if (config === undefined && !seen.filled.has(path)) return null;
-  if (named !== null && named < generation) return setAsideFolder(path, named);
+  if (named !== null && named < generation) return oldGenerationFolder(path, named);
   let held = generation - 1;
   while (held > 1 && !hasRunIn(held)) held--;
-  return setAsideFolder(path, held);
+  return oldGenerationFolder(path, held);
 }
 
 /** The generation in a node's configuration file. null: there is no file, or it is damaged. */

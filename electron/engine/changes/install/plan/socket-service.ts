@@ -5,19 +5,22 @@ import {
   SYSTEM_USER,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { HostResource } from './resources.ts';
-import { enabledUnits, absentUnitFiles, type UnitSetting, unitText } from './unit.ts';
+import { enabledUnitResources, absentUnitResources, type SystemdUnitSetting, systemdUnitText } from './unit.ts';
 
 interface SocketService {
   readonly node: NodePaths;
   readonly digest: (text: string) => string;
   readonly socketTitle: string;
   readonly title: string;
-  readonly settings: readonly UnitSetting[];
+  readonly settings: readonly SystemdUnitSetting[];
 }
 
-export function socketService({ socket, service, address }: SocketUnits, given: SocketService): HostResource[] {
+export function socketServiceResources(
+  { socket, service, address }: SocketUnits,
+  given: SocketService,
+): HostResource[] {
   const texts = {
-    [service.path]: unitText({
+    [service.path]: systemdUnitText({
       Unit: [
         ['Description', given.title],
         ['PartOf', socket.name],
@@ -25,7 +28,7 @@ export function socketService({ socket, service, address }: SocketUnits, given: 
       ],
       Service: given.settings,
     }),
-    [socket.path]: unitText({
+    [socket.path]: systemdUnitText({
       Unit: [
         ['Description', given.socketTitle],
         // Consoles of earlier releases leave this unit behind when they remove the node.
@@ -42,9 +45,12 @@ export function socketService({ socket, service, address }: SocketUnits, given: 
       Install: [['WantedBy', 'multi-user.target']],
     }),
   };
-  return [...enabledUnits(socket, texts, given.digest), { phase: 'Configuration', kind: 'socket', name: socket.name }];
+  return [
+    ...enabledUnitResources(socket, texts, given.digest),
+    { phase: 'Configuration', kind: 'socket', name: socket.name },
+  ];
 }
 
-export function absentSocketService({ socket, service }: SocketUnits): HostResource[] {
-  return [{ phase: 'Stop node', kind: 'noSocket', name: socket.name }, ...absentUnitFiles(socket, service)];
+export function absentSocketServiceResources({ socket, service }: SocketUnits): HostResource[] {
+  return [{ phase: 'Stop node', kind: 'noSocket', name: socket.name }, ...absentUnitResources(socket, service)];
 }

@@ -9,21 +9,21 @@ import {
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { STORAGE_TOOLS_SCRIPT } from '../../../../../cluster-node/shared/contract/host/storage-tools.ts';
 import type { HostResource } from './resources.ts';
-import { socketService } from './socket-service.ts';
-import { quoteForUnit } from './unit.ts';
+import { socketServiceResources } from './socket-service.ts';
+import { quoteForSystemd } from './unit.ts';
 
 export function storageReaderResources(
   nodeId: string,
   node: NodePaths,
   digest: (text: string) => string,
 ): HostResource[] {
-  return socketService(storageReaderUnits(nodeId), {
+  return socketServiceResources(storageReaderUnits(nodeId), {
     node,
     digest,
     socketTitle: `Socket for the state of the storage under the Synod node ${nodeId}`,
     title: `State of the storage under the Synod node ${nodeId}`,
     settings: [
-      ['ExecStart', `/bin/sh -c ${quoteForUnit(STORAGE_TOOLS_SCRIPT)}`],
+      ['ExecStart', `/bin/sh -c ${quoteForSystemd(STORAGE_TOOLS_SCRIPT)}`],
       ['StandardInput', 'socket'],
       ['Slice', 'system.slice'],
       ['TimeoutStopSec', '2'],

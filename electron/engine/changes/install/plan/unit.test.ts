@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { dataDirOn, hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { type UnitInput, nodeUnitText } from './unit.ts';
+import { dataDirUnder, hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { type NodeUnitInput, nodeUnitText } from './unit.ts';
 
 const nodeId = 'n-aaaaaaaa';
 
-function systemNode(change: Partial<UnitInput> = {}): UnitInput {
+function systemNode(change: Partial<NodeUnitInput> = {}): NodeUnitInput {
   const place = hostPaths('system').node(nodeId);
   const names = { nodeId, nodeName: 'node-1', clusterName: 'orders' };
   return { ...names, place, dataDir: place.dataDir, peerPort: 2380, clientPort: 2379, ...change };
@@ -28,7 +28,7 @@ it('leaves a node down that says that starting it again cannot help', () => {
 it('lets a node write to its state and its data, and waits for the disk they are on', () => {
   const own = nodeUnitText(systemNode());
   expect(settings(own, 'ReadWritePaths')).toEqual([`/var/lib/synod/${nodeId}`]);
-  const chosen = nodeUnitText(systemNode({ dataDir: dataDirOn('/srv/fast disk', nodeId) }));
+  const chosen = nodeUnitText(systemNode({ dataDir: dataDirUnder('/srv/fast disk', nodeId) }));
   const data = `"/srv/fast disk/synod/${nodeId}/data"`;
   expect(settings(chosen, 'ReadWritePaths')).toEqual([`/var/lib/synod/${nodeId} ${data}`]);
   expect(settings(chosen, 'RequiresMountsFor')[0]).toContain(data);

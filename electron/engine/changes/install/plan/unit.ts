@@ -2,15 +2,15 @@
  * Creates a node's systemd unit. The same node always gets the same text. Older versions of systemd ignore unknown
  * options and log that. Version 247 and later support all options used here.
  */
-import { SENDER_SOCKET_VARIABLE } from '../../../../../cluster-node/shared/contract/services/backup-jobs.ts';
+import { BACKUP_SENDER_SOCKET_VARIABLE } from '../../../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import { noRestartExitCodes } from '../../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import {
   backupSenderUnits,
-  drivesTimerOf,
+  smartTimerUnitsOf,
   hostPaths,
   MAX_LOGGED_EXITS,
   type NodePaths,
-  type NodeUnit,
+  type NodeSystemdUnit,
   nodeLayout,
   SYSTEM_USER,
   storageReaderUnits,
@@ -21,7 +21,7 @@ import { DRIVES_FILE_VARIABLE } from '../../../../../cluster-node/shared/contrac
 import { STORAGE_SOCKET_VARIABLE } from '../../../../../cluster-node/shared/contract/host/storage-tools.ts';
 import type { HostResource } from './resources.ts';
 
-export interface UnitInput {
+export interface NodeUnitInput {
   readonly nodeId: string;
   readonly clusterName: string;
   readonly nodeName: string;
@@ -36,14 +36,14 @@ export interface UnitInput {
  * Consoles up to 0.5.0 do not detect downgrades. But their plans show each line that they remove from a file, so this
  * line warns the operator.
  */
-export const DOWNGRADE_NOTE = 'A plan that removes this line is a downgrade to Synod 0.5.0 or earlier.';
+export const UNIT_FILE_DOWNGRADE_NOTE = 'A plan that removes this line is a downgrade to Synod 0.5.0 or earlier.';
 
-export function nodeUnitText(node: UnitInput): string {
-  return node.place.unit.scope === 'system' ? `${systemUnit(node)}# ${DOWNGRADE_NOTE}\n` : userUnit(node);
+export function nodeUnitText(node: NodeUnitInput): string {
+  return node.place.unit.scope === 'system' ? `${systemUnit(node)}# ${UNIT_FILE_DOWNGRADE_NOTE}\n` : userUnit(node);
 }
 
 /** ProtectHome and PrivateTmp hide these folders from a node in `system` mode. */
-export const HIDDEN_FOLDERS = ['/home', '/root', '/run/user', '/tmp', '/var/tmp'];
+export const SANDBOX_HIDDEN_FOLDERS = ['/home', '/root', '/run/user', '/tmp', '/var/tmp'];
 
 const FIRST_UNPRIVILEGED_PORT = 1024;
 
@@ -51,12 +51,12 @@ const FIRST_UNPRIVILEGED_PORT = 1024;
 const LOG_EXIT = `exec 2>/dev/null; { tail -n ${MAX_LOGGED_EXITS - 1} $0; echo "$(date +%s) $EXIT_STATUS"; } >$0.tmp && mv $0.tmp $0`;
 
 /** The unit for a node that the host's systemd runs directly. */
-function systemUnit(node: UnitInput): string {
+function systemUnit(node: NodeUnitInput): string {
   const { place, dataDir } = node;
   const needsLowPort = Math.min(node.peerPort, node.clientPort) < FIRST_UNPRIVILEGED_PORT;
   const capabilities = needsLowPort ? 'CAP_NET_BIND_SERVICE' : '';
   const writable = dataDir.startsWith(`${place.stateDir}/`) ? [place.stateDir] : [place.stateDir, dataDir];
-  return unitText({
+  return systemdUnitText({
     Unit: [
       ...heading(node),
       // The node opens ports at an address of this host, so that must exist first.
@@ -72,15 +72,15 @@ function systemUnit(node: UnitInput): string {
       ['Type', 'notify'],
       // The node notifies systemd through a child process.
       ['NotifyAccess', 'all'],
-      ['ExecStart', `${nodeProgramOf(place)} run --config ${quoteForUnit(place.config)}`],
+      ['ExecStart', `${nodeProgramOf(place)} run --config ${quoteForSystemd(place.config)}`],
       [
         'ExecStopPost',
-        `-/bin/sh -c ${quoteForUnit(LOG_EXIT)} ${quoteForUnit(`${place.stateDir}/${nodeLayout.exits}`)}`,
+        `-/bin/sh -c ${quoteForSystemd(LOG_EXIT)} ${quoteForSystemd(`${place.stateDir}/${nodeLayout.exits}`)}`,
       ],
       // The flight recorder needs the boot id. In a container, /proc shows the outer machine's boot id instead.
       ['Environment', 'SYNOD_BOOT_ID=%b'],
-      ['Environment', `${DRIVES_FILE_VARIABLE}=${drivesTimerOf(node.nodeId).reading}`],
-      ['Environment', `${SENDER_SOCKET_VARIABLE}=${backupSenderUnits(node.nodeId).address}`],
+      ['Environment', `${DRIVES_FILE_VARIABLE}=${smartTimerUnitsOf(node.nodeId).reading}`],
+      ['Environment', `${BACKUP_SENDER_SOCKET_VARIABLE}=${backupSenderUnits(node.nodeId).address}`],
       ['Environment', `${STORAGE_SOCKET_VARIABLE}=${storageReaderUnits(node.nodeId).address}`],
       ['User', SYSTEM_USER],
       ['Group', SYSTEM_USER],
@@ -109,7 +109,7 @@ function systemUnit(node: UnitInput): string {
       ['OOMScoreAdjust', '-500'],
       ['LogRateLimitIntervalSec', '30'],
       ['LogRateLimitBurst', '2000'],
-      ...hardeningSettings(capabilities),
+      ...unitHardeningSettings(capabilities),
     ],
     Install: [['WantedBy', 'multi-user.target']],
   });
@@ -119,7 +119,7 @@ function systemUnit(node: UnitInput): string {
  * Some options cannot be used. MemoryDenyWriteExecute: V8 compiles to machine code at run time. PrivateUsers: removes
  * the capability for low ports. ProcSubset: hides the memory size in /proc/meminfo.
  */
-export function hardeningSettings(capabilities: string): readonly UnitSetting[] {
+export function unitHardeningSettings(capabilities: string): readonly SystemdUnitSetting[] {
   return [
     ['CapabilityBoundingSet', capabilities],
     ['AmbientCapabilities', capabilities],
@@ -150,13 +150,13 @@ export function hardeningSettings(capabilities: string): readonly UnitSetting[] 
 }
 
 /** The unit for a supervisor in the login's systemd. The supervisor manages the node as it does without systemd. */
-function userUnit(node: UnitInput): string {
+function userUnit(node: NodeUnitInput): string {
   const { place } = node;
-  return unitText({
+  return systemdUnitText({
     Unit: heading(node),
     Service: [
       ['Type', 'exec'],
-      ['ExecStart', `${nodeProgramOf(place)} supervise --node-dir ${quoteForUnit(place.configDir)}`],
+      ['ExecStart', `${nodeProgramOf(place)} supervise --node-dir ${quoteForSystemd(place.configDir)}`],
       ['UMask', '0077'],
       // The supervisor exits with 0 when it is stopped, and with 3 if another supervisor manages this node.
       ['Restart', 'on-failure'],
@@ -170,20 +170,20 @@ function userUnit(node: UnitInput): string {
   });
 }
 
-function heading(node: UnitInput): readonly UnitSetting[] {
+function heading(node: NodeUnitInput): readonly SystemdUnitSetting[] {
   return [['Description', `Synod node ${node.nodeName} (${node.nodeId}) of the cluster ${node.clusterName}`]];
 }
 
 export function nodeProgramOf({ versionLinks }: NodePaths): string {
   const runtime = `${versionLinks.runtime}/node`;
   // systemd does not support quotes and variables in the program's path. So `env` gets it as an argument.
-  const program = /['"$\\]/.test(runtime) ? `/usr/bin/env ${quoteForUnit(runtime)}` : quoteForUnit(runtime);
-  return `${program} ${quoteForUnit(`${versionLinks.release}/synod-node.cjs`)}`;
+  const program = /['"$\\]/.test(runtime) ? `/usr/bin/env ${quoteForSystemd(runtime)}` : quoteForSystemd(runtime);
+  return `${program} ${quoteForSystemd(`${versionLinks.release}/synod-node.cjs`)}`;
 }
 
 /** Additional unit files, keyed by path, and the symlink that starts `trigger` at boot. */
-export function enabledUnits(
-  trigger: NodeUnit,
+export function enabledUnitResources(
+  trigger: NodeSystemdUnit,
   texts: Readonly<Record<string, string>>,
   digest: (text: string) => string,
 ): HostResource[] {
@@ -200,16 +200,16 @@ export function enabledUnits(
   ];
 }
 
-export function absentUnitFiles(trigger: NodeUnit, service: NodeUnit): HostResource[] {
+export function absentUnitResources(trigger: NodeSystemdUnit, service: NodeSystemdUnit): HostResource[] {
   return [unitWantsLinkOf(trigger), trigger.path, service.path]
     .flatMap((path) => [path, `${path}.synod-new`])
     .map((path) => ({ phase: 'Remove data', kind: 'noFile', path }));
 }
 
-export type UnitSetting = readonly [name: string, value: string];
+export type SystemdUnitSetting = readonly [name: string, value: string];
 
-export function unitText(
-  sections: Partial<Record<'Unit' | 'Service' | 'Timer' | 'Socket' | 'Install', readonly UnitSetting[]>>,
+export function systemdUnitText(
+  sections: Partial<Record<'Unit' | 'Service' | 'Timer' | 'Socket' | 'Install', readonly SystemdUnitSetting[]>>,
 ): string {
   const texts = Object.entries(sections).map(
     ([name, settings]) => `[${name}]\n${settings.map(([key, value]) => `${key}=${value}\n`).join('')}`,
@@ -224,6 +224,6 @@ function quoted(path: string): string {
 }
 
 /** In commands, dollar signs must be escaped as well, because they start variables (systemd.service(5)). */
-export function quoteForUnit(path: string): string {
+export function quoteForSystemd(path: string): string {
   return quoted(path).replaceAll('$', () => '$$');
 }

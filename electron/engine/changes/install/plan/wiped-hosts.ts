@@ -25,7 +25,7 @@ export interface NodeFilesOnHost {
 
 const knownDisksSchema = z.object({ disks: z.record(z.string(), z.unknown()) });
 
-/** The member slots in the text of `KNOWN_DISKS_FILE`. None if it is missing or damaged. */
+/** The member slots in the text of `PEER_DISKS_FILE`. None if it is missing or damaged. */
 export function parseKnownMemberSlots(text = ''): number[] {
   try {
     return Object.keys(knownDisksSchema.parse(JSON.parse(text)).disks).map(Number);

@@ -5,21 +5,29 @@ import { totalmem } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KeySelection } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { generationIdOf, parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
-import type { HistoryJob } from '../../../../../cluster-node/shared/contract/services/archived-history.ts';
-import { currentHistoryOf } from '../../../../../cluster-node/shared/contract/services/histories.ts';
-import { bestVerifiedRead } from '../../../../../cluster-node/shared/contract/services/verification.ts';
+import type { ArchivedHistoryJob } from '../../../../../cluster-node/shared/contract/services/archived-history.ts';
+import { currentHistoryIdOf } from '../../../../../cluster-node/shared/contract/services/histories.ts';
+import { bestVerifiedBackupRead } from '../../../../../cluster-node/shared/contract/services/verification.ts';
 import { formatZonedTime } from '../../../../shared/times.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { needsIdentityError } from '../../backup/age.ts';
-import { fetchSnapshot, type FetchProgress, type FetchContext } from '../../restore/point-in-time/fetch.ts';
+import { ageIdentityNeededError } from '../../backup/age.ts';
+import {
+  fetchSnapshot,
+  type ArchiveFetchProgress,
+  type ArchiveFetchContext,
+} from '../../restore/point-in-time/fetch.ts';
 import {
   findStoredArchive,
   unreadableLocationError,
   type StoredArchive,
 } from '../../restore/point-in-time/find-store.ts';
-import type { PointInTimeParts } from '../../restore/point-in-time/restores.ts';
-import { fileDefectOf, runReplayPlan, type StoredFile } from '../../restore/point-in-time/replay-to-target.ts';
-import type { FileDefect } from '../../restore/point-in-time/refusals.ts';
+import type { PointInTimeDeps } from '../../restore/point-in-time/restores.ts';
+import {
+  archiveFileDefectOf,
+  runReplayPlan,
+  type StoredArchiveFile,
+} from '../../restore/point-in-time/replay-to-target.ts';
+import type { ArchiveFileDefect } from '../../restore/point-in-time/refusals.ts';
 import type { ReplayProgram } from '../../restore/point-in-time/replay-process.ts';
 import {
   type ArchivedFiles,
@@ -29,7 +37,7 @@ import {
   type RevisionRange,
   replayPlanCovering,
 } from './coverage.ts';
-import { type HistoryProcess, type StartedHistory, startHistoryProcess } from './history-process.ts';
+import { type ArchiveReaderProcess, type StartedArchiveReader, startArchiveReader } from './history-process.ts';
 
 const POLL_MS = 2000;
 /** Nodes archive a segment every 30 seconds, so this allows for one failed attempt. */
@@ -48,7 +56,7 @@ export interface ArchivingCluster {
   readonly fork?: { readonly text: string; readonly nextStep: string } | undefined;
 }
 
-export interface ArchiveParts {
+export interface LogArchiveDeps {
   /** null: the cluster has no backup destination. */
   readonly describe: (clusterId: string) => ArchivingCluster | null;
   readonly list: (clusterId: string) => Promise<StoredArchive>;
@@ -56,27 +64,25 @@ export interface ArchiveParts {
   /** Waits before the destination is listed again. */
   readonly pause: (signal: AbortSignal) => Promise<void>;
   readonly program: ReplayProgram;
-  readonly memory: HistoryJob['memory'];
+  readonly memory: ArchivedHistoryJob['memory'];
 }
 
-export function archiveParts(parts: PointInTimeParts): ArchiveParts {
+export function createLogArchiveDeps(deps: PointInTimeDeps): LogArchiveDeps {
   const maxBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2;
   return {
     describe(clusterId) {
-      const cluster = parts.store.cluster(clusterId);
+      const cluster = deps.store.cluster(clusterId);
       const isArchiving = cluster.settings?.recordChanges === true;
       if (!cluster.duties?.backups?.store) return null;
-      const reports = parts.nodes
-        .status(clusterId)
-        .members.flatMap(({ sample }) => sample?.backups?.verification ?? []);
+      const reports = deps.nodes.status(clusterId).members.flatMap(({ sample }) => sample?.backups?.verification ?? []);
       const fork = reports.flatMap(({ problem }) => problem ?? []).find(({ kind }) => kind === 'forked');
-      const historyId = bestVerifiedRead(reports)?.chain.end.historyId;
+      const historyId = bestVerifiedBackupRead(reports)?.chain.end.historyId;
       return { generationId: generationIdOf(cluster), isArchiving, historyId, fork };
     },
-    list: (cluster) => findStoredArchive(parts, { cluster, target: { kind: 'latest' } }),
-    inFolder: (work) => parts.fetched.inFolder(work),
+    list: (cluster) => findStoredArchive(deps, { cluster, target: { kind: 'latest' } }),
+    inFolder: (work) => deps.fetched.inFolder(work),
     pause: (signal) => sleep(POLL_MS, undefined, { signal }),
-    program: parts.resources,
+    program: deps.resources,
     memory: { narrowAtBytes: Math.min(NARROW_AT_BYTES, maxBytes / 2), maxBytes },
   };
 }
@@ -90,7 +96,7 @@ export interface ArchiveRequest {
 }
 
 interface Cached {
-  readonly history: HistoryProcess;
+  readonly history: ArchiveReaderProcess;
   /** The history and a digest of the secret key, so that nobody reads decrypted values without that key. */
   readonly owner: string;
   readonly keys: KeySelection;
@@ -99,31 +105,31 @@ interface Cached {
 }
 
 export class LogArchives {
-  readonly #parts: ArchiveParts;
+  readonly #deps: LogArchiveDeps;
   readonly #cached = new Set<Cached>();
   /** The first readable revision of each backup that was loaded, by name. */
   readonly #backupFrom = new Map<string, number>();
-  readonly #progress = new Map<string, () => FetchProgress>();
+  readonly #progress = new Map<string, () => ArchiveFetchProgress>();
   readonly #closing = new AbortController();
   #loading: Promise<unknown> = Promise.resolve();
 
-  constructor(parts: ArchiveParts) {
-    this.#parts = parts;
+  constructor(deps: LogArchiveDeps) {
+    this.#deps = deps;
   }
 
   has(clusterId: string): boolean {
-    return this.#parts.describe(clusterId) !== null;
+    return this.#deps.describe(clusterId) !== null;
   }
 
-  progress(clusterId: string): FetchProgress | null {
+  progress(clusterId: string): ArchiveFetchProgress | null {
     return this.#progress.get(clusterId)?.() ?? null;
   }
 
   async list(clusterId: string): Promise<ArchivedFiles> {
-    const all = await this.#parts.list(clusterId);
-    const { generationId: generation = clusterId, fork } = this.#parts.describe(clusterId) ?? {};
+    const all = await this.#deps.list(clusterId);
+    const { generationId: generation = clusterId, fork } = this.#deps.describe(clusterId) ?? {};
     if (fork) throw new ArchiveGap({ message: fork.text, nextStep: fork.nextStep }, null);
-    const current = currentHistoryOf(generation, all.backups);
+    const current = currentHistoryIdOf(generation, all.backups);
     return {
       ...all,
       backups: all.backups.filter(({ generationId }) => generationId === current),
@@ -133,7 +139,10 @@ export class LogArchives {
   }
 
   /** Throws ArchiveGap, and FailureError `identityNeeded`, `folderNotRead`, `notReplayed`. */
-  async use<T>(wanted: ArchiveRequest & RevisionRange, read: (history: HistoryProcess) => Promise<T>): Promise<T> {
+  async use<T>(
+    wanted: ArchiveRequest & RevisionRange,
+    read: (history: ArchiveReaderProcess) => Promise<T>,
+  ): Promise<T> {
     const cached = this.#take(wanted) ?? (await this.#serially(wanted));
     try {
       return await read(cached.history);
@@ -148,7 +157,7 @@ export class LogArchives {
   }
 
   #labelsOf({ clusterId, identity, keys }: ArchiveRequest) {
-    const { generationId, historyId = generationId, fork } = this.#parts.describe(clusterId) ?? {};
+    const { generationId, historyId = generationId, fork } = this.#deps.describe(clusterId) ?? {};
     const owner = `${fork ? 'forked' : historyId} ${hash('sha256', identity)}`;
     return { owner, keys };
   }
@@ -183,10 +192,10 @@ export class LogArchives {
     const signal = AbortSignal.any([this.#closing.signal, ...(wanted.signal ? [wanted.signal] : [])]);
     signal.throwIfAborted();
     const labels = this.#labelsOf(wanted);
-    const show: FetchContext['show'] = (progress) => this.#progress.set(clusterId, progress);
+    const show: ArchiveFetchContext['show'] = (progress) => this.#progress.set(clusterId, progress);
     try {
       const all = await this.#listUpTo(wanted, { signal, show });
-      const history = await this.#parts.inFolder((folder) =>
+      const history = await this.#deps.inFolder((folder) =>
         this.#load(wanted, all, { folder, identity, signal, show }).finally(() =>
           rm(folder, { recursive: true, force: true }),
         ),
@@ -213,43 +222,47 @@ export class LogArchives {
   /** A client may compact revisions before the nodes have archived them. They arrive with the next segment. */
   async #listUpTo(
     { clusterId, upTo, identity }: ArchiveRequest & RevisionRange,
-    { signal, show }: Pick<FetchContext, 'signal' | 'show'>,
+    { signal, show }: Pick<ArchiveFetchContext, 'signal' | 'show'>,
   ) {
     show(() => ({ text: 'listing the backup destination', fraction: null }));
     for (let polls = 0; ; polls++) {
       const all = await this.list(clusterId);
       const [backup] = all.backups;
       if (identity === '' && backup && all.backups.every(({ isEncrypted }) => isEncrypted))
-        throw needsIdentityError(backup.name);
-      if (!isArchiveBehind(all, upTo) || polls === MAX_POLLS || !this.#parts.describe(clusterId)?.isArchiving)
+        throw ageIdentityNeededError(backup.name);
+      if (!isArchiveBehind(all, upTo) || polls === MAX_POLLS || !this.#deps.describe(clusterId)?.isArchiving)
         return all;
       show(() => ({ text: `waiting for the nodes to archive revision ${upTo}`, fraction: null }));
-      await this.#parts.pause(signal);
+      await this.#deps.pause(signal);
     }
   }
 
   /** A file that turns out to be bad is left out, and the replay is planned again. */
-  async #load(wanted: ArchiveRequest & RevisionRange, all: ArchivedFiles, work: FetchContext): Promise<HistoryProcess> {
-    const { program, memory } = this.#parts;
+  async #load(
+    wanted: ArchiveRequest & RevisionRange,
+    all: ArchivedFiles,
+    work: ArchiveFetchContext,
+  ): Promise<ArchiveReaderProcess> {
+    const { program, memory } = this.#deps;
     const { from } = wanted;
     const keys = { ...wanted.keys, hidesTestKeys: false };
-    const flaws = new Map<StoredFile, FileDefect>();
+    const flaws = new Map<StoredArchiveFile, ArchiveFileDefect>();
     const unread = new Set<string>();
     for (;;) {
-      const intact = <T extends StoredFile>(files: readonly T[]) => files.filter((file) => !flaws.has(file));
+      const intact = <T extends StoredArchiveFile>(files: readonly T[]) => files.filter((file) => !flaws.has(file));
       const usable = { ...all, backups: intact(all.backups), pieces: intact(all.pieces) };
       const gap = () => findArchiveGap(wanted, { all, usable, flaws: [...flaws.values()] });
       const route = replayPlanCovering(wanted, usable);
       if (route === null || (this.#backupFrom.get(route.backup.name) ?? 0) > from) throw gap();
       await Promise.all([...this.#cached].filter(({ users }) => users === 0).map((one) => this.#drop(one)));
       const since = `from ${formatZonedTime(route.backup.createdAtUnixMs)}`;
-      const dated = ({ text, fraction }: FetchProgress) => ({ text: `${since}, ${text}`, fraction });
-      const own: FetchContext = { ...work, show: (progress) => work.show(() => dated(progress())) };
-      const result = await runReplayPlan<StartedHistory>(
+      const dated = ({ text, fraction }: ArchiveFetchProgress) => ({ text: `${since}, ${text}`, fraction });
+      const own: ArchiveFetchContext = { ...work, show: (progress) => work.show(() => dated(progress())) };
+      const result = await runReplayPlan<StartedArchiveReader>(
         route,
         {
           snapshotOf: (backup, to) => fetchSnapshot(backup, to, own),
-          run: (job, watch) => startHistoryProcess(program, { ...job, keys, from, memory }, watch),
+          run: (job, watch) => startArchiveReader(program, { ...job, keys, from, memory }, watch),
         },
         own,
       );
@@ -261,7 +274,7 @@ export class LogArchives {
       if (trouble === null) throw gap();
       if (trouble.isUnread && unread.add(file.name).size >= MAX_UNREAD)
         throw unreadableLocationError(file.place, trouble.reason);
-      flaws.set(file, fileDefectOf(file, trouble));
+      flaws.set(file, archiveFileDefectOf(file, trouble));
     }
   }
 }

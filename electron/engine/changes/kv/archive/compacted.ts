@@ -1,18 +1,18 @@
 /** Finds the compaction point of the nodes' history, and has shared helpers for calls that read older revisions. */
-import type { ChangeList } from '../../../../contract/change-list.ts';
+import type { KeyChangeList } from '../../../../contract/change-list.ts';
 import type { ArchiveAccess } from '../../../../contract/kv.ts';
 import { formatZonedTime } from '../../../../shared/times.ts';
 import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
 import type { EtcdChannel, EtcdClient } from '../../../hosts/etcd/client.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { askNodes } from '../ask-nodes.ts';
-import type { DataParts } from '../nodes-to-ask.ts';
-import { matchAllChanges, rawSelection } from '../selection.ts';
+import type { KvDeps } from '../nodes-to-ask.ts';
+import { EMPTY_CHANGE_FILTER, toRawKeySelection } from '../selection.ts';
 import type { ArchiveRequest, LogArchives } from './archives.ts';
-import type { HistoryProcess } from './history-process.ts';
+import type { ArchiveReaderProcess } from './history-process.ts';
 
 /** The parts for one call. */
-export interface KeyHistoryParts extends DataParts {
+export interface KeyHistoryDeps extends KvDeps {
   readonly archives: LogArchives | null;
   readonly signal: AbortSignal | undefined;
 }
@@ -32,10 +32,10 @@ export interface ArchiveHandle {
 }
 
 /** null: the cluster has no archive, or the call does not allow reading it. */
-export function archiveFor({ archives, signal }: KeyHistoryParts, asked: KeyHistoryQuery): ArchiveHandle | null {
+export function archiveFor({ archives, signal }: KeyHistoryDeps, asked: KeyHistoryQuery): ArchiveHandle | null {
   const { clusterId, archive, key = '', prefix = key, match } = asked;
   if (archive === undefined || !archives?.has(clusterId)) return null;
-  const keys = rawSelection({ prefix, match });
+  const keys = toRawKeySelection({ prefix, match });
   return { archives, request: { clusterId, identity: archive.identity ?? '', keys, signal } };
 }
 
@@ -49,7 +49,9 @@ export interface Compaction {
 }
 
 /** null: nothing was compacted. */
-export function compactionIn(list: Pick<ChangeList, 'oldest' | 'recordedFromUnixMs' | 'revision'>): Compaction | null {
+export function compactionIn(
+  list: Pick<KeyChangeList, 'oldest' | 'recordedFromUnixMs' | 'revision'>,
+): Compaction | null {
   const { oldest, recordedFromUnixMs } = list;
   if (!oldest.isCompacted) return null;
   const isRecorded = oldest.atUnixMs !== null || oldest.revision > list.revision;
@@ -62,12 +64,12 @@ export function compactionIn(list: Pick<ChangeList, 'oldest' | 'recordedFromUnix
 
 /** The node's revision and its last compaction. */
 export async function historyBounds(client: EtcdClient, serializable: boolean) {
-  const list = await client.inspect('Changes', { ...matchAllChanges, prefix: '', upTo: 0, limit: 1, serializable });
+  const list = await client.inspect('Changes', { ...EMPTY_CHANGE_FILTER, prefix: '', upTo: 0, limit: 1, serializable });
   return { revision: list.revision, compaction: compactionIn(list) };
 }
 
 /** null: nothing was compacted, or the node predates 0.4.0 and cannot report compactions. */
-export async function lastCompaction({ nodesFor }: DataParts, asked: KeyHistoryQuery): Promise<Compaction | null> {
+export async function lastCompaction({ nodesFor }: KvDeps, asked: KeyHistoryQuery): Promise<Compaction | null> {
   try {
     const ends = await askNodes(await nodesFor(asked), (client) => historyBounds(client, Boolean(asked.asKnownBy)));
     return ends.value.compaction;
@@ -96,18 +98,19 @@ export function notArchivedError(compaction: Compaction): FailureError {
   });
 }
 
-export const isCompacted = (error: unknown): boolean => error instanceof EtcdCallError && error.refusal === 'compacted';
+export const isCompactedError = (error: unknown): boolean =>
+  error instanceof EtcdCallError && error.refusal === 'compacted';
 
-/** Returns a copy of `parts` in which `route` wraps each connection to a node. */
-export function withCallRouter(parts: DataParts, route: (node: EtcdChannel) => EtcdChannel['unary']): DataParts {
+/** Returns a copy of `deps` in which `route` wraps each connection to a node. */
+export function withEtcdCallInterceptor(deps: KvDeps, route: (node: EtcdChannel) => EtcdChannel['unary']): KvDeps {
   const through = (node: EtcdChannel): EtcdChannel => ({
     unary: route(node),
     stream: (path, message) => node.stream(path, message),
     close: () => node.close(),
   });
-  return { ...parts, nodesFor: async (about) => ({ ...(await parts.nodesFor(about)), through }) };
+  return { ...deps, nodesFor: async (about) => ({ ...(await deps.nodesFor(about)), through }) };
 }
 
-export function withArchiveSource(history: HistoryProcess, parts: DataParts): DataParts {
-  return withCallRouter(parts, () => (path, message) => history.unary(path, message));
+export function withArchiveSource(history: ArchiveReaderProcess, deps: KvDeps): KvDeps {
+  return withEtcdCallInterceptor(deps, () => (path, message) => history.unary(path, message));
 }

@@ -1,5 +1,5 @@
 /** Chooses the backup and the segments that cover some revisions of one generation, or explains why none do. */
-import { segmentsAfter } from '../../../../../cluster-node/shared/contract/services/periods.ts';
+import { segmentChainAfter } from '../../../../../cluster-node/shared/contract/services/periods.ts';
 import { formatZonedTime } from '../../../../shared/times.ts';
 import { FailureError, type FailureFacts } from '../../../state/failures/failure.ts';
 import type { StoredArchive } from '../../restore/point-in-time/find-store.ts';
@@ -9,7 +9,7 @@ import {
   positionOfSegment,
   archivePositionsOf,
 } from '../../restore/point-in-time/pure/replay-plan.ts';
-import { type FileDefect, describeFileDefect } from '../../restore/point-in-time/refusals.ts';
+import { type ArchiveFileDefect, describeArchiveFileDefect } from '../../restore/point-in-time/refusals.ts';
 
 /** The keys must be readable at these revisions, both inclusive. */
 export interface RevisionRange {
@@ -45,7 +45,9 @@ export function replayPlanCovering({ from, upTo, isToEnd }: RevisionRange, usabl
   const backups = inOrder(usable);
   const base = backups.findLastIndex(({ revision }) => revision <= from);
   for (const backup of backups.slice(Math.max(base, 0))) {
-    const segments = segmentsAfter(backup, usable.pieces).filter(({ firstSlot, lastSlot }) => firstSlot <= lastSlot);
+    const segments = segmentChainAfter(backup, usable.pieces).filter(
+      ({ firstSlot, lastSlot }) => firstSlot <= lastSlot,
+    );
     const needed = [backup, ...segments].findIndex(({ revision }) => revision >= upTo);
     // Include one more segment, for the writes that were in flight when the last needed segment ended.
     if (needed !== -1) return { backup, pieces: isToEnd ? segments : segments.slice(0, needed + 1) };
@@ -56,16 +58,16 @@ export function replayPlanCovering({ from, upTo, isToEnd }: RevisionRange, usabl
 /** `usable` is `all` without the files in `flaws`. */
 export function findArchiveGap(
   { from, upTo }: RevisionRange,
-  { all, usable, flaws }: { all: ArchivedFiles; usable: StoredArchive; flaws: readonly FileDefect[] },
+  { all, usable, flaws }: { all: ArchivedFiles; usable: StoredArchive; flaws: readonly ArchiveFileDefect[] },
 ): ArchiveGap {
   const backups = inOrder(usable);
   const base = backups.findLast(({ revision }) => revision <= from);
-  const last = base && segmentsAfter(base, usable.pieces).at(-1);
+  const last = base && segmentChainAfter(base, usable.pieces).at(-1);
   const before = last ? positionOfSegment(last) : base ? positionOfBackup(base) : null;
   const next = backups.find(({ revision }) => revision > (before?.revision ?? 0));
   const archive = `The archived log of ${all.clusterName} in ${all.location}`;
   const gap = (message: string, nextStep: string) => {
-    const causes = [...flaws.map((flaw) => `Cause: ${describeFileDefect(flaw)}.`), ...all.unknown];
+    const causes = [...flaws.map((flaw) => `Cause: ${describeArchiveFileDefect(flaw)}.`), ...all.unknown];
     return new ArchiveGap({ message: [message, ...causes].join(' '), nextStep }, before);
   };
   if (before === null) {

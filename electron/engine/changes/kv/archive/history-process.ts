@@ -1,27 +1,31 @@
 /** A running `synod-node history`, which holds a part of the archived history in memory. */
 import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
-  type HistoryJob,
-  type HistoryRequest,
-  historyAnswerSchema,
-  historyOutcomeSchema,
-  type LoadedHistory,
+  type ArchivedHistoryJob,
+  type ArchivedHistoryRequest,
+  archivedHistoryAnswerSchema,
+  archivedHistoryOutcomeSchema,
+  type LoadedArchivedHistory,
 } from '../../../../../cluster-node/shared/contract/services/archived-history.ts';
-import type { UnusableFile } from '../../../../../cluster-node/shared/contract/services/replay.ts';
-import { errorOfStatus } from '../../../hosts/etcd/call-error.ts';
+import type { UnusableReplayFile } from '../../../../../cluster-node/shared/contract/services/replay.ts';
+import { errorOfGrpcStatus } from '../../../hosts/etcd/call-error.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { type ReplayProgram, type ReplayObserver, startReplay } from '../../restore/point-in-time/replay-process.ts';
+import {
+  type ReplayProgram,
+  type ReplayObserver,
+  spawnReplayProcess,
+} from '../../restore/point-in-time/replay-process.ts';
 
-type Child = ReturnType<typeof startReplay>;
+type Child = ReturnType<typeof spawnReplayProcess>;
 
-export class HistoryProcess {
+export class ArchiveReaderProcess {
   /** `upTo` grows when changes are appended. */
-  readonly loaded: LoadedHistory;
+  readonly loaded: LoadedArchivedHistory;
   readonly end: Child['end'];
   readonly closed: Child['closed'];
   readonly #ask: Child['ask'];
 
-  constructor({ ask, end, closed }: Child, loaded: LoadedHistory) {
+  constructor({ ask, end, closed }: Child, loaded: LoadedArchivedHistory) {
     [this.#ask, this.end, this.closed, this.loaded] = [ask, end, closed, loaded];
   }
 
@@ -30,31 +34,31 @@ export class HistoryProcess {
     return this.send({ kind: 'call', path, message: Buffer.from(message).toString('base64') });
   }
 
-  async send(request: HistoryRequest): Promise<Uint8Array> {
-    const { code, message, upTo } = await this.#ask(request, historyAnswerSchema);
+  async send(request: ArchivedHistoryRequest): Promise<Uint8Array> {
+    const { code, message, upTo } = await this.#ask(request, archivedHistoryAnswerSchema);
     this.loaded.upTo = upTo;
     if (code === 0) return Buffer.from(message, 'base64');
-    throw errorOfStatus({ 'grpc-status': String(code), 'grpc-message': message }, 'the archived log');
+    throw errorOfGrpcStatus({ 'grpc-status': String(code), 'grpc-message': message }, 'the archived log');
   }
 }
 
-export interface StartedHistory {
+export interface StartedArchiveReader {
   readonly kind: 'loaded';
-  readonly history: HistoryProcess;
+  readonly history: ArchiveReaderProcess;
 }
 
 /** Throws FailureError `notReplayed`. */
-export async function startHistoryProcess(
+export async function startArchiveReader(
   program: ReplayProgram,
-  job: HistoryJob,
+  job: ArchivedHistoryJob,
   watch: ReplayObserver,
-): Promise<StartedHistory | UnusableFile> {
-  const child = startReplay(program, 'history');
-  const outcome = await child.ask(job, historyOutcomeSchema, watch).catch(async (error: unknown) => {
+): Promise<StartedArchiveReader | UnusableReplayFile> {
+  const child = spawnReplayProcess(program, 'history');
+  const outcome = await child.ask(job, archivedHistoryOutcomeSchema, watch).catch(async (error: unknown) => {
     await child.end();
     throw error;
   });
-  if (outcome.kind === 'loaded') return { kind: 'loaded', history: new HistoryProcess(child, outcome) };
+  if (outcome.kind === 'loaded') return { kind: 'loaded', history: new ArchiveReaderProcess(child, outcome) };
   await child.end();
   if (outcome.kind !== 'tooLarge') return outcome;
   throw new FailureError({

@@ -1,10 +1,15 @@
 /** Continues lists of changes and versions in the archived log, backwards, one backup with its segments at a time. */
-import type { WriteActivity, ActivityRequest, ChangeList, ChangesRequest } from '../../../../contract/change-list.ts';
+import type {
+  WriteActivity,
+  WriteActivityRequest,
+  KeyChangeList,
+  KeyChangeListRequest,
+} from '../../../../contract/change-list.ts';
 import type { KeyVersions, KeyVersionsRequest } from '../../../../contract/key-history.ts';
 import type { MissingHistory } from '../../../../contract/kv.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { IN_FLIGHT_MS, archivePositionsOf } from '../../restore/point-in-time/pure/replay-plan.ts';
-import { writeActivityOf, mergeBuckets, listChanges } from '../change-list.ts';
+import { MAX_WRITE_IN_FLIGHT_MS, archivePositionsOf } from '../../restore/point-in-time/pure/replay-plan.ts';
+import { writeActivityOf, mergeActivityBuckets, fetchKeyChangeList } from '../change-list.ts';
 import { versionsOfKey } from '../key-history.ts';
 import type { NodeSelector } from '../nodes-to-ask.ts';
 import {
@@ -15,23 +20,26 @@ import {
   type Compaction,
   compactionIn,
   describeCompaction,
-  type KeyHistoryParts,
+  type KeyHistoryDeps,
   lastCompaction,
   notArchivedError,
 } from './compacted.ts';
 import { ArchiveGap } from './coverage.ts';
 
-export async function changesWithArchive(parts: KeyHistoryParts, asked: ChangesRequest): Promise<ChangeList> {
-  const list = await listChanges(parts.nodesFor, asked);
+export async function listChangesWithArchive(
+  deps: KeyHistoryDeps,
+  asked: KeyChangeListRequest,
+): Promise<KeyChangeList> {
+  const list = await fetchKeyChangeList(deps.nodesFor, asked);
   if (list.next !== null) return list;
   const { changes } = list;
-  const rest = await walkBack(parts, asked, {
+  const rest = await walkBack(deps, asked, {
     compaction: compactionIn(list),
     upTo: Math.min(asked.upTo ?? Infinity, (changes.at(-1)?.revision ?? Infinity) - 1),
     count: () => changes.length,
     hasEnough: () => changes.length > 0,
     async read(nodesFor, upTo) {
-      const page = await listChanges(nodesFor, { ...asked, upTo, limit: asked.limit - changes.length });
+      const page = await fetchKeyChangeList(nodesFor, { ...asked, upTo, limit: asked.limit - changes.length });
       changes.push(...page.changes);
       list.hasUnrecorded ||= page.hasUnrecorded;
       return page.next;
@@ -40,17 +48,20 @@ export async function changesWithArchive(parts: KeyHistoryParts, asked: ChangesR
   return { ...list, ...rest };
 }
 
-export async function activityWithArchive(parts: KeyHistoryParts, asked: ActivityRequest): Promise<WriteActivity> {
-  const activity = await writeActivityOf(parts.nodesFor, asked);
-  if (asked.fromUnixMs === null || archiveFor(parts, asked) === null) return activity;
-  const { unread } = await walkBack(parts, asked, {
-    compaction: await lastCompaction(parts, asked),
+export async function writeActivityWithArchive(
+  deps: KeyHistoryDeps,
+  asked: WriteActivityRequest,
+): Promise<WriteActivity> {
+  const activity = await writeActivityOf(deps.nodesFor, asked);
+  if (asked.fromUnixMs === null || archiveFor(deps, asked) === null) return activity;
+  const { unread } = await walkBack(deps, asked, {
+    compaction: await lastCompaction(deps, asked),
     upTo: Infinity,
     count: () => activity.buckets.length,
     hasEnough: () => false,
     async read(nodesFor, upTo) {
       const { buckets, largest } = await writeActivityOf(nodesFor, asked, upTo);
-      activity.buckets = mergeBuckets([...buckets, ...activity.buckets]);
+      activity.buckets = mergeActivityBuckets([...buckets, ...activity.buckets]);
       if ((largest?.deletes ?? 0) > (activity.largest?.deletes ?? 0)) activity.largest = largest;
       return null;
     },
@@ -58,17 +69,17 @@ export async function activityWithArchive(parts: KeyHistoryParts, asked: Activit
   return { ...activity, ...(unread && { unread }) };
 }
 
-export async function versionsWithArchive(parts: KeyHistoryParts, asked: KeyVersionsRequest): Promise<KeyVersions> {
+export async function keyVersionsWithArchive(deps: KeyHistoryDeps, asked: KeyVersionsRequest): Promise<KeyVersions> {
   const { revision, limit } = asked;
-  const before = revision === null || asked.archive === undefined ? null : await lastCompaction(parts, asked);
+  const before = revision === null || asked.archive === undefined ? null : await lastCompaction(deps, asked);
   const isGone = revision !== null && before !== null && revision < before.revision;
-  if (isGone && archiveFor(parts, asked) === null) throw notArchivedError(before);
-  const live = await versionsOfKey(parts.nodesFor, isGone ? { ...asked, revision: null, limit: 1 } : asked);
+  if (isGone && archiveFor(deps, asked) === null) throw notArchivedError(before);
+  const live = await versionsOfKey(deps.nodesFor, isGone ? { ...asked, revision: null, limit: 1 } : asked);
   if (live.hasMore && !isGone) return live;
   const versions = isGone ? [] : live.versions;
   const older = () => (versions.at(-1)?.revision ?? Infinity) - 1;
-  const { next, unread } = await walkBack(parts, asked, {
-    compaction: await lastCompaction(parts, asked),
+  const { next, unread } = await walkBack(deps, asked, {
+    compaction: await lastCompaction(deps, asked),
     upTo: Math.min(revision ?? Infinity, older()),
     count: () => versions.length,
     hasEnough: () => versions.at(-1)?.version === 1,
@@ -100,7 +111,7 @@ interface Walk {
 
 /** Returns partial results if the rest cannot be read. Fails only if there are no results at all. */
 async function walkBack(
-  parts: KeyHistoryParts,
+  deps: KeyHistoryDeps,
   asked: Listing,
   walk: Walk,
 ): Promise<{ next: number | null; unread?: MissingHistory }> {
@@ -108,15 +119,15 @@ async function walkBack(
   if (compaction === null || walk.upTo <= 1 || (asked.fromUnixMs ?? 0) > compaction.completeAfterUnixMs)
     return { next: null };
   const upTo = Math.min(walk.upTo, compaction.revision);
-  const archive = archiveFor(parts, asked);
+  const archive = archiveFor(deps, asked);
   if (archive === null) {
-    const isArchived = parts.archives?.has(asked.clusterId) ?? false;
+    const isArchived = deps.archives?.has(asked.clusterId) ?? false;
     const reasons = [describeCompaction(compaction, { isArchived })];
     return { next: null, unread: { reasons, ...(isArchived && { archivedUpTo: upTo }) } };
   }
   const reasons: string[] = [];
   try {
-    const next = await walkArchive({ ...parts, archive }, asked, { ...walk, upTo, onGap: (gap) => reasons.push(gap) });
+    const next = await walkArchive({ ...deps, archive }, asked, { ...walk, upTo, onGap: (gap) => reasons.push(gap) });
     return { next, ...(reasons.length > 0 && { unread: { reasons } }) };
   } catch (error) {
     if (!(error instanceof FailureError) || walk.count() === 0) throw error;
@@ -127,19 +138,19 @@ async function walkBack(
 }
 
 async function walkArchive(
-  parts: KeyHistoryParts & { archive: ArchiveHandle },
+  deps: KeyHistoryDeps & { archive: ArchiveHandle },
   { fromUnixMs = null, toUnixMs = null, limit = Infinity }: Listing,
   walk: Walk & { onGap: (reason: string) => void },
 ): Promise<number | null> {
-  const { archives, request } = parts.archive;
+  const { archives, request } = deps.archive;
   const marks = toUnixMs === null ? [] : archivePositionsOf(await archives.list(request.clusterId));
-  const end = marks.find(({ atUnixMs }) => atUnixMs >= (toUnixMs ?? 0) + IN_FLIGHT_MS);
+  const end = marks.find(({ atUnixMs }) => atUnixMs >= (toUnixMs ?? 0) + MAX_WRITE_IN_FLIGHT_MS);
   for (let upTo = Math.min(walk.upTo, end?.revision ?? Infinity); upTo > 1; ) {
     if (walk.count() >= limit) return upTo;
     try {
       const start = upTo;
       const { next, loaded } = await archives.use({ ...request, from: upTo - 1, upTo }, async (history) => ({
-        next: await walk.read(withArchiveSource(history, parts).nodesFor, start),
+        next: await walk.read(withArchiveSource(history, deps).nodesFor, start),
         loaded: history.loaded,
       }));
       if (next !== null || (loaded.fromUnixMs ?? Infinity) < (fromUnixMs ?? 0)) return next;
@@ -149,7 +160,7 @@ async function walkArchive(
     } catch (error) {
       if (!(error instanceof ArchiveGap)) throw error;
       walk.onGap(error.message);
-      if (error.before === null || error.before.atUnixMs + IN_FLIGHT_MS < (fromUnixMs ?? 0)) break;
+      if (error.before === null || error.before.atUnixMs + MAX_WRITE_IN_FLIGHT_MS < (fromUnixMs ?? 0)) break;
       upTo = error.before.revision;
     }
   }

@@ -1,45 +1,45 @@
 /** Reads keys at a revision or a time from a node, or from the archived log if the node has compacted it. */
 import * as z from 'zod';
 import { RangeRequest } from '../../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import type { RevisionTime } from '../../../../contract/change-list.ts';
-import { ARCHIVE_SOURCE } from '../../../../contract/kv.ts';
+import type { RevisionAtTimeRequest } from '../../../../contract/change-list.ts';
+import { ARCHIVE_SOURCE_NAME } from '../../../../contract/kv.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import { archivePositionsOf } from '../../restore/point-in-time/pure/replay-plan.ts';
 import { revisionAt } from '../change-list.ts';
-import type { DataParts } from '../nodes-to-ask.ts';
+import type { KvDeps } from '../nodes-to-ask.ts';
 import {
   type ArchiveHandle,
   type KeyHistoryQuery,
   withArchiveSource,
   archiveFor,
-  type KeyHistoryParts,
-  isCompacted,
+  type KeyHistoryDeps,
+  isCompactedError,
   lastCompaction,
   notArchivedError,
-  withCallRouter,
+  withEtcdCallInterceptor,
 } from './compacted.ts';
 import type { RevisionRange } from './coverage.ts';
 
-export async function withArchive<T extends object>(
-  parts: KeyHistoryParts,
+export async function withArchiveFallback<T extends object>(
+  deps: KeyHistoryDeps,
   asked: KeyHistoryQuery,
-  read: (parts: DataParts) => Promise<T>,
+  read: (deps: KvDeps) => Promise<T>,
 ): Promise<T> {
-  if (asked.archive === undefined) return read(parts);
-  const archive = archiveFor(parts, asked);
+  if (asked.archive === undefined) return read(deps);
+  const archive = archiveFor(deps, asked);
   const source: { node?: string } = {};
   const answer = await read(
-    withCallRouter(parts, (node) => async (path, message) => {
+    withEtcdCallInterceptor(deps, (node) => async (path, message) => {
       try {
         return await node.unary(path, message);
       } catch (error) {
-        const revision = isCompacted(error) ? revisionIn(path, message) : 0;
+        const revision = isCompactedError(error) ? revisionIn(path, message) : 0;
         if (revision === 0) throw error;
         if (archive === null) {
-          const compaction = await lastCompaction(parts, asked);
+          const compaction = await lastCompaction(deps, asked);
           throw compaction === null ? error : notArchivedError(compaction);
         }
-        source.node = ARCHIVE_SOURCE;
+        source.node = ARCHIVE_SOURCE_NAME;
         const wanted = { ...archive.request, from: revision, upTo: revision };
         return archive.archives.use(wanted, (history) => history.unary(path, message));
       }
@@ -56,38 +56,38 @@ function revisionIn(path: string, message: Uint8Array): number {
   return inspectedSchema.parse(JSON.parse(Buffer.from(message).toString())).revision ?? 0;
 }
 
-export async function revisionAtAnyTime(parts: KeyHistoryParts, asked: RevisionTime) {
+export async function revisionAtWithArchive(deps: KeyHistoryDeps, asked: RevisionAtTimeRequest) {
   try {
-    return await revisionAt(parts.nodesFor, asked);
+    return await revisionAt(deps.nodesFor, asked);
   } catch (error) {
-    const { archive, compactedUpTo } = await archiveFallbackFor(error, parts, asked);
-    const revisions = await revisionsAround(archive, { atUnixMs: asked.atUnixMs, compactedUpTo });
+    const { archive, compactedUpTo } = await archiveFallbackFor(error, deps, asked);
+    const revisions = await loadArchiveAroundTime(archive, { atUnixMs: asked.atUnixMs, compactedUpTo });
     const found = await archive.archives.use({ ...archive.request, ...revisions }, (history) =>
-      revisionAt(withArchiveSource(history, parts).nodesFor, asked),
+      revisionAt(withArchiveSource(history, deps).nodesFor, asked),
     );
-    return { ...found, node: ARCHIVE_SOURCE };
+    return { ...found, node: ARCHIVE_SOURCE_NAME };
   }
 }
 
 /** Returns the archive if a call has failed because its time or revision is compacted. Otherwise it throws. */
 export async function archiveFallbackFor(
   error: unknown,
-  parts: KeyHistoryParts,
+  deps: KeyHistoryDeps,
   asked: KeyHistoryQuery & ({ atUnixMs: number } | { revision: number }),
 ) {
   if (asked.archive === undefined || failureOf(error).kind !== 'noSuchRevision') throw error;
-  const compaction = await lastCompaction(parts, asked);
+  const compaction = await lastCompaction(deps, asked);
   if (compaction === null) throw error;
   const { revision, completeAfterUnixMs, atUnixMs } = compaction;
   const isTime = 'atUnixMs' in asked;
   if (isTime ? asked.atUnixMs >= Math.min(completeAfterUnixMs, Date.now()) : asked.revision >= revision) throw error;
-  const archive = archiveFor(parts, asked);
+  const archive = archiveFor(deps, asked);
   if (archive === null) throw isTime && atUnixMs === null ? error : notArchivedError(compaction);
   return { archive, compactedUpTo: revision };
 }
 
 /** Loads a range that includes the revision which was current at a compacted time. */
-export async function revisionsAround(
+export async function loadArchiveAroundTime(
   { archives, request }: ArchiveHandle,
   { atUnixMs, compactedUpTo, isToEnd = false }: { atUnixMs: number; compactedUpTo: number; isToEnd?: boolean },
 ): Promise<RevisionRange> {

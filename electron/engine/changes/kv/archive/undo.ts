@@ -4,81 +4,92 @@
  * cluster checks the writes in the same way.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { inspectionPath, type TailChange } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
-import type { HistoryRequest } from '../../../../../cluster-node/shared/contract/services/archived-history.ts';
-import type { UndoPreview, UndoProgress, UndoPreviewRequest, UndoStep } from '../../../../contract/key-undo.ts';
+import {
+  inspectionMethodPath,
+  type TailedKeyChange,
+} from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
+import type { ArchivedHistoryRequest } from '../../../../../cluster-node/shared/contract/services/archived-history.ts';
+import type {
+  KeyUndoPreview,
+  KeyUndoProgress,
+  KeyUndoPreviewRequest,
+  KeyUndoStep,
+} from '../../../../contract/key-undo.ts';
 import { type EtcdChannel, EtcdClient } from '../../../hosts/etcd/client.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { previewUndo } from '../undo-preview.ts';
-import { undoStep } from '../undo-step.ts';
+import { previewKeyUndo } from '../undo-preview.ts';
+import { runKeyUndoStep } from '../undo-step.ts';
 import {
   type ArchiveHandle,
   archiveFor,
-  type KeyHistoryParts,
+  type KeyHistoryDeps,
   historyBounds,
-  isCompacted,
-  withCallRouter,
+  isCompactedError,
+  withEtcdCallInterceptor,
 } from './compacted.ts';
-import type { HistoryProcess } from './history-process.ts';
-import { archiveFallbackFor, revisionsAround } from './reads.ts';
+import type { ArchiveReaderProcess } from './history-process.ts';
+import { archiveFallbackFor, loadArchiveAroundTime } from './reads.ts';
 
-const HISTORY_PATHS = new Set((['Undo', 'Changes', 'RevisionAt'] as const).map(inspectionPath));
+const HISTORY_PATHS = new Set((['Undo', 'Changes', 'RevisionAt'] as const).map(inspectionMethodPath));
 const FOLLOW_INTERVAL_MS = 250;
 const MAX_FOLLOWED_BYTES = 128 * 2 ** 20;
 const CHANGE_OVERHEAD_BYTES = 200;
 
-type Append = Extract<HistoryRequest, { kind: 'append' }>;
+type Append = Extract<ArchivedHistoryRequest, { kind: 'append' }>;
 
-export async function previewUndoWithArchive(parts: KeyHistoryParts, asked: UndoPreviewRequest): Promise<UndoPreview> {
+export async function previewUndoWithArchive(
+  deps: KeyHistoryDeps,
+  asked: KeyUndoPreviewRequest,
+): Promise<KeyUndoPreview> {
   try {
-    return await previewUndo(parts, asked);
+    return await previewKeyUndo(deps, asked);
   } catch (error) {
     const { target } = asked;
     const start = target.kind === 'since' ? { atUnixMs: target.atUnixMs } : { revision: revisionBefore(target) };
-    const { archive, compactedUpTo } = await archiveFallbackFor(error, parts, { ...asked, ...start });
+    const { archive, compactedUpTo } = await archiveFallbackFor(error, deps, { ...asked, ...start });
     const from =
       target.kind === 'since'
-        ? (await revisionsAround(archive, { atUnixMs: target.atUnixMs, compactedUpTo, isToEnd: true })).from
+        ? (await loadArchiveAroundTime(archive, { atUnixMs: target.atUnixMs, compactedUpTo, isToEnd: true })).from
         : revisionBefore(target);
-    const joined = withCallRouter(
-      parts,
+    const joined = withEtcdCallInterceptor(
+      deps,
       (node) => (path, message) =>
         HISTORY_PATHS.has(path)
           ? useJoined(node, { ...archive, from }, (history) => history.unary(path, message))
           : node.unary(path, message),
     );
-    const preview = await previewUndo(joined, asked);
+    const preview = await previewKeyUndo(joined, asked);
     return { ...preview, notes: [...(preview.notes ?? []), 'The earlier values come from the archived log.'] };
   }
 }
 
 /** Also continues an undo whose history is compacted while it runs. */
-export function undoStepWithArchive(parts: KeyHistoryParts, step: UndoStep): Promise<UndoProgress> {
-  const archive = archiveFor(parts, { ...step, ...step.plan });
-  if (archive === null) return undoStep(parts, step);
+export function undoStepWithArchive(deps: KeyHistoryDeps, step: KeyUndoStep): Promise<KeyUndoProgress> {
+  const archive = archiveFor(deps, { ...step, ...step.plan });
+  if (archive === null) return runKeyUndoStep(deps, step);
   const wanted = { ...archive, from: revisionBefore(step.plan) };
-  const joined = withCallRouter(parts, (node) => async (path, message) => {
+  const joined = withEtcdCallInterceptor(deps, (node) => async (path, message) => {
     try {
       return await node.unary(path, message);
     } catch (error) {
-      if (!HISTORY_PATHS.has(path) || !isCompacted(error)) throw error;
+      if (!HISTORY_PATHS.has(path) || !isCompactedError(error)) throw error;
       return useJoined(node, wanted, (history) => history.unary(path, message));
     }
   });
-  return undoStep(joined, step);
+  return runKeyUndoStep(joined, step);
 }
 
-const revisionBefore = ({ spans }: Pick<UndoStep['plan'], 'spans'>) => Math.max((spans[0]?.[0] ?? 0) - 1, 1);
+const revisionBefore = ({ spans }: Pick<KeyUndoStep['plan'], 'spans'>) => Math.max((spans[0]?.[0] ?? 0) - 1, 1);
 
 /** Gives `read` the history from `from` up to now, without gaps. */
 async function useJoined<T>(
   node: EtcdChannel,
   { archives, request, from }: ArchiveHandle & { from: number },
-  read: (history: HistoryProcess) => Promise<T>,
+  read: (history: ArchiveReaderProcess) => Promise<T>,
 ): Promise<T> {
   const client = new EtcdClient(node);
   const wanted = { ...request, from, isToEnd: true };
-  const catchUpAndRead = async (history: HistoryProcess) => {
+  const catchUpAndRead = async (history: ArchiveReaderProcess) => {
     for await (const part of tailAfter(client, history.loaded.upTo)) await history.send(part);
     return read(history);
   };
@@ -86,7 +97,7 @@ async function useJoined<T>(
     const { compaction } = await historyBounds(client, false);
     return await archives.use({ ...wanted, upTo: compaction?.revision ?? from }, catchUpAndRead);
   } catch (error) {
-    if (!isCompacted(error)) throw error;
+    if (!isCompactedError(error)) throw error;
   }
   // The cluster compacted past the replayed history and could do so again, so collect new changes while retrying.
   const { revision } = await historyBounds(client, false);
@@ -99,7 +110,7 @@ async function useJoined<T>(
       return catchUpAndRead(history);
     });
   } catch (error) {
-    if (!isCompacted(error)) throw error;
+    if (!isCompactedError(error)) throw error;
     throw new FailureError({
       kind: 'noSuchRevision',
       message:
@@ -130,7 +141,7 @@ async function follow(client: EtcdClient, revision: number, signal: AbortSignal)
 /** Yields complete revisions, up to the cluster's revision at the time of the first request. */
 async function* tailAfter(client: EtcdClient, revision: number): AsyncGenerator<Append> {
   const cursor = { after: revision, upTo: null as number | null, serializable: false };
-  let partial = { changes: [] as TailChange[], orderId: '' };
+  let partial = { changes: [] as TailedKeyChange[], orderId: '' };
   for (;;) {
     const page = await client.inspect('Tail', { ...cursor, skip: partial.changes.length });
     const { completeUpTo, orderId, leases } = page;

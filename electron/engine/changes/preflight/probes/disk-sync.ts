@@ -4,7 +4,7 @@
  */
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
 
-export const SYNC_WRITES = 100;
+export const DISK_SYNC_TEST_WRITES = 100;
 /** The first writes are ignored, because they allocate space. */
 const WARM_UP = 5;
 
@@ -23,11 +23,11 @@ trap 'exec 3>&-; rm -f "$file"' EXIT
 trap 'exit 1' HUP INT TERM
 set -C
 command exec 3>"$file" || exit 1
-dd if=/dev/zero of=/dev/fd/3 bs=4096 count=${SYNC_WRITES} conv=fsync 2>/dev/null || exit 1
+dd if=/dev/zero of=/dev/fd/3 bs=4096 count=${DISK_SYNC_TEST_WRITES} conv=fsync 2>/dev/null || exit 1
 exec 2>&1
 ends=$(($(date +%s) + 10))
 at=0
-while [ $at -lt ${SYNC_WRITES} ]; do
+while [ $at -lt ${DISK_SYNC_TEST_WRITES} ]; do
   dd if=/dev/zero of=/dev/fd/3 bs=4096 count=1 seek=$at conv=notrunc,fdatasync
   at=$((at + 1))
   [ $((at % 10)) -ne 0 ] || [ "$(date +%s)" -lt $ends ] || break
@@ -35,7 +35,7 @@ done
 `;
 }
 
-export interface DiskSync {
+export interface DiskSyncLatency {
   readonly p50Ms: number;
   readonly p99Ms: number;
   /** Number of measured syncs. */
@@ -43,7 +43,7 @@ export interface DiskSync {
 }
 
 /** null: too few measurements, for example because there is no space or no GNU dd. */
-export function parseDiskSync(stdout: string): DiskSync | null {
+export function parseDiskSyncLatency(stdout: string): DiskSyncLatency | null {
   const times = stdout
     .split('\n')
     .flatMap((line) => /^4096 bytes .* copied, ([\d.e-]+) s,/.exec(line)?.[1] ?? [])

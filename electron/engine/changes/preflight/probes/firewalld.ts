@@ -36,7 +36,7 @@ export interface FirewalldBlock {
   readonly rules: string[];
 }
 
-export interface Firewalld {
+export interface FirewalldConfig {
   readonly defaultZone: string;
   readonly zones: readonly FirewalldBlock[];
   readonly services: readonly FirewalldBlock[];
@@ -45,7 +45,7 @@ export interface Firewalld {
 }
 
 /** null: the zones could not be read. */
-export function parseFirewalld(stdout: string): Firewalld | null {
+export function parseFirewalldConfig(stdout: string): FirewalldConfig | null {
   const [defaultZone] = linesAfterPrefix(stdout, 'defaultZone=');
   const zones = blocksOf(linesAfterPrefix(stdout, 'zone='));
   if (defaultZone === undefined || zones.length === 0) return null;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { judgeInputRules } from './input-rules.ts';
+import { judgeFirewallInputRules } from './input-rules.ts';
 
 /** Output of nft 1.0.6 for rules that iptables 1.8.9 created. */
 const nft = (rules: string, policy = 'accept') => `table ip filter {
@@ -45,5 +45,5 @@ it.each([
   ['rules that are cut', nft('', 'drop').slice(0, 200), null],
   ['nothing that could be read', '', null],
 ])('judges %s', (_what, text, judgement) => {
-  expect(judgeInputRules(text.split('\n'))).toBe(judgement);
+  expect(judgeFirewallInputRules(text.split('\n'))).toBe(judgement);
 });

@@ -20,7 +20,7 @@ interface Chain {
 const READ = '# read';
 
 /** null: no program could read the rules, or the output is incomplete. */
-export function judgeInputRules(lines: readonly string[]): FirewallInputRules | null {
+export function judgeFirewallInputRules(lines: readonly string[]): FirewallInputRules | null {
   if (lines.at(-1) !== READ) return null;
   const chains = chainsOf(lines);
   const input = [...chains.values()].filter(({ isInput }) => isInput);

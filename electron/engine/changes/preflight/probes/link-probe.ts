@@ -8,7 +8,7 @@ import { pythonOrPerlCommand } from '../../../hosts/registry/interpreted.ts';
 import type { ShellCommand } from '../../../hosts/ssh/basics/shell-command.ts';
 
 /** The listener exits when its stdin ends, or after this time. */
-export const LISTEN_SECONDS = 60;
+export const LINK_PROBE_LISTEN_SECONDS = 60;
 const CONNECT_SECONDS = 2;
 const CALLS = 5;
 
@@ -26,7 +26,7 @@ for port in map(int, sys.argv[3:]):
         print("taken %d %s" % (port, e.strerror))
 print("ready"); sys.stdout.flush()
 while True:
-    ready = select.select(socks + [sys.stdin], [], [], ${LISTEN_SECONDS})[0]
+    ready = select.select(socks + [sys.stdin], [], [], ${LINK_PROBE_LISTEN_SECONDS})[0]
     if not ready or sys.stdin in ready: break
     for s in ready:
         c = s.accept()[0]
@@ -76,7 +76,7 @@ for my $port (@ports) {
   if ($s) { $set->add($s) } else { print "taken $port $!\\n" }
 }
 print "ready\\n";
-OUTER: while (my @ready = $set->can_read(${LISTEN_SECONDS})) {
+OUTER: while (my @ready = $set->can_read(${LINK_PROBE_LISTEN_SECONDS})) {
   for my $s (@ready) {
     last OUTER if $s == \\*STDIN;
     my $c = $s->accept or next; print $c $word; close $c;
@@ -111,7 +111,7 @@ for my $target (@targets) {
 `;
 
 /** Prints `taken PORT why` for each port that it cannot open, then `ready`. `word`: [a-z0-9]+. */
-export function listenCommand(at: { word: string; address: string; ports: readonly number[] }): ShellCommand {
+export function linkProbeListenCommand(at: { word: string; address: string; ports: readonly number[] }): ShellCommand {
   return pythonOrPerlCommand({ python: pythonListener, perl: perlListener }, [
     at.word,
     at.address,
@@ -119,13 +119,16 @@ export function listenCommand(at: { word: string; address: string; ports: readon
   ]);
 }
 
-/** Prints one line per target, for `parseConnectResults`. */
-export function connectCommand(word: string, targets: readonly { address: string; port: number }[]): ShellCommand {
+/** Prints one line per target, for `parseLinkProbeResults`. */
+export function linkProbeConnectCommand(
+  word: string,
+  targets: readonly { address: string; port: number }[],
+): ShellCommand {
   const named = targets.map(({ address, port }) => `${address}:${port}`);
   return pythonOrPerlCommand({ python: pythonCaller, perl: perlCaller }, [word, ...named]);
 }
 
-export type ConnectState =
+export type LinkProbeState =
   /** Every connection received the word of this check. */
   | 'open'
   /** Something else than this check's listener answered. */
@@ -137,17 +140,17 @@ export type ConnectState =
   | 'unresolved'
   | 'unreachable';
 
-export interface ConnectResult {
+export interface LinkProbeResult {
   readonly address: string;
   readonly port: number;
-  readonly state: ConnectState;
+  readonly state: LinkProbeState;
   /** Time to connect, for each successful connection. */
   readonly roundTripMs: readonly number[];
 }
 
 const callLine = /^call (.+):(\d+) (open|other|refused|reset|timeout|unresolved|unreachable) ([\d,]*)$/;
 
-export function parseConnectResults(stdout: string): ConnectResult[] {
+export function parseLinkProbeResults(stdout: string): LinkProbeResult[] {
   return stdout.split('\n').flatMap((line) => {
     const found = callLine.exec(line);
     if (found === null) return [];
@@ -156,7 +159,7 @@ export function parseConnectResults(stdout: string): ConnectResult[] {
       {
         address: found[1] ?? '',
         port: Number(found[2]),
-        state: found[3] as ConnectState,
+        state: found[3] as LinkProbeState,
         roundTripMs: times.map((time) => Number(time) / 1000),
       },
     ];

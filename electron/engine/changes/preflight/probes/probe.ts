@@ -6,20 +6,25 @@
 import * as z from 'zod';
 import type { Drive } from '../../../../../cluster-node/shared/contract/host/hardware.ts';
 import { hostLayout, hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { parseDrive, smartctlArguments } from '../../../../../cluster-node/shared/formats/smartctl.ts';
-import { type FileSystemInfo, diskShellFunction, parseDisk } from '../../../hosts/registry/disk.ts';
-import { parseKibibytes, linesAfterPrefix, parseNumber, parseValues } from '../../../hosts/registry/script-output.ts';
+import { parseSmartctlDrive, smartctlArguments } from '../../../../../cluster-node/shared/formats/smartctl.ts';
+import { type FileSystemInfo, diskShellFunction, parseFileSystemInfo } from '../../../hosts/registry/disk.ts';
+import {
+  parseKibibytes,
+  linesAfterPrefix,
+  parseNumber,
+  parseKeyValueLines,
+} from '../../../hosts/registry/script-output.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { type HostConfinement, confinementScript, hostConfinementSchema } from './confinement.ts';
-import { type Firewalld, firewalldScript, parseFirewalld } from './firewalld.ts';
-import { type FirewallInputRules, judgeInputRules } from './input-rules.ts';
+import { type FirewalldConfig, firewalldScript, parseFirewalldConfig } from './firewalld.ts';
+import { type FirewallInputRules, judgeFirewallInputRules } from './input-rules.ts';
 
 /**
  * A script for `sh -s`. `dataDir`: absolute path that may not exist yet. null: the home folder. `isKnownMachine`:
  * only reads what differs between logins on one machine. Append its output to the complete output of the first login.
  */
-export function probeScript(dataDir: string | null, { isKnownMachine = false } = {}): string {
+export function hostProbeScript(dataDir: string | null, { isKnownMachine = false } = {}): string {
   return `
 LC_ALL=C; export LC_ALL
 PATH=$PATH:/usr/sbin:/sbin
@@ -118,7 +123,7 @@ const rawSchema = hostConfinementSchema.extend({
 });
 
 /** null and empty lists mean unknown. Sizes are in bytes. */
-export interface HostProbe {
+export interface HostProbeResult {
   readonly rights: 'root' | 'sudo' | 'password' | 'none';
   readonly memoryAvailableBytes: number | null;
   readonly swapBytes: number | null;
@@ -148,7 +153,7 @@ export interface HostProbe {
     /** Ports that ufw allows, in its notation. `any`: all. null: unknown. */
     readonly ports: readonly string[] | null;
     /** null: unknown. */
-    readonly zones: Firewalld | null;
+    readonly zones: FirewalldConfig | null;
     /** Judgement of the kernel's rules, if no firewall service manages them. null: unknown. */
     readonly input: FirewallInputRules | null;
   };
@@ -161,9 +166,9 @@ export interface HostProbe {
   readonly drives: readonly Drive[];
 }
 
-/** Throws FailureError `badFacts` if this is not the output of `probeScript`. */
-export function parseProbe(stdout: string, host: string): HostProbe {
-  const parsed = parseValues(rawSchema, stdout);
+/** Throws FailureError `badFacts` if this is not the output of `hostProbeScript`. */
+export function parseHostProbe(stdout: string, host: string): HostProbeResult {
+  const parsed = parseKeyValueLines(rawSchema, stdout);
   if (!parsed.success)
     throw new FailureError(
       {
@@ -186,7 +191,7 @@ export function parseProbe(stdout: string, host: string): HostProbe {
     load1: parseNumber(raw.load1),
     data: {
       at: raw.dataAt,
-      fileSystem: parseDisk(stdout, 'data'),
+      fileSystem: parseFileSystemInfo(stdout, 'data'),
       disk: raw.disk || null,
       model: raw.model || null,
       isRotational: raw.rotational === '' ? null : raw.rotational === '1',
@@ -199,8 +204,8 @@ export function parseProbe(stdout: string, host: string): HostProbe {
     firewall: {
       service: z.enum(['firewalld', 'ufw']).nullable().catch(null).parse(raw.firewall),
       ports: raw.firewallPorts === '' ? null : (raw.firewallPorts.replace(/^any of:/, '').match(/\S+/g) ?? []),
-      zones: parseFirewalld(stdout),
-      input: judgeInputRules(linesAfterPrefix(stdout, 'rule=')),
+      zones: parseFirewalldConfig(stdout),
+      input: judgeFirewallInputRules(linesAfterPrefix(stdout, 'rule=')),
     },
     virtual: ['', 'none'].includes(raw.virtual) ? null : raw.virtual,
     confinement: hostConfinementSchema.parse(raw),
@@ -210,14 +215,16 @@ export function parseProbe(stdout: string, host: string): HostProbe {
   };
 }
 
-function memoryErrorsOf(raw: { memoryCorrected: string; memoryUncorrected: string }): HostProbe['memoryErrors'] {
+function memoryErrorsOf(raw: { memoryCorrected: string; memoryUncorrected: string }): HostProbeResult['memoryErrors'] {
   const [corrected, uncorrected] = [parseNumber(raw.memoryCorrected), parseNumber(raw.memoryUncorrected)];
   return corrected === null || uncorrected === null ? null : { corrected, uncorrected };
 }
 
 /** The input has one JSON object per drive, separated by spaces. Virtual disks report nothing. */
 function drivesIn(answers: string): Drive[] {
-  const all = answers.split(/(?<=\}) (?=\{)/).map((json) => parseDrive(json, { device: deviceIn(json), type: 'auto' }));
+  const all = answers
+    .split(/(?<=\}) (?=\{)/)
+    .map((json) => parseSmartctlDrive(json, { device: deviceIn(json), type: 'auto' }));
   return all.filter(({ unknown }) => unknown === null);
 }
 

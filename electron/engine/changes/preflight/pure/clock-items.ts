@@ -1,11 +1,11 @@
 /** Checks whether a host's clock is right, and whether a time service keeps it right. */
 import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { CheckItem } from '../../../../contract/checks.ts';
+import type { HostCheckResult } from '../../../../contract/checks.ts';
 import { median } from '../../../../shared/statistics.ts';
 import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
 import { MAX_CLOCK_OFFSET_MS } from '../../install/plan/fitness.ts';
-import type { HostProbe } from '../probes/probe.ts';
-import { startClockService } from './fixes.ts';
+import type { HostProbeResult } from '../probes/probe.ts';
+import { startClockServiceFix } from './fixes.ts';
 
 /** Certificates, leases and timelines work with offsets up to this. */
 const SMALL_OFFSET_MS = 250;
@@ -21,11 +21,11 @@ export interface ClockReading {
   readonly comparedHosts: number;
 }
 
-export function clockCheckItems(reading: ClockReading, { clock }: HostProbe): CheckItem[] {
+export function hostClockChecks(reading: ClockReading, { clock }: HostProbeResult): HostCheckResult[] {
   return [offsetItem(reading), disciplineItem(clock)];
 }
 
-function offsetItem({ offsetMs, medianOffsetMs, comparedHosts }: ClockReading): CheckItem {
+function offsetItem({ offsetMs, medianOffsetMs, comparedHosts }: ClockReading): HostCheckResult {
   if (offsetMs === null) return unknownCheck('clock', 'not reported', 'See `date` on the host.');
   const fromMedian = offsetMs - medianOffsetMs;
   const reference = comparedHosts >= 3 ? `the median of ${comparedHosts} hosts` : "this computer's";
@@ -38,10 +38,10 @@ function offsetItem({ offsetMs, medianOffsetMs, comparedHosts }: ClockReading): 
   return passedCheck('clock', found);
 }
 
-function disciplineItem(clock: HostProbe['clock']): CheckItem {
+function disciplineItem(clock: HostProbeResult['clock']): HostCheckResult {
   const check = 'clock service';
   if (clock.service === null) {
-    const fix = clock.installed === null ? null : startClockService(clock.installed);
+    const fix = clock.installed === null ? null : startClockServiceFix(clock.installed);
     const nextStep = fix ? `Start ${clock.installed}.` : 'Install chrony, or let the hypervisor synchronise the clock.';
     return warningCheck(check, 'no known time service is running', nextStep, fix);
   }
@@ -64,7 +64,10 @@ function describeOffset(milliseconds: number): string {
  * Median of the known offsets. With fewer than three, returns 0 and so trusts this computer's clock, because two clocks
  * cannot show which of them is wrong.
  */
-export function medianOffset(offsets: readonly (number | null)[]): { medianOffsetMs: number; comparedHosts: number } {
+export function medianClockOffset(offsets: readonly (number | null)[]): {
+  medianOffsetMs: number;
+  comparedHosts: number;
+} {
   const known = offsets.filter((offset) => offset !== null);
   if (known.length < 3) return { medianOffsetMs: 0, comparedHosts: known.length };
   return { medianOffsetMs: median(known, (ms) => ms) ?? 0, comparedHosts: known.length };

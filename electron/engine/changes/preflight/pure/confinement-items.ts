@@ -1,6 +1,6 @@
 /** Checks SELinux and fapolicyd. A host on which they enforce nothing has no such items. */
 import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { CheckItem } from '../../../../contract/checks.ts';
+import type { HostCheckResult } from '../../../../contract/checks.ts';
 import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
 import type { HostConfinement } from '../probes/confinement.ts';
 
@@ -11,14 +11,14 @@ const RULES_FILE = '/etc/fapolicyd/rules.d/25-synod.rules';
 const RELOAD = 'systemctl restart fapolicyd.service';
 const SYSTEM_ONLY = 'Use the system installation mode, because programs in home directories are not allowed to run.';
 
-export function confinementChecks(found: HostConfinement): CheckItem[] {
+export function confinementChecks(found: HostConfinement): HostCheckResult[] {
   return [
     ...(found.selinux ? [selinuxItem(found), ...labelItems(found), ...loginItems(found)] : []),
     ...(found.fapolicyd ? [fapolicydItem(found.fapolicyd)] : []),
   ];
 }
 
-function selinuxItem({ selinuxBoolean: name }: HostConfinement): CheckItem {
+function selinuxItem({ selinuxBoolean: name }: HostConfinement): HostCheckResult {
   if (name === undefined) return passedCheck('SELinux', 'enforcing, and allows executable memory');
   const [now, wanted] = name === 'allow_execmem' ? ['off', 'on'] : ['on', 'off'];
   const title = 'Allow executable memory for all programs that SELinux does not confine';
@@ -30,19 +30,19 @@ function selinuxItem({ selinuxBoolean: name }: HostConfinement): CheckItem {
   });
 }
 
-function labelItems({ selinuxLabel }: HostConfinement): CheckItem[] {
+function labelItems({ selinuxLabel }: HostConfinement): HostCheckResult[] {
   if (!selinuxLabel) return [];
   const found = `programs in ${PROGRAMS} get the type ${selinuxLabel}, which systemd may refuse to start`;
   return [warningCheck('SELinux labels', found, `As root, run \`restorecon /opt; restorecon -iR ${PROGRAMS}\`.`)];
 }
 
-function loginItems({ selinuxLogin }: HostConfinement): CheckItem[] {
+function loginItems({ selinuxLogin }: HostConfinement): HostCheckResult[] {
   if (!selinuxLogin || selinuxLogin === 'unconfined_t') return [];
   const found = `confined as ${selinuxLogin}, so it may be unable to run a node or the agent`;
   return [warningCheck('SELinux login', found, 'Use a login that `semanage login -l` maps to unconfined_u.')];
 }
 
-function fapolicydItem(state: NonNullable<HostConfinement['fapolicyd']>): CheckItem {
+function fapolicydItem(state: NonNullable<HostConfinement['fapolicyd']>): HostCheckResult {
   const check = 'fapolicyd';
   const refuses =
     'it has no rule for Synod, and its usual rules refuse programs that were not installed from a package';

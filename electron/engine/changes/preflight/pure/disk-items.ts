@@ -1,25 +1,29 @@
 /** Checks the device that holds a node's data: its kind, speed and health. */
 import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { judgeDrive } from '../../../../../cluster-node/shared/judgement/drive-verdict.ts';
-import type { CheckItem } from '../../../../contract/checks.ts';
+import type { HostCheckResult } from '../../../../contract/checks.ts';
 import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
-import type { DiskSync } from '../probes/disk-sync.ts';
-import type { HostProbe } from '../probes/probe.ts';
+import type { DiskSyncLatency } from '../probes/disk-sync.ts';
+import type { HostProbeResult } from '../probes/probe.ts';
 
 /** Recognises virtual disks by their name (virtio, Xen) or model. */
 const VIRTUAL_DISK = /^(vd|xvd)|qemu|vbox|virtual disk/i;
 
-export interface DiskLimits {
+export interface DiskCheckTimeouts {
   /** The cluster's heartbeat interval and election timeout, in milliseconds. */
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: number;
 }
 
-export function diskCheckItems(probe: HostProbe, sync: DiskSync | null, limits: DiskLimits): CheckItem[] {
+export function hostDiskChecks(
+  probe: HostProbeResult,
+  sync: DiskSyncLatency | null,
+  limits: DiskCheckTimeouts,
+): HostCheckResult[] {
   return [kindItem(probe), syncItem(sync, limits), smartItem(probe)];
 }
 
-function kindItem({ data }: HostProbe): CheckItem {
+function kindItem({ data }: HostProbeResult): HostCheckResult {
   const check = 'disk';
   if (data.disk === null) return unknownCheck(check, 'not reported: no underlying block device', null);
   const named = [data.disk, data.model].filter((part) => part !== null).join(', ');
@@ -39,7 +43,7 @@ function kindItem({ data }: HostProbe): CheckItem {
  * Each accepted value waits for a sync. If that takes longer than a heartbeat interval, answers are delayed. If it
  * takes almost an election timeout, the leader loses its role.
  */
-function syncItem(sync: DiskSync | null, limits: DiskLimits): CheckItem {
+function syncItem(sync: DiskSyncLatency | null, limits: DiskCheckTimeouts): HostCheckResult {
   const check = 'disk sync';
   if (sync === null)
     return unknownCheck(
@@ -47,7 +51,7 @@ function syncItem(sync: DiskSync | null, limits: DiskLimits): CheckItem {
       'not measured',
       'The measurement needs GNU dd and a writable directory; try `fio --fdatasync=1` on the host.',
     );
-  const { good, bearable } = syncLimitsMs(limits);
+  const { good, bearable } = diskSyncLimitsMs(limits);
   const found = `fdatasync p50 ${formatDuration(sync.p50Ms)}, p99 ${formatDuration(sync.p99Ms)} in ${sync.count} samples`;
   if (sync.p99Ms > bearable)
     return failedCheck(
@@ -68,11 +72,11 @@ function syncItem(sync: DiskSync | null, limits: DiskLimits): CheckItem {
  * Limits for the 99th percentile, in milliseconds: half a heartbeat interval is good, a third of the election timeout
  * is bearable.
  */
-export function syncLimitsMs(limits: DiskLimits): { good: number; bearable: number } {
+export function diskSyncLimitsMs(limits: DiskCheckTimeouts): { good: number; bearable: number } {
   return { good: limits.heartbeatMs / 2, bearable: limits.electionTimeoutMs / 3 };
 }
 
-function smartItem({ drives, rights, data }: HostProbe): CheckItem {
+function smartItem({ drives, rights, data }: HostProbeResult): HostCheckResult {
   const check = 'drive health';
   if (drives.length === 0) {
     const needsRoot = rights === 'none' || rights === 'password';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseProbe } from '../probes/probe.ts';
+import { parseHostProbe } from '../probes/probe.ts';
 import { firewallCheck } from './system-items.ts';
 
 const zone = (name: string, ...lines: string[]) => [name, ...lines].map((line) => `zone=${line}\n`).join('');
@@ -22,7 +22,7 @@ const [open, shut] = [
 
 function judged(zones: string) {
   const stdout = `rights=root\ndataAt=/\nfirewall=firewalld\ndefaultZone=public\n${zones}${SERVICES}interface=eth1 10.1.0.5\n`;
-  return firewallCheck(parseProbe(stdout, 'db1'), { address: '10.1.0.5', ports: [2380, 2379] });
+  return firewallCheck(parseHostProbe(stdout, 'db1'), { address: '10.1.0.5', ports: [2380, 2379] });
 }
 
 test.for<[string, string, string]>([

@@ -1,5 +1,5 @@
 /** Judges what firewalld does with a port (firewalld.zones(5), firewalld.richlanguage(5)). Pure. */
-import type { FirewalldBlock, Firewalld } from '../probes/firewalld.ts';
+import type { FirewalldBlock, FirewalldConfig } from '../probes/firewalld.ts';
 
 export interface FirewallAccess {
   /** The port's state for senders that no rule names. `unknown`: a service that might open the port could not be read. */
@@ -13,7 +13,7 @@ export interface FirewallAccess {
 }
 
 /** The zone of the interface that has the address. */
-export function zoneFor({ zones, interfaces, defaultZone }: Firewalld, address: string): string {
+export function firewalldZoneFor({ zones, interfaces, defaultZone }: FirewalldConfig, address: string): string {
   const name = interfaces.get(address) ?? '';
   return zones.find(({ words }) => words.get('interfaces')?.includes(name))?.name ?? defaultZone;
 }
@@ -22,8 +22,8 @@ export function zoneFor({ zones, interfaces, defaultZone }: Firewalld, address: 
  * Determines which senders can open TCP connections to this address and port. A zone that matches the sender's address
  * takes precedence over the interface's zone.
  */
-export function firewallAccessOf(firewalld: Firewalld, to: { address: string; port: number }): FirewallAccess {
-  const name = zoneFor(firewalld, to.address);
+export function firewallAccessOf(firewalld: FirewalldConfig, to: { address: string; port: number }): FirewallAccess {
+  const name = firewalldZoneFor(firewalld, to.address);
   const main = firewalld.zones.find((zone) => zone.name === name);
   if (main === undefined) return { forOthers: 'unknown', only: [], except: [], deniedBy: null };
   const passage = throughZone(main, firewalld.services, to);

@@ -3,13 +3,13 @@
  * can be repeated, changes only its own file or one setting, and says how to undo it.
  */
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { CheckFix } from '../../../../contract/checks.ts';
+import type { HostCheckFix } from '../../../../contract/checks.ts';
 
 const SYSCTL_FILE = '/etc/sysctl.d/60-synod.conf';
 const HUGE_PAGES_FILE = '/etc/tmpfiles.d/synod-huge-pages.conf';
 const HUGE_PAGES_SWITCH = '/sys/kernel/mm/transparent_hugepage/enabled';
 
-export function lowerSwappiness(before: number): CheckFix {
+export function lowerSwappinessFix(before: number): HostCheckFix {
   return {
     fixId: 'swappiness',
     title: 'Swap only as a last resort (vm.swappiness 1)',
@@ -18,7 +18,7 @@ export function lowerSwappiness(before: number): CheckFix {
   };
 }
 
-export const hugePagesOnRequest: CheckFix = {
+export const hugePagesOnRequestFix: HostCheckFix = {
   fixId: 'hugePages',
   title: 'Use huge pages only when a program asks for them (madvise)',
   commands: [
@@ -29,7 +29,7 @@ export const hugePagesOnRequest: CheckFix = {
 };
 
 /** `service` is installed but not running. */
-export function startClockService(service: string): CheckFix {
+export function startClockServiceFix(service: string): HostCheckFix {
   return {
     fixId: 'clockService',
     title: `Synchronise the clock with ${service}`,
@@ -38,7 +38,7 @@ export function startClockService(service: string): CheckFix {
   };
 }
 
-export function enableLingering(user: string): CheckFix {
+export function enableLingeringFix(user: string): HostCheckFix {
   return {
     fixId: 'linger',
     title: `Enable lingering for ${user}, so that nodes survive logout and reboot`,
@@ -53,11 +53,11 @@ function quoted(name: string): string {
 }
 
 /** Only adds rules. `zone`: the firewalld zone, or null for the default zone. */
-export function openPorts(
+export function openPortsFix(
   firewall: 'firewalld' | 'ufw',
   ports: readonly number[],
   zone: string | null = null,
-): CheckFix {
+): HostCheckFix {
   const each = (of: (port: number) => string): string[] => ports.map(of);
   if (firewall === 'ufw')
     return {
@@ -81,7 +81,7 @@ export function openPorts(
  * For machines that are copies of one image. The id is random, because systemd-machine-id-setup may take the same id
  * from a hypervisor or container again. Running programs keep the old id until a reboot.
  */
-export const newMachineId: CheckFix = {
+export const newMachineIdFix: HostCheckFix = {
   fixId: 'machineId',
   title: 'Generate a new machine id',
   commands: [

@@ -1,33 +1,36 @@
 /** The results of a preflight on one host, in the order in which an operator reads them. Pure. */
-import { clientAddressOf, isWildcard } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import type { CheckItem } from '../../../../contract/checks.ts';
+import {
+  clientAddressOf,
+  isWildcardAddress,
+} from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import type { HostCheckResult } from '../../../../contract/checks.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { HostView } from '../../../../contract/model.ts';
-import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
-import type { OwnAddress } from '../../../hosts/registry/own-address.ts';
+import type { GatheredHostFacts } from '../../../hosts/registry/facts.ts';
+import type { OwnAddressCheck } from '../../../hosts/registry/own-address.ts';
 import { remediesOf } from '../../../state/failures/pure/advice.ts';
 import { addressFindings } from '../../install/plan/address-fitness.ts';
 import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
 import { newNodeRequirements, isSameMachineAndHome, type PlannedHost } from '../../install/plan/cluster-plan.ts';
-import { judgeHostFitness, NEEDED_FOR_DATA_BYTES } from '../../install/plan/fitness.ts';
-import { lifetimeFinding } from '../../install/plan/lifetime-fitness.ts';
-import type { DiskSync } from '../probes/disk-sync.ts';
-import type { HostProbe } from '../probes/probe.ts';
-import { type ClockReading, clockCheckItems } from './clock-items.ts';
+import { judgeHostFitness, MIN_DATA_FREE_BYTES } from '../../install/plan/fitness.ts';
+import { rebootSurvivalFinding } from '../../install/plan/lifetime-fitness.ts';
+import type { DiskSyncLatency } from '../probes/disk-sync.ts';
+import type { HostProbeResult } from '../probes/probe.ts';
+import { type ClockReading, hostClockChecks } from './clock-items.ts';
 import { confinementChecks } from './confinement-items.ts';
-import { type DiskLimits, diskCheckItems } from './disk-items.ts';
-import { enableLingering, newMachineId } from './fixes.ts';
+import { type DiskCheckTimeouts, hostDiskChecks } from './disk-items.ts';
+import { enableLingeringFix, newMachineIdFix } from './fixes.ts';
 import { systemChecks } from './system-items.ts';
 
 export interface HostCheckInput {
   readonly host: PlannedHost;
-  readonly gathered: GatheredFacts;
+  readonly gathered: GatheredHostFacts;
   /** Planned data folder. null: below the login's home. */
   readonly dataDir: string | null;
-  readonly probe: HostProbe;
-  readonly sync: DiskSync | null;
+  readonly probe: HostProbeResult;
+  readonly sync: DiskSyncLatency | null;
   readonly clock: ClockReading;
-  readonly limits: DiskLimits;
+  readonly limits: DiskCheckTimeouts;
   /** The other hosts of the fleet, with their last known facts. */
   readonly others: readonly PlannedHost[];
   /** The fleet's members that have a folder on this host. `hostId` is where they belong. */
@@ -35,7 +38,7 @@ export interface HostCheckInput {
 }
 
 /** Results for a host that cannot be reached. */
-export function unreachableHostChecks(host: HostView): CheckItem[] {
+export function unreachableHostChecks(host: HostView): HostCheckResult[] {
   const { state, failure } = host.reachability;
   const isReached = !['unknown', 'connecting', 'unreachable'].includes(state);
   const found = failure?.message ?? state;
@@ -53,7 +56,7 @@ export function unreachableHostChecks(host: HostView): CheckItem[] {
 export function unresponsiveHostChecks(
   { address, port }: HostView,
   why: { problem: string; command: string | null; nextStep: string },
-): CheckItem[] {
+): HostCheckResult[] {
   const found = `not checked: ${why.problem}${why.command === null ? '' : ` (command: ${why.command})`}`;
   return [
     passedCheck('reachable', `${address} port ${port} responds`),
@@ -61,44 +64,44 @@ export function unresponsiveHostChecks(
   ];
 }
 
-export function hostChecks(input: HostCheckInput): CheckItem[] {
+export function hostChecks(input: HostCheckInput): HostCheckResult[] {
   const { host, gathered, dataDir, probe } = input;
   const { at, fileSystem: disk } = probe.data;
   const node = nodeAddressesOf(host.view);
   // A node that listens on all interfaces is reached through the interface of its advertised address.
-  const arrival = ({ resolved }: OwnAddress, advertised: string) =>
-    resolved === null || isWildcard(resolved) ? advertised : resolved;
+  const arrival = ({ resolved }: OwnAddressCheck, advertised: string) =>
+    resolved === null || isWildcardAddress(resolved) ? advertised : resolved;
   const address = arrival(gathered.ownAddress, node.address);
   const clientAddress = arrival(gathered.ownClientAddress ?? gathered.ownAddress, clientAddressOf(node));
   const data =
-    dataDir === null ? null : { path: dataDir, exists: at === dataDir, disk, neededBytes: NEEDED_FOR_DATA_BYTES };
+    dataDir === null ? null : { path: dataDir, exists: at === dataDir, disk, neededBytes: MIN_DATA_FREE_BYTES };
   return [
     passedCheck('reachable', `${host.view.address} port ${host.view.port} responds`),
     passedCheck('login', `as ${gathered.facts.user}`),
     ...judgeHostFitness({ ...newNodeRequirements(host, gathered, 'home'), data }),
     ...addressFindings(node, gathered),
-    ...diskCheckItems(probe, input.sync, input.limits),
+    ...hostDiskChecks(probe, input.sync, input.limits),
     identityItem(input),
     ...copyItems(input),
     ...confinementChecks(probe.confinement),
     ...systemChecks(gathered.facts, probe, { address, clientAddress, ports: [host.peerPort, host.clientPort] }),
     lifetimeItem(input),
-    ...clockCheckItems(input.clock, probe),
+    ...hostClockChecks(input.clock, probe),
   ];
 }
 
-function lifetimeItem({ host, gathered, probe }: HostCheckInput): CheckItem {
-  const item = lifetimeFinding(gathered, host.view.origin);
+function lifetimeItem({ host, gathered, probe }: HostCheckInput): HostCheckResult {
+  const item = rebootSurvivalFinding(gathered, host.view.origin);
   return item.verdict === 'pass' || probe.rights === 'none'
     ? item
-    : { ...item, fix: enableLingering(gathered.facts.user) };
+    : { ...item, fix: enableLingeringFix(gathered.facts.user) };
 }
 
 /**
  * Reports nodes whose files are here but that belong to another host. Ignores hosts on the same machine, because all
  * its users see the nodes that are installed in `system` mode.
  */
-function copyItems({ host, others, members }: HostCheckInput): CheckItem[] {
+function copyItems({ host, others, members }: HostCheckInput): HostCheckResult[] {
   const copies = members.flatMap(({ nodeId, hostId, name, cluster }) => {
     const owner = others.find(({ view }) => view.hostId === hostId);
     if (owner === undefined || (host.place?.bootId != null && owner.place?.bootId === host.place.bootId)) return [];
@@ -112,7 +115,7 @@ function copyItems({ host, others, members }: HostCheckInput): CheckItem[] {
   return [failedCheck('copied nodes', found, nextStep)];
 }
 
-function identityItem({ host, others }: HostCheckInput): CheckItem {
+function identityItem({ host, others }: HostCheckInput): HostCheckResult {
   const twin = others.find((other) => isSameMachineAndHome(host, other));
   if (twin)
     return failedCheck(
@@ -135,7 +138,7 @@ function identityItem({ host, others }: HostCheckInput): CheckItem {
           'machine identity',
           `the same machine id as ${sibling.view.name}: the hosts are copies of one image`,
           'Generate a separate machine id for each host, because journals and DHCP leases are identified by it.',
-          newMachineId,
+          newMachineIdFix,
         );
   }
   return passedCheck('machine identity', machineId ?? 'no machine id; identified by host name and home directory');

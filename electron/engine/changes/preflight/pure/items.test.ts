@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { parseDrive } from '../../../../../cluster-node/shared/formats/smartctl.ts';
+import { parseSmartctlDrive } from '../../../../../cluster-node/shared/formats/smartctl.ts';
 import type { HostFacts } from '../../../../contract/host-facts.ts';
 import type { HostView } from '../../../../contract/model.ts';
-import type { HostProbe } from '../probes/probe.ts';
-import { clockCheckItems, medianOffset } from './clock-items.ts';
+import type { HostProbeResult } from '../probes/probe.ts';
+import { hostClockChecks, medianClockOffset } from './clock-items.ts';
 import { confinementChecks } from './confinement-items.ts';
-import { diskCheckItems, syncLimitsMs } from './disk-items.ts';
+import { hostDiskChecks, diskSyncLimitsMs } from './disk-items.ts';
 import { unresponsiveHostChecks } from './host-items.ts';
 import { linkCheck } from './link-items.ts';
 import { systemChecks } from './system-items.ts';
@@ -14,9 +14,9 @@ const GIB = 2 ** 30;
 const limits = { heartbeatMs: 50, electionTimeoutMs: 300 };
 
 const drive = (answer: object) =>
-  parseDrive(JSON.stringify({ smartctl: {}, ...answer }), { device: '/dev/sda', type: 'auto' });
+  parseSmartctlDrive(JSON.stringify({ smartctl: {}, ...answer }), { device: '/dev/sda', type: 'auto' });
 
-const good: HostProbe = {
+const good: HostProbeResult = {
   rights: 'sudo',
   memoryAvailableBytes: 8 * GIB,
   swapBytes: 0,
@@ -56,9 +56,9 @@ const facts: HostFacts = {
   gatheredAtUnixMs: 0,
 };
 
-const disk = (data: Partial<HostProbe['data']>, rest: Partial<HostProbe> = {}) =>
-  diskCheckItems({ ...good, ...rest, data: { ...good.data, ...data } }, { p50Ms: 1, p99Ms: 3, count: 95 }, limits);
-const system = (probe: Partial<HostProbe>) =>
+const disk = (data: Partial<HostProbeResult['data']>, rest: Partial<HostProbeResult> = {}) =>
+  hostDiskChecks({ ...good, ...rest, data: { ...good.data, ...data } }, { p50Ms: 1, p99Ms: 3, count: 95 }, limits);
+const system = (probe: Partial<HostProbeResult>) =>
   systemChecks(facts, { ...good, ...probe }, { address: '192.0.2.1', ports: [2380, 2379] });
 const verdictsOf = (items: readonly { check: string; verdict: string }[]) =>
   Object.fromEntries(items.filter((item) => item.verdict !== 'pass').map((item) => [item.check, item.verdict]));
@@ -95,10 +95,10 @@ describe('judging a disk', () => {
   });
 
   it('holds syncs against the timeouts', () => {
-    expect(syncLimitsMs(limits)).toEqual({ good: 25, bearable: 100 });
-    const of = (p99Ms: number) => verdictsOf(diskCheckItems(good, { p50Ms: 1, p99Ms, count: 95 }, limits));
+    expect(diskSyncLimitsMs(limits)).toEqual({ good: 25, bearable: 100 });
+    const of = (p99Ms: number) => verdictsOf(hostDiskChecks(good, { p50Ms: 1, p99Ms, count: 95 }, limits));
     expect([of(25), of(26), of(101)]).toEqual([{}, { 'disk sync': 'warn' }, { 'disk sync': 'fail' }]);
-    expect(verdictsOf(diskCheckItems(good, null, limits))).toEqual({ 'disk sync': 'unknown' });
+    expect(verdictsOf(hostDiskChecks(good, null, limits))).toEqual({ 'disk sync': 'unknown' });
   });
 
   it('reads SMART: failing, wearing out, and not to be had', () => {
@@ -147,22 +147,22 @@ describe('judging a system', () => {
 describe('judging clocks', () => {
   it('compares with the median, so that the console may be the one that is wrong', () => {
     const offsets = [600_000, 600_010, 600_020, null];
-    const median = medianOffset(offsets);
+    const median = medianClockOffset(offsets);
     expect(median).toEqual({ medianOffsetMs: 600_010, comparedHosts: 3 });
-    const [clock] = clockCheckItems({ ...median, offsetMs: 600_020 }, good);
+    const [clock] = hostClockChecks({ ...median, offsetMs: 600_020 }, good);
     expect(clock).toMatchObject({ verdict: 'pass', found: '+10 ms from the median of 3 hosts' });
-    const [wrong] = clockCheckItems({ ...median, offsetMs: 0 }, good);
+    const [wrong] = hostClockChecks({ ...median, offsetMs: 0 }, good);
     expect(wrong).toMatchObject({ verdict: 'fail', found: '-10 min from the median of 3 hosts' });
   });
 
   it("two hosts are held against this computer's clock", () => {
-    const median = medianOffset([600_000, 0]);
-    expect(clockCheckItems({ ...median, offsetMs: 600_000 }, good)[0]).toMatchObject({ verdict: 'fail' });
+    const median = medianClockOffset([600_000, 0]);
+    expect(hostClockChecks({ ...median, offsetMs: 600_000 }, good)[0]).toMatchObject({ verdict: 'fail' });
   });
 
   it('offers to start a service that is installed', () => {
     const idle = { service: null, isSynchronised: null, installed: 'systemd-timesyncd' };
-    const items = clockCheckItems({ offsetMs: 0, medianOffsetMs: 0, comparedHosts: 1 }, { ...good, clock: idle });
+    const items = hostClockChecks({ offsetMs: 0, medianOffsetMs: 0, comparedHosts: 1 }, { ...good, clock: idle });
     expect(items[1]).toMatchObject({
       verdict: 'warn',
       fix: { commands: ['systemctl enable --now systemd-timesyncd.service'] },

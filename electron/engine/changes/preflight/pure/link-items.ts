@@ -1,18 +1,18 @@
 /** Judges connections from one host to another. */
-import { isWildcard } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { isWildcardAddress } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { LinkCheckResult } from '../../../../contract/checks.ts';
 import { median } from '../../../../shared/statistics.ts';
-import type { ConnectResult, ConnectState } from '../probes/link-probe.ts';
+import type { LinkProbeResult, LinkProbeState } from '../probes/link-probe.ts';
 
-export interface LinkContext {
+export interface LinkCheckInput {
   readonly fromHostId: string;
   readonly toHostId: string;
   readonly port: number;
   /** State of the listener on the other host. `taken`: another program uses the port. */
   readonly listener: 'listening' | 'taken' | 'none';
   /** null: there is no result for this target. */
-  readonly call: ConnectResult | null;
+  readonly call: LinkProbeResult | null;
   /** Set if the target was a host name, or if the other host listens on a different address. */
   readonly named?: { readonly name: string; readonly bound: string };
   /** The address is one for clients, which the hosts need not reach. */
@@ -25,7 +25,7 @@ export interface LinkContext {
 
 const SLOW_MS = 50;
 
-export function linkCheck(place: LinkContext): LinkCheckResult {
+export function linkCheck(place: LinkCheckInput): LinkCheckResult {
   const { fromHostId, toHostId, port } = place;
   const judged = judge(place);
   const excused = place.isOnlyForClients === true &&
@@ -45,7 +45,7 @@ export function linkCheck(place: LinkContext): LinkCheckResult {
 
 type Judgement = Pick<LinkCheckResult, 'verdict' | 'found' | 'nextStep'>;
 
-function judge({ call, listener, port, why, heartbeatMs, named }: LinkContext): Judgement {
+function judge({ call, listener, port, why, heartbeatMs, named }: LinkCheckInput): Judgement {
   if (call === null) return { verdict: 'unknown', found: why ?? 'not tried', nextStep: null };
   const trip = median(call.roundTripMs, (ms) => ms);
   // Once a cluster runs, its nodes answer on the ports instead of the listener.
@@ -61,7 +61,7 @@ function judge({ call, listener, port, why, heartbeatMs, named }: LinkContext): 
   if (listener !== 'listening') return withoutListener(call.state, why);
   const { found, nextStep } = blocked(call.state, port);
   if (named === undefined || call.state === 'unresolved') return { verdict: 'fail', found, nextStep };
-  if (isWildcard(named.bound) || /^[\d.]+$|:/.test(named.name))
+  if (isWildcardAddress(named.bound) || /^[\d.]+$|:/.test(named.name))
     return {
       verdict: 'fail',
       found: `${call.state === 'refused' ? 'refused' : found}; a node would listen on ${named.bound}`,
@@ -75,7 +75,7 @@ function judge({ call, listener, port, why, heartbeatMs, named }: LinkContext): 
 }
 
 /** Judges the connection without our listener, by the answer of the other system or program. */
-function withoutListener(state: ConnectState, why: string | null): Judgement {
+function withoutListener(state: LinkProbeState, why: string | null): Judgement {
   if (isAnswered(state))
     return { verdict: 'pass', found: 'reached; another program is using the port', nextStep: null };
   if (state === 'refused')
@@ -87,11 +87,11 @@ function withoutListener(state: ConnectState, why: string | null): Judgement {
   return { verdict: 'fail', ...blocked(state, 0) };
 }
 
-function isAnswered(state: ConnectState): boolean {
+function isAnswered(state: LinkProbeState): boolean {
   return state === 'other' || state === 'reset';
 }
 
-function blocked(state: ConnectState, port: number): Pick<LinkCheckResult, 'found' | 'nextStep'> {
+function blocked(state: LinkProbeState, port: number): Pick<LinkCheckResult, 'found' | 'nextStep'> {
   const open = `Allow this traffic: check the firewalls on both hosts and between them${port === 0 ? '' : ` (port ${port}/tcp)`}.`;
   switch (state) {
     case 'timeout':

@@ -2,16 +2,16 @@
 import {
   pluralize,
   formatBytes,
-  formatBytesApart,
+  formatDistinctByteSizes,
   formatList,
 } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { CheckItem } from '../../../../contract/checks.ts';
+import type { HostCheckResult } from '../../../../contract/checks.ts';
 import type { HostFacts } from '../../../../contract/host-facts.ts';
 import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
-import type { Firewalld } from '../probes/firewalld.ts';
-import type { HostProbe } from '../probes/probe.ts';
-import { ruleAllowsPort, firewallAccessOf, zoneFor } from './firewall-zones.ts';
-import { hugePagesOnRequest, lowerSwappiness, openPorts } from './fixes.ts';
+import type { FirewalldConfig } from '../probes/firewalld.ts';
+import type { HostProbeResult } from '../probes/probe.ts';
+import { ruleAllowsPort, firewallAccessOf, firewalldZoneFor } from './firewall-zones.ts';
+import { hugePagesOnRequestFix, lowerSwappinessFix, openPortsFix } from './fixes.ts';
 
 const MIB = 2 ** 20;
 /** Minimum free memory. An idle node needs about 80 MiB, one with full queues some hundred. */
@@ -30,7 +30,7 @@ export interface NodePorts {
   readonly ports: readonly number[];
 }
 
-export function systemChecks(facts: HostFacts, probe: HostProbe, node: NodePorts): CheckItem[] {
+export function systemChecks(facts: HostFacts, probe: HostProbeResult, node: NodePorts): HostCheckResult[] {
   return [
     processorItem(facts, probe),
     memoryItem(facts, probe),
@@ -43,7 +43,7 @@ export function systemChecks(facts: HostFacts, probe: HostProbe, node: NodePorts
   ];
 }
 
-function processorItem({ cpuCount }: HostFacts, { load1, virtual }: HostProbe): CheckItem {
+function processorItem({ cpuCount }: HostFacts, { load1, virtual }: HostProbeResult): HostCheckResult {
   const where = virtual === null ? '' : `, virtual (${virtual})`;
   if (cpuCount === null) return unknownCheck('processor', 'not reported', null);
   const found = `${pluralize(cpuCount, 'core')}, load ${load1 ?? 'not reported'}${where}`;
@@ -58,10 +58,10 @@ function processorItem({ cpuCount }: HostFacts, { load1, virtual }: HostProbe): 
   return passedCheck('processor', found);
 }
 
-function memoryItem({ memoryBytes }: HostFacts, { memoryAvailableBytes }: HostProbe): CheckItem {
+function memoryItem({ memoryBytes }: HostFacts, { memoryAvailableBytes }: HostProbeResult): HostCheckResult {
   if (memoryAvailableBytes === null) return unknownCheck('memory', 'not reported', null);
   const of = memoryBytes === null ? '' : ` of ${formatBytes(memoryBytes)}`;
-  const [available, needed] = formatBytesApart(memoryAvailableBytes, NEEDED_MEMORY_BYTES);
+  const [available, needed] = formatDistinctByteSizes(memoryAvailableBytes, NEEDED_MEMORY_BYTES);
   const found = `${available}${of} available`;
   if (memoryAvailableBytes < NEEDED_MEMORY_BYTES)
     return failedCheck('memory', found, `A node needs ${needed}: free up memory, or use another host.`);
@@ -70,7 +70,7 @@ function memoryItem({ memoryBytes }: HostFacts, { memoryAvailableBytes }: HostPr
   return passedCheck('memory', found);
 }
 
-function memoryErrorsItem({ memoryErrors }: HostProbe): CheckItem {
+function memoryErrorsItem({ memoryErrors }: HostProbeResult): HostCheckResult {
   if (memoryErrors === null)
     return unknownCheck('memory errors', 'not counted: no ECC memory, or no driver for it', null);
   const { corrected, uncorrected } = memoryErrors;
@@ -82,27 +82,27 @@ function memoryErrorsItem({ memoryErrors }: HostProbe): CheckItem {
   return passedCheck('memory errors', found);
 }
 
-function swapItem({ swapBytes, swappiness }: HostProbe): CheckItem {
+function swapItem({ swapBytes, swappiness }: HostProbeResult): HostCheckResult {
   if (swapBytes === null) return unknownCheck('swap', 'not reported', null);
   if (swapBytes === 0) return passedCheck('swap', 'none');
   const found = `${formatBytes(swapBytes)}, swappiness ${swappiness ?? 'not reported'}`;
   if (swappiness !== null && swappiness <= LOW_SWAPPINESS) return passedCheck('swap', found);
   const why = 'A node that is swapped out responds too slowly to be the leader.';
-  return warningCheck('swap', found, why, swappiness === null ? null : lowerSwappiness(swappiness));
+  return warningCheck('swap', found, why, swappiness === null ? null : lowerSwappinessFix(swappiness));
 }
 
-function hugePagesItem({ hugePages }: HostProbe): CheckItem {
+function hugePagesItem({ hugePages }: HostProbeResult): HostCheckResult {
   if (hugePages === null) return passedCheck('huge pages', 'not supported by the kernel');
   if (hugePages !== 'always') return passedCheck('huge pages', hugePages);
   return warningCheck(
     'huge pages',
     'always',
     'The kernel may stall a node while it allocates a huge page.',
-    hugePagesOnRequest,
+    hugePagesOnRequestFix,
   );
 }
 
-function openFilesItem({ openFiles }: HostProbe): CheckItem {
+function openFilesItem({ openFiles }: HostProbeResult): HostCheckResult {
   if (openFiles === null) return unknownCheck('open files', 'not reported', null);
   const found = openFiles === Number.POSITIVE_INFINITY ? 'no limit' : `at most ${openFiles} for this user`;
   return openFiles < NEEDED_OPEN_FILES
@@ -114,7 +114,7 @@ function openFilesItem({ openFiles }: HostProbe): CheckItem {
     : passedCheck('open files', found);
 }
 
-const describeRights: Readonly<Record<HostProbe['rights'], (user: string) => string>> = {
+const describeRights: Readonly<Record<HostProbeResult['rights'], (user: string) => string>> = {
   root: () => 'root',
   sudo: (user) => `${user} can become root with sudo`,
   password: (user) => `${user} can become root with sudo and a password`,
@@ -122,11 +122,11 @@ const describeRights: Readonly<Record<HostProbe['rights'], (user: string) => str
     `${user} is an unprivileged user: nodes are installed in its home directory, and faults are injected inside the node`,
 };
 
-function rightsItem({ rights }: HostProbe, user: string): CheckItem {
+function rightsItem({ rights }: HostProbeResult, user: string): HostCheckResult {
   return passedCheck('privilege', describeRights[rights](user));
 }
 
-export function firewallCheck({ firewall, rights }: HostProbe, node: NodePorts): CheckItem {
+export function firewallCheck({ firewall, rights }: HostProbeResult, node: NodePorts): HostCheckResult {
   const check = 'firewall';
   const { ports } = node;
   if (firewall.zones !== null) return firewalldItem(firewall.zones, node);
@@ -140,7 +140,7 @@ export function firewallCheck({ firewall, rights }: HostProbe, node: NodePorts):
     const allowed = firewall.ports;
     const shut = ports.filter((port) => !allowed.some((one) => ruleAllowsPort(one, port)));
     if (shut.length === 0) return passedCheck(check, `${firewall.service} lets ${formatList(ports)} through`);
-    const fix = openPorts(firewall.service, shut);
+    const fix = openPortsFix(firewall.service, shut);
     return warningCheck(check, `${firewall.service} has no rule that allows ${formatList(shut)}`, `${fix.title}.`, fix);
   }
   switch (firewall.input) {
@@ -163,23 +163,26 @@ export function firewallCheck({ firewall, rights }: HostProbe, node: NodePorts):
   }
 }
 
-function firewalldItem(firewalld: Firewalld, { address, clientAddress = address, ports }: NodePorts): CheckItem {
+function firewalldItem(
+  firewalld: FirewalldConfig,
+  { address, clientAddress = address, ports }: NodePorts,
+): HostCheckResult {
   const check = 'firewall';
   const passages = ports.map((port, at) => {
     const to = { address: at === 0 ? address : clientAddress, port };
-    return { port, zone: zoneFor(firewalld, to.address), ...firewallAccessOf(firewalld, to) };
+    return { port, zone: firewalldZoneFor(firewalld, to.address), ...firewallAccessOf(firewalld, to) };
   });
   const shut = passages.filter(({ forOthers, only }) => forOthers === 'shut' && only.length === 0);
   const denied = shut.find(({ deniedBy }) => deniedBy !== null);
   // A fix covers one zone. If the other port is closed in another zone, the next check reports it.
-  const zone = (denied ?? shut[0])?.zone ?? zoneFor(firewalld, address);
+  const zone = (denied ?? shut[0])?.zone ?? firewalldZoneFor(firewalld, address);
   if (denied !== undefined) {
     const nextStep = `Remove that rule from the zone ${zone}, or allow the port with a rich rule with a lower priority number.`;
     return warningCheck(check, `firewalld denies ${denied.port}: ${denied.deniedBy}`, nextStep);
   }
   if (shut.length > 0) {
     const missing = shut.filter((one) => one.zone === zone).map(({ port }) => port);
-    const fix = openPorts('firewalld', missing, zone === firewalld.defaultZone ? null : zone);
+    const fix = openPortsFix('firewalld', missing, zone === firewalld.defaultZone ? null : zone);
     return warningCheck(check, `firewalld has no rule that allows ${formatList(missing)}`, `${fix.title}.`, fix);
   }
   const unsure = passages.filter(({ forOthers }) => forOthers === 'unknown').map(({ port }) => port);

@@ -3,20 +3,20 @@ import { createReadStream, statSync } from 'node:fs';
 import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BackupMetadata } from '../../../../../cluster-node/shared/contract/services/backups.ts';
-import type { NamedSegment } from '../../../../../cluster-node/shared/contract/services/segments.ts';
+import type { NamedArchivedSegment } from '../../../../../cluster-node/shared/contract/services/segments.ts';
 import type { ReplayJob } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { FileStreamReader } from '../../../../../cluster-node/shared/formats/file-stream.ts';
+import { MultiFileStreamReader } from '../../../../../cluster-node/shared/formats/file-stream.ts';
 import type { BackupContent } from '../../../../contract/backup.ts';
-import type { ReplayProgress } from '../../../../contract/restore.ts';
+import type { ArchiveReplayProgress } from '../../../../contract/restore.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
-import { transferReport } from '../../../state/operations/transfer.ts';
-import { decrypt } from '../../backup/age.ts';
+import { createTransferReporter } from '../../../state/operations/transfer.ts';
+import { decryptAgeFile } from '../../backup/age.ts';
 import { readBackup } from '../../backup/backup-file.ts';
 import { writeErrorHandler } from '../../backup/backup-place.ts';
-import { checkFetchedCopy } from '../../backup/fetched.ts';
+import { checkFetchedBackup } from '../../backup/fetched.ts';
 import { errorReasonOf } from '../../backup/scheduled.ts';
-import type { WithLocation } from './find-store.ts';
+import type { WithBackupLocation } from './find-store.ts';
 
 /**
  * Batches are large because each needs a process or a command on a host, but their file names must fit into one
@@ -24,18 +24,18 @@ import type { WithLocation } from './find-store.ts';
  */
 const BATCH_SEGMENTS = 10_000;
 
-export type FetchProgress = Omit<ReplayProgress, 'kind'>;
+export type ArchiveFetchProgress = Omit<ArchiveReplayProgress, 'kind'>;
 
-export interface FetchContext {
+export interface ArchiveFetchContext {
   readonly folder: string;
   readonly identity: string;
   readonly signal: AbortSignal;
   /** Begins a stage. Its progress is read a few times a second. */
-  readonly show: (progress: () => FetchProgress) => void;
+  readonly show: (progress: () => ArchiveFetchProgress) => void;
 }
 
 /** `isUnread`: reading from the backup destination failed, and the file itself may be intact. */
-export interface FetchProblem {
+export interface ArchiveFetchProblem {
   readonly reason: string;
   readonly isUnread?: true;
 }
@@ -44,14 +44,14 @@ const bytesAt = (path: string) => statSync(path, { throwIfNoEntry: false })?.siz
 
 /** Leaves only the snapshot, at `to`. Throws FailureError `identityNeeded`, `fileNotWritten`. */
 export async function fetchSnapshot(
-  note: WithLocation<BackupMetadata>,
+  note: WithBackupLocation<BackupMetadata>,
   to: string,
-  { folder, identity, signal, show }: FetchContext,
-): Promise<BackupContent | FetchProblem> {
+  { folder, identity, signal, show }: ArchiveFetchContext,
+): Promise<BackupContent | ArchiveFetchProblem> {
   const { name, place, fileBytes: totalBytes, isEncrypted } = note;
   const [fetched, plain] = [join(folder, 'fetched'), join(folder, 'plain')];
-  let progress: FetchProgress = { text: '', fraction: null };
-  const tell = transferReport({
+  let progress: ArchiveFetchProgress = { text: '', fraction: null };
+  const tell = createTransferReporter({
     progress: (fraction, text) => (progress = { text: `fetching the backup: ${text}`, fraction }),
   });
   show(() => {
@@ -62,9 +62,9 @@ export async function fetchSnapshot(
     const unread = await troubleOf(place.read(name, fetched, signal), signal);
     if (unread !== null) return unread;
     show(() => ({ text: `${isEncrypted ? 'decrypting' : 'checking'} the backup`, fraction: null }));
-    const reason = await checkFetchedCopy(fetched, note);
+    const reason = await checkFetchedBackup(fetched, note);
     if (reason !== null) return { reason };
-    if (isEncrypted) await decrypt({ path: fetched, name }, { identity, to: plain });
+    if (isEncrypted) await decryptAgeFile({ path: fetched, name }, { identity, to: plain });
     if (isEncrypted) await rm(fetched);
     const file = await open(to, 'w', 0o600).catch(writeErrorHandler(to));
     const write = (bytes: Uint8Array) => file.writeFile(bytes).catch(writeErrorHandler(to));
@@ -79,9 +79,9 @@ export async function fetchSnapshot(
 
 /** The segments stay encrypted. After a failure, `index` identifies the segment that could not be read. */
 export async function fetchSegments(
-  segments: readonly WithLocation<NamedSegment>[],
-  { folder, signal, show }: FetchContext,
-): Promise<ReplayJob['files'] | (FetchProblem & { readonly index: number })> {
+  segments: readonly WithBackupLocation<NamedArchivedSegment>[],
+  { folder, signal, show }: ArchiveFetchContext,
+): Promise<ReplayJob['files'] | (ArchiveFetchProblem & { readonly index: number })> {
   const files: ReplayJob['files'] = [];
   let [count, bytes] = [0, 0];
   for (const { place, names } of batchesOf(segments)) {
@@ -99,7 +99,7 @@ export async function fetchSegments(
 }
 
 async function wholeFilesIn(path: string): Promise<number> {
-  const reader = new FileStreamReader();
+  const reader = new MultiFileStreamReader();
   let count = 0;
   try {
     for await (const chunk of createReadStream(path))
@@ -110,8 +110,10 @@ async function wholeFilesIn(path: string): Promise<number> {
   return count;
 }
 
-function batchesOf(segments: readonly WithLocation<NamedSegment>[]): WithLocation<{ names: string[] }>[] {
-  const batches: WithLocation<{ names: string[] }>[] = [];
+function batchesOf(
+  segments: readonly WithBackupLocation<NamedArchivedSegment>[],
+): WithBackupLocation<{ names: string[] }>[] {
+  const batches: WithBackupLocation<{ names: string[] }>[] = [];
   for (const { place, name } of segments) {
     const last = batches.at(-1);
     if (last?.place === place && last.names.length < BATCH_SEGMENTS) last.names.push(name);
@@ -120,7 +122,7 @@ function batchesOf(segments: readonly WithLocation<NamedSegment>[]): WithLocatio
   return batches;
 }
 
-async function troubleOf(reading: Promise<void>, signal: AbortSignal): Promise<FetchProblem | null> {
+async function troubleOf(reading: Promise<void>, signal: AbortSignal): Promise<ArchiveFetchProblem | null> {
   try {
     await reading;
     return null;

@@ -1,13 +1,13 @@
 /** Finds the backup destination and the cluster that a request refers to, and lists that cluster's files there. */
-import { formatList, utcTime } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList, formatUtcTime } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type BackupMetadata,
-  locationOf,
-  readBackupName,
+  formatBackupDestination,
+  parseBackupName,
 } from '../../../../../cluster-node/shared/contract/services/backups.ts';
-import { withSharedFiles } from '../../../../../cluster-node/shared/contract/services/histories.ts';
-import { bestCopiesOf, type ListedSegment } from '../../../../../cluster-node/shared/formats/segment-listing.ts';
-import type { ReplayRequest } from '../../../../contract/restore.ts';
+import { withPreForkFiles } from '../../../../../cluster-node/shared/contract/services/histories.ts';
+import { bestSegmentCopies, type ListedSegment } from '../../../../../cluster-node/shared/formats/segment-listing.ts';
+import type { ArchiveReplayRequest } from '../../../../contract/restore.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { BackupLocation } from '../../backup/places.ts';
@@ -15,20 +15,21 @@ import {
   backupNamesIn,
   failureOfAllListings,
   type BackupListing,
-  listEachLocation,
+  listBackupsPerLocation,
   openBackupLocation,
   backupLocationsOf,
   errorReasonOf,
-  type ScheduledBackupParts,
+  type ScheduledBackupDeps,
   unreadableBackupsIn,
 } from '../../backup/scheduled.ts';
 import { missingSettingAdvice } from '../../backup/store-advice.ts';
-import { generationAt, type ArchiveContents } from './pure/replay-plan.ts';
+import { generationPositionsAt, type ArchiveContents } from './pure/replay-plan.ts';
 
 /** Hosts need not share a folder, so a destination may have several locations, each with a copy of a file. */
-export type WithLocation<T> = T & { readonly place: BackupLocation };
+export type WithBackupLocation<T> = T & { readonly place: BackupLocation };
 
-export interface StoredArchive extends ArchiveContents<WithLocation<BackupMetadata>, WithLocation<ListedSegment>> {
+export interface StoredArchive
+  extends ArchiveContents<WithBackupLocation<BackupMetadata>, WithBackupLocation<ListedSegment>> {
   readonly clusterName: string;
   readonly location: string;
   /** Messages about the locations that could not be read. */
@@ -45,10 +46,13 @@ interface Store {
 }
 
 /** Throws FailureError `noStore`, `whichCluster`, `notFound`, `folderNotRead`, and those of `openBackupLocation`. */
-export async function findStoredArchive(parts: ScheduledBackupParts, given: ReplayRequest): Promise<StoredArchive> {
+export async function findStoredArchive(
+  deps: ScheduledBackupDeps,
+  given: ArchiveReplayRequest,
+): Promise<StoredArchive> {
   const request = withoutBackupName(given);
-  const store = await storeOf(parts, request);
-  const listings = await listEachLocation(store.places, null);
+  const store = await storeOf(deps, request);
+  const listings = await listBackupsPerLocation(store.places, null);
   const failed = failureOfAllListings(listings);
   if (failed !== undefined)
     throw unreadableLocationError(
@@ -58,11 +62,13 @@ export async function findStoredArchive(parts: ScheduledBackupParts, given: Repl
     );
   const notes = listings.flatMap(({ place, notes: found }) => found.map((note) => ({ ...note, place })));
   const candidates = await Promise.all(
-    clustersMeant(parts, { request, store, notes }).map((backups) => storedOf(store, backups, listings)),
+    clustersMeant(deps, { request, store, notes }).map((backups) => storedOf(store, backups, listings)),
   );
   // Tell clusters of the same name apart by the target. A cluster that was restored after losing its hosts often has the
   // lost cluster's name and backup destination.
-  const fitting = candidates.filter((one) => candidates.length === 1 || generationAt(request.target, one).length > 0);
+  const fitting = candidates.filter(
+    (one) => candidates.length === 1 || generationPositionsAt(request.target, one).length > 0,
+  );
   if (fitting[0] !== undefined && fitting.length === 1) return fitting[0];
   throw whichCluster(
     store,
@@ -72,35 +78,39 @@ export async function findStoredArchive(parts: ScheduledBackupParts, given: Repl
 
 /** The known cluster whose own destination the request means. Throws like `findStoredArchive`. */
 export async function destinationOwnerOf(
-  parts: ScheduledBackupParts,
-  request: ReplayRequest,
+  deps: ScheduledBackupDeps,
+  request: ArchiveReplayRequest,
 ): Promise<StoredCluster | undefined> {
-  const { owner } = await storeOf(parts, request);
+  const { owner } = await storeOf(deps, request);
   return [undefined, owner?.name, owner?.clusterId].includes(request.cluster) ? owner : undefined;
 }
 
 /** A backup's name or path identifies its cluster and its backup destination. */
-function withoutBackupName(request: ReplayRequest): ReplayRequest {
+function withoutBackupName(request: ArchiveReplayRequest): ArchiveReplayRequest {
   const [, from, name = ''] = /^(?:(.+)[\\/])?([^\\/]+)$/.exec(request.from ?? '') ?? [];
-  const backup = readBackupName(name);
+  const backup = parseBackupName(name);
   return backup === null ? request : { ...request, from, cluster: request.cluster ?? backup.clusterId };
 }
 
-async function storeOf(parts: ScheduledBackupParts, { from, login, cluster, into }: ReplayRequest): Promise<Store> {
-  const known = parts.store.listClusters();
-  const locationIn = ({ duties }: StoredCluster) => duties?.backups?.store && locationOf(duties.backups.store);
+async function storeOf(
+  deps: ScheduledBackupDeps,
+  { from, login, cluster, into }: ArchiveReplayRequest,
+): Promise<Store> {
+  const known = deps.store.listClusters();
+  const locationIn = ({ duties }: StoredCluster) =>
+    duties?.backups?.store && formatBackupDestination(duties.backups.store);
   const named = [cluster, into].flatMap((one) =>
     known.filter(({ name, clusterId }) => [name, clusterId].includes(one ?? '')),
   );
   const ofOwner = async (owner: StoredCluster, location: string) => {
-    const places = (await backupLocationsOf(parts, owner)).filter(({ kind }) => kind !== 'host');
+    const places = (await backupLocationsOf(deps, owner)).filter(({ kind }) => kind !== 'host');
     return { location, places, owner };
   };
   if (from !== undefined) {
     const location = from.replace(/(?<=.)\/+$/, '');
     const hasLogin = (one: StoredCluster) => one.duties?.backups?.store?.kind === 's3' && locationIn(one) === location;
     const owner = login === undefined ? [...named, ...known].find(hasLogin) : undefined;
-    return owner ? ofOwner(owner, location) : { location, places: [openBackupLocation(parts, from, login)] };
+    return owner ? ofOwner(owner, location) : { location, places: [openBackupLocation(deps, from, login)] };
   }
   const [owner, other] = named[0] || cluster !== undefined ? named.slice(0, 1) : known.filter(locationIn);
   const location = owner && locationIn(owner);
@@ -113,7 +123,7 @@ async function storeOf(parts: ScheduledBackupParts, { from, login, cluster, into
   if (owner !== undefined && location !== undefined)
     return login === undefined
       ? ofOwner(owner, location)
-      : { location, places: [openBackupLocation(parts, location, login)] };
+      : { location, places: [openBackupLocation(deps, location, login)] };
   throw new FailureError({
     kind: 'noStore',
     message: owner
@@ -124,16 +134,20 @@ async function storeOf(parts: ScheduledBackupParts, { from, login, cluster, into
   });
 }
 
-type Backups = [WithLocation<BackupMetadata>, ...WithLocation<BackupMetadata>[]];
+type Backups = [WithBackupLocation<BackupMetadata>, ...WithBackupLocation<BackupMetadata>[]];
 
 /** The backups of each cluster that the request may refer to. Several clusters can have the same name. */
 function clustersMeant(
-  parts: ScheduledBackupParts,
-  { request, store, notes }: { request: ReplayRequest; store: Store; notes: readonly WithLocation<BackupMetadata>[] },
+  deps: ScheduledBackupDeps,
+  {
+    request,
+    store,
+    notes,
+  }: { request: ArchiveReplayRequest; store: Store; notes: readonly WithBackupLocation<BackupMetadata>[] },
 ): Backups[] {
   const all = [...Map.groupBy(notes, ({ clusterId }) => clusterId).values()] as Backups[];
   const called = (wanted: string | undefined) => {
-    const known = parts.store.listClusters().find(({ name }) => name === wanted);
+    const known = deps.store.listClusters().find(({ name }) => name === wanted);
     const byId = all.filter(([{ clusterId }]) => clusterId === (known?.clusterId ?? wanted));
     // Unless the operator named this destination, another cluster with the same name in it is not the intended source.
     const mayBeNamesake = byId.length === 0 && (known === undefined || request.from !== undefined);
@@ -171,7 +185,7 @@ async function storedOf(
   const failed = failureOfAllListings(listings);
   if (failed !== undefined) throw unreadableLocationError(failed.place, failed.reason ?? '');
   const isNewest = (name: string) => {
-    const named = readBackupName(name);
+    const named = parseBackupName(name);
     return named?.clusterId === clusterId && backups.every((one) => one.createdAtUnixMs < named.createdAtUnixMs);
   };
   const unknown = [
@@ -186,7 +200,7 @@ async function storedOf(
   const seen = listings.flatMap((one) =>
     one.pieces ? { backups: backupNamesIn(one), segments: one.pieces.map(({ name }) => name) } : [],
   );
-  return { clusterName, location, ...withSharedFiles({ backups, pieces: bestCopiesOf(copies) }), unknown, seen };
+  return { clusterName, location, ...withPreForkFiles({ backups, pieces: bestSegmentCopies(copies) }), unknown, seen };
 }
 
 export function unreadableLocationError(
@@ -205,7 +219,7 @@ export function unreadableLocationError(
 function describeClusters(clusters: readonly (readonly BackupMetadata[])[]): string {
   const newest = clusters.flatMap((notes) => notes.toSorted((a, b) => b.createdAtUnixMs - a.createdAtUnixMs)[0] ?? []);
   return formatList(
-    newest.map((one) => `${one.clusterName} (${one.clusterId}, last backup ${utcTime(one.createdAtUnixMs)})`),
+    newest.map((one) => `${one.clusterName} (${one.clusterId}, last backup ${formatUtcTime(one.createdAtUnixMs)})`),
   );
 }
 

@@ -1,6 +1,6 @@
 /** Remembers each cluster's last successful rehearsal, the settings that it proved, and a failure after it. */
 import * as z from 'zod';
-import { locationOf } from '../../../../../cluster-node/shared/contract/services/backups.ts';
+import { formatBackupDestination } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { Failure } from '../../../../contract/model.ts';
 import { type LastRehearsals, lastRehearsalsSchema, type RestoreRehearsal } from '../../../../contract/rehearsal.ts';
@@ -15,45 +15,45 @@ const DAMAGE = new Set<Reason['kind']>(['unusableFiles', 'missingFiles', 'badPie
 
 type Reason = Failure | RestoreRehearsal['problems'][number];
 
-type Parts = Pick<ClusterContext, 'store' | 'clock'>;
+type Deps = Pick<ClusterContext, 'store' | 'clock'>;
 
 function settingsOf(cluster: StoredCluster): string {
   const { store, recipients = [] } = cluster.duties?.backups ?? {};
-  return JSON.stringify([generationIdOf(cluster), store && locationOf(store), recipients.toSorted()]);
+  return JSON.stringify([generationIdOf(cluster), store && formatBackupDestination(store), recipients.toSorted()]);
 }
 
-function recordOf({ store }: Parts, clusterId: string): z.infer<typeof recordSchema> {
+function recordOf({ store }: Deps, clusterId: string): z.infer<typeof recordSchema> {
   return store.getDocument(KIND, clusterId, recordSchema) ?? { succeeded: null, failed: null, settings: '' };
 }
 
 /** `cluster`: as it was when the rehearsal began. */
-export function recordRehearsal(parts: Parts, cluster: StoredCluster, rehearsal: RestoreRehearsal): void {
+export function recordRehearsal(deps: Deps, cluster: StoredCluster, rehearsal: RestoreRehearsal): void {
   const [problem] = rehearsal.problems;
-  if (problem) recordRehearsalFailure(parts, cluster, problem);
+  if (problem) recordRehearsalFailure(deps, cluster, problem);
   else
-    parts.store.putDocument(KIND, cluster.clusterId, {
+    deps.store.putDocument(KIND, cluster.clusterId, {
       succeeded: rehearsal,
       failed: null,
       settings: settingsOf(cluster),
     });
 }
 
-export function recordRehearsalFailure(parts: Parts, { clusterId }: StoredCluster, { kind, message }: Reason): void {
-  const failed = { atUnixMs: parts.clock(), message };
-  parts.store.putDocument(KIND, clusterId, {
-    ...recordOf(parts, clusterId),
+export function recordRehearsalFailure(deps: Deps, { clusterId }: StoredCluster, { kind, message }: Reason): void {
+  const failed = { atUnixMs: deps.clock(), message };
+  deps.store.putDocument(KIND, clusterId, {
+    ...recordOf(deps, clusterId),
     failed,
     ...(DAMAGE.has(kind) && { damageFoundAtUnixMs: failed.atUnixMs }),
   });
 }
 
-export function lastRehearsals(parts: Parts, clusterId: string): LastRehearsals {
-  const current = settingsOf(parts.store.cluster(clusterId));
-  const { succeeded, failed, settings } = recordOf(parts, clusterId);
+export function lastRehearsals(deps: Deps, clusterId: string): LastRehearsals {
+  const current = settingsOf(deps.store.cluster(clusterId));
+  const { succeeded, failed, settings } = recordOf(deps, clusterId);
   return { succeeded, failed, isOutdated: succeeded !== null && settings !== current };
 }
 
 /** When a rehearsal last found damaged or missing files, unless one has succeeded since. */
-export function damageFoundAt(parts: Parts, clusterId: string): number | undefined {
-  return recordOf(parts, clusterId).damageFoundAtUnixMs;
+export function backupDamageFoundAt(deps: Deps, clusterId: string): number | undefined {
+  return recordOf(deps, clusterId).damageFoundAtUnixMs;
 }

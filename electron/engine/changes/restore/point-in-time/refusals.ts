@@ -1,12 +1,12 @@
 /** Explains why a restore point is unavailable, and names the available alternatives. */
-import { utcTime } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { firstSecondOf } from '../../../../../cluster-node/shared/contract/services/periods.ts';
+import { formatUtcTime } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { firstRestorableUnixMs } from '../../../../../cluster-node/shared/contract/services/periods.ts';
 import type { RestoreTarget } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { ArchivePosition, NoReplayPlan } from './pure/replay-plan.ts';
 
 /** A file at the backup destination that cannot be used. */
-export interface FileDefect {
+export interface ArchiveFileDefect {
   readonly kind: 'badBackup' | 'badPiece';
   readonly location: string;
   readonly reason: string;
@@ -37,31 +37,33 @@ const causes: Readonly<Record<NoReplayPlan['kind'], readonly [cause: string, adv
   noLog: ['the destination has backups, but no archived log', 'The log is archived only while changes are recorded.'],
 };
 
-export function describeFileDefect({ kind, location, reason }: FileDefect): string {
+export function describeArchiveFileDefect({ kind, location, reason }: ArchiveFileDefect): string {
   return `the ${kind === 'badPiece' ? 'archived segment' : 'backup'} ${location} cannot be used: ${reason}`;
 }
 
 function describeTarget(target: RestoreTarget): string {
   if (target.kind === 'latest') return 'its latest point in time';
-  return target.kind === 'time' ? utcTime(target.atUnixMs) : `revision ${target.revision}`;
+  return target.kind === 'time' ? formatUtcTime(target.atUnixMs) : `revision ${target.revision}`;
 }
 
-const describeMark = ({ revision, atUnixMs }: ArchivePosition) => `revision ${revision}, as of ${utcTime(atUnixMs)}`;
+const describeMark = ({ revision, atUnixMs }: ArchivePosition) =>
+  `revision ${revision}, as of ${formatUtcTime(atUnixMs)}`;
 
 export function noRestorePointError(
   wanted: Wanted,
   { kind, before, after }: NoReplayPlan,
-  flaws: readonly FileDefect[],
+  flaws: readonly ArchiveFileDefect[],
 ): FailureError {
   const [cause, advice] = causes[kind];
   const more = flaws.length > MAX_NAMED ? [`and ${flaws.length - MAX_NAMED} more`] : [];
-  const why = flaws.length === 0 ? cause : [...flaws.slice(-MAX_NAMED).map(describeFileDefect), ...more].join('; ');
+  const why =
+    flaws.length === 0 ? cause : [...flaws.slice(-MAX_NAMED).map(describeArchiveFileDefect), ...more].join('; ');
   const near = [before, after].filter((mark) => mark !== null);
   const sentences = [
     `${wanted.clusterName} cannot be restored to ${describeTarget(wanted.target)}: ${why}.`,
     before && `The closest earlier restorable point is ${describeMark(before)}.`,
     after &&
-      `The ${before ? 'next' : 'first'} restorable point is ${describeMark({ ...after, atUnixMs: firstSecondOf(after) })}.`,
+      `The ${before ? 'next' : 'first'} restorable point is ${describeMark({ ...after, atUnixMs: firstRestorableUnixMs(after) })}.`,
     'Nothing was changed.',
   ];
   const remedies = [
@@ -100,7 +102,7 @@ export function notArchivedYetError({ clusterName, target }: Wanted): FailureErr
   });
 }
 
-export function notRecordedError({ clusterName, target }: Wanted, revision: number): FailureError {
+export function timeNotRecordedError({ clusterName, target }: Wanted, revision: number): FailureError {
   return new FailureError({
     kind: 'noSuchMoment',
     message: `${clusterName} cannot be restored to ${describeTarget(target)}: the times of the revisions around it are not recorded. The closest earlier restorable point is revision ${revision}. Nothing was changed.`,

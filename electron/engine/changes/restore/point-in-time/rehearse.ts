@@ -9,16 +9,16 @@ import {
   describeLocalDiskRisk,
 } from '../../../../../cluster-node/shared/contract/services/verification.ts';
 import type { RestoreRehearsal } from '../../../../contract/rehearsal.ts';
-import type { RehearsalRequest } from '../../../../contract/restore.ts';
+import type { RestoreRehearsalRequest } from '../../../../contract/restore.ts';
 import { backupsViewOf } from '../../../monitoring/status/backups-view.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { matchingSecretKeys, secretKeysIn } from '../../backup/age.ts';
-import type { ScheduledBackupParts } from '../../backup/scheduled.ts';
-import type { FetchContext } from './fetch.ts';
+import type { ScheduledBackupDeps } from '../../backup/scheduled.ts';
+import type { ArchiveFetchContext } from './fetch.ts';
 import { findStoredArchive, destinationOwnerOf } from './find-store.ts';
 import { recordRehearsalFailure, recordRehearsal } from './last-rehearsals.ts';
-import { type ClusterFacts, rehearsalVerdictOf } from './pure/verdict.ts';
+import { type RehearsalClusterFacts, rehearsalVerdictOf } from './pure/verdict.ts';
 import { type ReplayResult, replayToTarget } from './replay-to-target.ts';
 import { withRehearsalAdvice } from './refusals.ts';
 
@@ -26,19 +26,19 @@ const target = { kind: 'latest' } as const;
 
 /** Throws like `findStoredArchive` and `replayToTarget` if the latest recovery point cannot be restored at all. */
 export async function rehearseRestore(
-  parts: ScheduledBackupParts,
-  request: RehearsalRequest,
-  work: FetchContext,
+  deps: ScheduledBackupDeps,
+  request: RestoreRehearsalRequest,
+  work: ArchiveFetchContext,
 ): Promise<RestoreRehearsal> {
-  const owner = await destinationOwnerOf(parts, { ...request, target });
+  const owner = await destinationOwnerOf(deps, { ...request, target });
   try {
-    const rehearsal = await restoreAndJudge(parts, { request, owner }, work);
-    if (owner) recordRehearsal(parts, owner, rehearsal);
+    const rehearsal = await restoreAndJudge(deps, { request, owner }, work);
+    if (owner) recordRehearsal(deps, owner, rehearsal);
     return rehearsal;
   } catch (error) {
     const failure = failureOf(error);
     const wasNotTried = work.signal.aborted || (failure.kind === 'identityNeeded' && work.identity === '');
-    if (owner && !wasNotTried) recordRehearsalFailure(parts, owner, failure);
+    if (owner && !wasNotTried) recordRehearsalFailure(deps, owner, failure);
     throw withRehearsalAdvice(error);
   } finally {
     await rm(work.folder, { recursive: true, force: true });
@@ -46,15 +46,15 @@ export async function rehearseRestore(
 }
 
 async function restoreAndJudge(
-  parts: ScheduledBackupParts,
-  { request, owner }: { request: RehearsalRequest; owner: StoredCluster | undefined },
-  work: FetchContext,
+  deps: ScheduledBackupDeps,
+  { request, owner }: { request: RestoreRehearsalRequest; owner: StoredCluster | undefined },
+  work: ArchiveFetchContext,
 ): Promise<RestoreRehearsal> {
-  const startedAtUnixMs = parts.clock();
+  const startedAtUnixMs = deps.clock();
   // Read the nodes' reports before listing the destination, so that the listing must contain all they report as archived.
-  const facts = new Map(parts.store.listClusters().map((one) => [one.clusterId, clusterFactsOf(parts, one)]));
-  const stored = await findStoredArchive(parts, { ...request, cluster: owner?.clusterId ?? request.cluster, target });
-  const order = { resources: parts.resources, target, to: join(work.folder, 'result') };
+  const facts = new Map(deps.store.listClusters().map((one) => [one.clusterId, rehearsalClusterFactsOf(deps, one)]));
+  const stored = await findStoredArchive(deps, { ...request, cluster: owner?.clusterId ?? request.cluster, target });
+  const order = { resources: deps.resources, target, to: join(work.folder, 'result') };
   const restore = (identity: string) => replayToTarget(stored, order, { ...work, identity });
   const { description, keys, route, generationId, hasOtherKey } = owner
     ? await withCurrentKeys(owner, work.identity, restore)
@@ -75,9 +75,9 @@ async function restoreAndJudge(
   const times = {
     recoveryPointUnixMs: route.end.atUnixMs,
     startedAtUnixMs,
-    durationMs: parts.clock() - startedAtUnixMs,
+    durationMs: deps.clock() - startedAtUnixMs,
   };
-  const isOnOwnDisk = owner && backupsViewOf(parts.nodes.status(owner.clusterId)).ownDiskOfHost !== undefined;
+  const isOnOwnDisk = owner && backupsViewOf(deps.nodes.status(owner.clusterId)).ownDiskOfHost !== undefined;
   const warning = isOnOwnDisk && { warning: `${describeLocalDiskRisk(destination)} ${MOUNT_SHARE_ADVICE}` };
   return { clusterId, clusterName, destination, ...restored, ...times, ...verdict, ...warning };
 }
@@ -100,7 +100,7 @@ async function withCurrentKeys(
   }
 }
 
-export function clusterFactsOf({ nodes }: ScheduledBackupParts, cluster: StoredCluster): ClusterFacts {
+export function rehearsalClusterFactsOf({ nodes }: ScheduledBackupDeps, cluster: StoredCluster): RehearsalClusterFacts {
   const status = nodes.status(cluster.clusterId);
   const reports = status.members.flatMap(({ sample }) => sample?.backups ?? []);
   const { backupEveryMs = 0, recordChanges } = (cluster.lastApplied ?? cluster).settings ?? {};

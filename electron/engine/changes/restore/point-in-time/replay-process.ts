@@ -24,11 +24,11 @@ export interface ReplayObserver {
 
 /** The process has ended when this settles. Throws FailureError `notReplayed`. */
 export async function runReplay(program: ReplayProgram, job: ReplayJob, watch: ReplayObserver): Promise<ReplayOutcome> {
-  const child = startReplay(program, 'replay');
+  const child = spawnReplayProcess(program, 'replay');
   return await child.ask(job, replayOutcomeSchema, watch).finally(child.end);
 }
 
-export function startReplay({ nodeExecutable, nodeBundlePath }: ReplayProgram, command: 'replay' | 'history') {
+export function spawnReplayProcess({ nodeExecutable, nodeBundlePath }: ReplayProgram, command: 'replay' | 'history') {
   const child = spawn(nodeExecutable, [nodeBundlePath, command], { windowsHide: true });
   let notStarted = '';
   child.on('error', ({ message }) => (notStarted = message));

@@ -4,22 +4,27 @@ import type { BackupMetadata } from '../../../../../cluster-node/shared/contract
 import {
   discardedHistories,
   generationOfHistory,
-  isDiscardedAt,
+  isSlotDiscarded,
 } from '../../../../../cluster-node/shared/contract/services/histories.ts';
 import type {
   ReplayJob,
   ReplayOutcome,
   RestoreTarget,
-  UnusableFile,
+  UnusableReplayFile,
 } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import type { ListedSegment } from '../../../../../cluster-node/shared/formats/segment-listing.ts';
 import type { BackupManifest } from '../../../../contract/backup.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';
-import { needsIdentityError } from '../../backup/age.ts';
-import { fetchSegments, fetchSnapshot, type FetchProblem, type FetchContext } from './fetch.ts';
-import { unreadableLocationError, type WithLocation, type StoredArchive } from './find-store.ts';
+import { ageIdentityNeededError } from '../../backup/age.ts';
+import { fetchSegments, fetchSnapshot, type ArchiveFetchProblem, type ArchiveFetchContext } from './fetch.ts';
+import { unreadableLocationError, type WithBackupLocation, type StoredArchive } from './find-store.ts';
 import { type ReplayPlan, planReplayTo } from './pure/replay-plan.ts';
-import { type FileDefect, noRestorePointError, notRecordedError, describeFileDefect } from './refusals.ts';
+import {
+  type ArchiveFileDefect,
+  noRestorePointError,
+  timeNotRecordedError,
+  describeArchiveFileDefect,
+} from './refusals.ts';
 import { type ReplayObserver, runReplay } from './replay-process.ts';
 
 /** After this many unreadable files, the backup destination itself is failing. */
@@ -28,9 +33,9 @@ const MAX_DOUBTS = 10;
 const DISCARDED =
   'This point in time is in a history that the cluster discarded when it returned to an earlier state. The current history may have other data at the same revision.';
 
-export type StoredFile = WithLocation<BackupMetadata | ListedSegment>;
-type LocatedPlan = ReplayPlan<WithLocation<BackupMetadata>, WithLocation<ListedSegment>>;
-type SnapshotOf = (backup: WithLocation<BackupMetadata>, to: string) => ReturnType<typeof fetchSnapshot>;
+export type StoredArchiveFile = WithBackupLocation<BackupMetadata | ListedSegment>;
+type LocatedPlan = ReplayPlan<WithBackupLocation<BackupMetadata>, WithBackupLocation<ListedSegment>>;
+type SnapshotOf = (backup: WithBackupLocation<BackupMetadata>, to: string) => ReturnType<typeof fetchSnapshot>;
 export type BackupDescription = Omit<BackupManifest, 'snapshotBytes' | 'snapshotSha256'>;
 
 export interface ReplayResult {
@@ -52,8 +57,8 @@ interface Order {
 /** `trouble` null: the file is good, but not for this target. */
 interface LeftOut {
   readonly kind: 'leaveOut';
-  readonly file: StoredFile;
-  readonly trouble: FetchProblem | null;
+  readonly file: StoredArchiveFile;
+  readonly trouble: ArchiveFetchProblem | null;
 }
 
 interface Replayer<Outcome> {
@@ -61,39 +66,45 @@ interface Replayer<Outcome> {
   readonly run: (
     job: Pick<ReplayJob, 'snapshot' | 'files' | 'identity'>,
     watch: ReplayObserver,
-  ) => Promise<Outcome | UnusableFile>;
+  ) => Promise<Outcome | UnusableReplayFile>;
 }
 
 /** Throws FailureError `noSuchMoment`, `badBackup`, `badPiece`, `identityNeeded`, `folderNotRead`, `notReplayed`. */
-export async function replayToTarget(all: StoredArchive, order: Order, work: FetchContext): Promise<ReplayResult> {
+export async function replayToTarget(
+  all: StoredArchive,
+  order: Order,
+  work: ArchiveFetchContext,
+): Promise<ReplayResult> {
   const { resources, target, to } = order;
   const wanted = { clusterName: all.clusterName, target };
-  const leftOut = new Set<StoredFile>();
+  const leftOut = new Set<StoredArchiveFile>();
   /** Keyed by file name, because several hosts may list the same file. */
-  const flaws = new Map<string, FileDefect>();
+  const flaws = new Map<string, ArchiveFileDefect>();
   const unread = new Set<string>();
   // Cache the last backup, so that a bad segment does not cause another large download over a slow link.
-  let last: { backup: StoredFile; content: ReturnType<typeof fetchSnapshot> } | undefined;
+  let last: { backup: StoredArchiveFile; content: ReturnType<typeof fetchSnapshot> } | undefined;
   const snapshotOf: SnapshotOf = (backup, to) =>
     (last = last?.backup === backup ? last : { backup, content: fetchSnapshot(backup, to, work) }).content;
   for (;;) {
-    const kept = <T extends StoredFile>(files: readonly T[]) => files.filter((one) => !leftOut.has(one));
+    const kept = <T extends StoredArchiveFile>(files: readonly T[]) => files.filter((one) => !leftOut.has(one));
     const plan = planReplayTo(target, { all, usable: { backups: kept(all.backups), pieces: kept(all.pieces) } });
     if (plan.kind !== 'route') throw noRestorePointError(wanted, plan, [...flaws.values()]);
-    const result = await runReplayPlan<Exclude<ReplayOutcome, UnusableFile>>(
+    const result = await runReplayPlan<Exclude<ReplayOutcome, UnusableReplayFile>>(
       plan,
       { snapshotOf, run: (job, watch) => runReplay(resources, { ...job, target, to }, watch) },
       work,
     );
-    if (result.kind === 'notRecorded') throw notRecordedError(wanted, result.revision);
+    if (result.kind === 'notRecorded') throw timeNotRecordedError(wanted, result.revision);
     if (result.kind === 'reached') {
       const { slot, revision, pieces, revisionAtUnixMs, nodeVersion } = result;
       const { clusterId, clusterName, nodeName, name: backup } = plan.backup;
-      const isDiscarded = isDiscardedAt({ ...plan.end, slot }, discardedHistories(all.backups));
+      const isDiscarded = isSlotDiscarded({ ...plan.end, slot }, discardedHistories(all.backups));
       const doubts = [
         ...(isDiscarded ? [DISCARDED] : []),
         ...all.unknown,
-        ...[...flaws.values()].map((flaw) => `The point in time was reached although ${describeFileDefect(flaw)}.`),
+        ...[...flaws.values()].map(
+          (flaw) => `The point in time was reached although ${describeArchiveFileDefect(flaw)}.`,
+        ),
       ];
       const madeAtUnixMs = target.kind === 'revision' ? revisionAtUnixMs : null;
       const createdAtUnixMs = target.kind === 'time' ? target.atUnixMs : (madeAtUnixMs ?? plan.end.atUnixMs);
@@ -108,11 +119,11 @@ export async function replayToTarget(all: StoredArchive, order: Order, work: Fet
     if (trouble === null) continue;
     if (trouble.isUnread && unread.add(file.name).size >= MAX_UNREAD)
       throw unreadableLocationError(file.place, trouble.reason);
-    flaws.set(file.name, fileDefectOf(file, trouble));
+    flaws.set(file.name, archiveFileDefectOf(file, trouble));
   }
 }
 
-export function fileDefectOf(file: StoredFile, { reason }: FetchProblem): FileDefect {
+export function archiveFileDefectOf(file: StoredArchiveFile, { reason }: ArchiveFetchProblem): ArchiveFileDefect {
   return {
     kind: 'lastSlot' in file ? 'badPiece' : 'badBackup',
     location: `${file.place.location}/${file.name}`,
@@ -124,11 +135,11 @@ export function fileDefectOf(file: StoredFile, { reason }: FetchProblem): FileDe
 export async function runReplayPlan<Outcome extends { readonly kind: 'reached' | 'notRecorded' | 'loaded' }>(
   { backup, pieces }: Pick<LocatedPlan, 'backup' | 'pieces'>,
   { snapshotOf, run }: Replayer<Outcome>,
-  work: FetchContext,
+  work: ArchiveFetchContext,
 ): Promise<(Outcome & { readonly nodeVersion: string }) | LeftOut> {
   const { folder, identity, signal, show } = work;
   const encrypted = [backup, ...pieces].find(({ isEncrypted }) => isEncrypted);
-  if (encrypted !== undefined && identity === '') throw needsIdentityError(encrypted.name);
+  if (encrypted !== undefined && identity === '') throw ageIdentityNeededError(encrypted.name);
   const unreadable = pieces.find(({ flaw }) => flaw === 'unreadable');
   if (unreadable) return { kind: 'leaveOut', file: unreadable, trouble: { reason: 'permission denied' } };
   const snapshot = join(folder, 'snapshot');

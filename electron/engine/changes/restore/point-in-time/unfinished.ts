@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { restoreTargetSchema } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import { type BackupManifest, backupManifestSchema } from '../../../../contract/backup.ts';
-import type { ReplayRequest } from '../../../../contract/restore.ts';
+import type { ArchiveReplayRequest } from '../../../../contract/restore.ts';
 import { unfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
@@ -31,7 +31,7 @@ const RUNS = { kind: 'restoreRun', schema: z.object({ name: z.string(), operatio
  */
 const REPEATED_WITHIN_MS = 3_600_000;
 
-type Parts = Pick<ClusterContext, 'store' | 'seeds' | 'clock'>;
+type Deps = Pick<ClusterContext, 'store' | 'seeds' | 'clock'>;
 
 export interface UnfinishedRestore extends Pick<Note, 'target' | 'manifest'> {
   /** null: the restore has stored no request, and its data must be rebuilt. */
@@ -43,31 +43,31 @@ export interface UnfinishedRestore extends Pick<Note, 'target' | 'manifest'> {
 }
 
 /** The name that a stored restore request uses in place of a backup's location. */
-export function sourceNameOf({ revision, clusterId }: BackupManifest): string {
+export function restoreSourceNameOf({ revision, clusterId }: BackupManifest): string {
   return `revision ${revision} of ${clusterId}`;
 }
 
-export function recordReplay({ store }: Parts, request: ReplayRequest, manifest: BackupManifest): void {
+export function recordReplay({ store }: Deps, request: ArchiveReplayRequest, manifest: BackupManifest): void {
   const { target, typed, from, cluster } = request;
   const key = `${manifest.snapshotSha256} ${typed ?? target.kind}`;
   store.putDocument(NOTES.kind, key, { key, target, typed, from, cluster, manifest });
   for (const old of store.findDocuments(NOTES, () => true).slice(KEPT_NOTES)) store.removeDocument(NOTES.kind, old.key);
 }
 
-export function recordRestoreRun({ store }: Parts, clusterId: string, run: z.infer<typeof RUNS.schema>): void {
+export function recordRestoreRun({ store }: Deps, clusterId: string, run: z.infer<typeof RUNS.schema>): void {
   store.putDocument(RUNS.kind, clusterId, run);
 }
 
 /** null: the request does not resume any restore. */
-export function findUnfinishedRestore(parts: Parts, request: ReplayRequest): UnfinishedRestore | null {
-  const cluster = parts.store.listClusters().find(({ name }) => name === request.into);
+export function findUnfinishedRestore(deps: Deps, request: ArchiveReplayRequest): UnfinishedRestore | null {
+  const cluster = deps.store.listClusters().find(({ name }) => name === request.into);
   if (cluster === undefined) return null;
-  const seed = unfinishedSeed(parts, cluster);
-  const name = seed === null ? cutShort(parts, cluster) : null;
-  const [found] = parts.store.findDocuments(NOTES, (note) => {
+  const seed = unfinishedSeed(deps, cluster);
+  const name = seed === null ? cutShort(deps, cluster) : null;
+  const [found] = deps.store.findDocuments(NOTES, (note) => {
     const { manifest, typed } = note;
     const isSameText = typed !== undefined && typed === request.typed;
-    if (seed === null) return sourceNameOf(manifest) === name && isSameText && isSameSource(note, request);
+    if (seed === null) return restoreSourceNameOf(manifest) === name && isSameText && isSameSource(note, request);
     const targets = [note.target, { kind: 'revision', revision: manifest.revision }];
     const isSameRestorePoint = isSameText || targets.some((one) => isDeepStrictEqual(one, request.target));
     return manifest.snapshotSha256 === seed.sha256 && isSameRestorePoint && isSameSource(note, request);
@@ -75,12 +75,12 @@ export function findUnfinishedRestore(parts: Parts, request: ReplayRequest): Unf
   return found === undefined ? null : { target: found.target, manifest: found.manifest, seed };
 }
 
-function isSameSource({ from, cluster, manifest }: Note, request: ReplayRequest): boolean {
+function isSameSource({ from, cluster, manifest }: Note, request: ArchiveReplayRequest): boolean {
   const isSamePlace = [undefined, from, manifest.replayed?.from].includes(request.from);
   return isSamePlace && [undefined, cluster, manifest.clusterName, manifest.clusterId].includes(request.cluster);
 }
 
-function unfinishedSeed({ seeds }: Parts, cluster: StoredCluster) {
+function unfinishedSeed({ seeds }: Deps, cluster: StoredCluster) {
   const { clusterId, order, lifecycle, generation } = cluster;
   const { command, stage } = unfinishedReseed(cluster) ?? {};
   if (order && command?.kind === 'restore' && order.abandon === undefined) {
@@ -92,7 +92,7 @@ function unfinishedSeed({ seeds }: Parts, cluster: StoredCluster) {
 }
 
 /** The name of the source of a restore that has just failed or was interrupted. null: there is none. */
-function cutShort({ store, clock }: Parts, { clusterId }: StoredCluster): string | null {
+function cutShort({ store, clock }: Deps, { clusterId }: StoredCluster): string | null {
   const run = store.getDocument(RUNS.kind, clusterId, RUNS.schema);
   const operation = run && store.getOperation(run.operationId);
   if (!operation || operation.state === 'succeeded') return null;

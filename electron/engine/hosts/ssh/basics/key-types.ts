@@ -1,7 +1,7 @@
 /** A host rejects a key of a forbidden type just like an unknown key. This distinguishes the two where possible. */
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 
-export const MAY_REFUSE_ED25519 =
+export const FORBIDDEN_KEY_TYPE_ADVICE =
   'If the key is already installed, the host may forbid its type, as FIPS mode forbids Ed25519: create a key with `ssh-keygen -t ecdsa`.';
 
 /** `announced`: the host's algorithms for logins. OpenSSH before 9.6 also announces those that it forbids. */
@@ -13,5 +13,5 @@ export function adviceOnRefusedKeys(types: readonly string[], announced: readonl
     return `The host does not accept keys of type ${formatList(types, 'or')}. Specify a key of type ${formatList(accepted, 'or')}, and put its public key into ~/.ssh/authorized_keys on the host.`;
   const usual =
     'Check the user name, and put the public key into ~/.ssh/authorized_keys on the host or specify another key.';
-  return types.includes('ssh-ed25519') ? `${usual} ${MAY_REFUSE_ED25519}` : usual;
+  return types.includes('ssh-ed25519') ? `${usual} ${FORBIDDEN_KEY_TYPE_ADVICE}` : usual;
 }

@@ -1,6 +1,6 @@
 /** Reads OpenSSH's known_hosts files (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT") and judges host keys. Pure. */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
-import { matchesPatternList } from './patterns.ts';
+import { matchesSshPatternList } from './patterns.ts';
 
 export interface KnownHostLine {
   /** File and line number, from 1. */
@@ -107,7 +107,7 @@ export function knownKeyTypes(lines: readonly KnownHostLine[], place: HostKeyLoc
 function linesOf(lines: readonly KnownHostLine[], place: HostKeyLocation): KnownHostLine[] {
   const name = knownHostName(place);
   return lines.filter(({ names }) =>
-    names.startsWith('|') ? matchesHashed(names, name) : matchesPatternList(names.toLowerCase(), name.toLowerCase()),
+    names.startsWith('|') ? matchesHashed(names, name) : matchesSshPatternList(names.toLowerCase(), name.toLowerCase()),
   );
 }
 

@@ -86,7 +86,7 @@ export function isSessionShortage(error: unknown): boolean {
   return reason === 2 || reason === 4;
 }
 
-export function notStartedError(place: { host: string; command: ShellCommand }, cause: unknown): SshError {
+export function commandNotStartedError(place: { host: string; command: ShellCommand }, cause: unknown): SshError {
   return new SshError({
     kind: 'connectionLost',
     ...place,
@@ -96,7 +96,7 @@ export function notStartedError(place: { host: string; command: ShellCommand }, 
   });
 }
 
-export function abortedError(host: string, signal: AbortSignal): SshError {
+export function sshAbortedError(host: string, signal: AbortSignal): SshError {
   const timedOut = (signal.reason as Error | undefined)?.name === 'TimeoutError';
   return new SshError({
     kind: timedOut ? 'timeout' : 'aborted',

@@ -5,8 +5,8 @@
 import type { Writable } from 'node:stream';
 
 const QUEUE_MS = 500;
-export const FIRST_WINDOW_BYTES = 32 << 10;
-const LEAST_WINDOW_BYTES = 8 << 10;
+export const INITIAL_SEND_WINDOW_BYTES = 32 << 10;
+const MIN_WINDOW_BYTES = 8 << 10;
 const MAX_CHUNK_BYTES = 512 << 10;
 const CHUNKS_PER_WINDOW = 4;
 
@@ -44,8 +44,8 @@ export async function sendPaced(
 }
 
 class SendWindow {
-  bytes = FIRST_WINDOW_BYTES;
-  #recent = [{ atMs: performance.now(), bytes: FIRST_WINDOW_BYTES }];
+  bytes = INITIAL_SEND_WINDOW_BYTES;
+  #recent = [{ atMs: performance.now(), bytes: INITIAL_SEND_WINDOW_BYTES }];
   #roundTripMs = Number.POSITIVE_INFINITY;
 
   onArrived(bytes: number, sentAtMs: number): void {
@@ -54,6 +54,6 @@ class SendWindow {
     const sinceMs = atMs - this.#roundTripMs - QUEUE_MS;
     this.#recent = [...this.#recent.filter((one) => one.atMs >= sinceMs), { atMs, bytes }];
     const arrived = this.#recent.reduce((sum, one) => sum + one.bytes, 0);
-    this.bytes = Math.max(LEAST_WINDOW_BYTES, arrived);
+    this.bytes = Math.max(MIN_WINDOW_BYTES, arrived);
   }
 }

@@ -1,7 +1,7 @@
 /** Patterns of ssh_config(5), "PATTERNS", and known_hosts. Pure. */
 
 /** `*` matches any characters, `?` exactly one. The whole text must match. Case-sensitive. */
-export function matchesPattern(pattern: string, text: string): boolean {
+export function matchesSshPattern(pattern: string, text: string): boolean {
   // Position of the last `*` and how much it has matched. Going back there is enough, so this takes linear time.
   let star = -1;
   let taken = 0;
@@ -23,8 +23,8 @@ export function matchesPattern(pattern: string, text: string): boolean {
 }
 
 /** A comma-separated list. If a pattern with `!` matches, the result is false, whatever its position. */
-export function matchesPatternList(list: string, text: string): boolean {
+export function matchesSshPatternList(list: string, text: string): boolean {
   const patterns = list.split(',');
-  if (patterns.some((pattern) => pattern.startsWith('!') && matchesPattern(pattern.slice(1), text))) return false;
-  return patterns.some((pattern) => !pattern.startsWith('!') && matchesPattern(pattern, text));
+  if (patterns.some((pattern) => pattern.startsWith('!') && matchesSshPattern(pattern.slice(1), text))) return false;
+  return patterns.some((pattern) => !pattern.startsWith('!') && matchesSshPattern(pattern, text));
 }

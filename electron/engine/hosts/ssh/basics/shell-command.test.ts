@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { outputAfterMarker } from './own-output.ts';
-import { ShellFragment, scriptFromStdin, sh, shellQuote, underPosixShell } from './shell-command.ts';
+import { ShellFragment, scriptFromStdin, sh, shellQuote, wrapForLoginShell } from './shell-command.ts';
 
 const nasty = [
   '',
@@ -35,18 +35,18 @@ describe('shell commands', () => {
   const logins = ['/bin/sh', '/bin/bash', '/usr/bin/zsh', '/usr/bin/tcsh', '/usr/bin/fish'].filter(existsSync);
   it.each(logins)('runs them unchanged for a login whose shell is %s', (login) => {
     for (const word of nasty) {
-      const output = execFileSync(login, ['-c', underPosixShell(sh`printf %s ${word}`)]);
+      const output = execFileSync(login, ['-c', wrapForLoginShell(sh`printf %s ${word}`)]);
       expect(outputAfterMarker(output).toString('utf8')).toBe(word);
     }
     const script = { input: 'echo "!$((1 + 1))"\n' };
     expect(
-      outputAfterMarker(execFileSync(login, ['-c', underPosixShell(scriptFromStdin)], script)).toString('utf8'),
+      outputAfterMarker(execFileSync(login, ['-c', wrapForLoginShell(scriptFromStdin)], script)).toString('utf8'),
     ).toBe('!2\n');
   });
 
   it('gives the login shell nothing to read that csh or fish would change', () => {
     for (const word of nasty) {
-      const quoted = underPosixShell(sh`printf %s ${word}`).split("'");
+      const quoted = wrapForLoginShell(sh`printf %s ${word}`).split("'");
       expect(quoted.length % 2).toBe(1);
       // Text between quotes. A backslash only occurs before the 0 of an octal number.
       for (const text of quoted.filter((_, at) => at % 2 === 1)) expect(text).not.toMatch(/[!\n\r]|\\(?!0[0-7]{3})/);

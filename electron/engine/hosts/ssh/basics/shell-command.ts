@@ -39,11 +39,11 @@ export function sh(literals: TemplateStringsArray, ...values: ShellValue[]): She
   return text as ShellCommand;
 }
 
-/** Runs a script from standard input, so that it does not appear in the host's process list. Only for `runScript`. */
+/** Runs a script from standard input, so that it does not appear in the host's process list. Only for `runRemoteScript`. */
 export const scriptFromStdin = sh`/bin/sh -s`;
 
 /** Runs `command` without starting another shell if possible, to save time on busy hosts. */
-export function posixShell(command: ShellCommand): ShellCommand {
+export function withShellUnlessScript(command: ShellCommand): ShellCommand {
   return command === scriptFromStdin ? command : sh`/bin/sh -c ${command}`;
 }
 
@@ -52,7 +52,7 @@ export function posixShell(command: ShellCommand): ShellCommand {
  * only sees plain words and single quotes around harmless characters. Others are not safe: csh ends a quote at a
  * newline and replaces `!` in it, and fish interprets `\\`.
  */
-export function underPosixShell(command: ShellCommand): string {
+export function wrapForLoginShell(command: ShellCommand): string {
   const isPlain = command === scriptFromStdin || !/['\\!\n\r]/.test(command);
   const program = isPlain ? (command === scriptFromStdin ? command : `/bin/sh -c '${command}'`) : decoding(command);
   // Get the shell's process id from a child's `$PPID`, because fish has no `$$`.

@@ -87,7 +87,7 @@ export interface SshTarget {
 }
 
 /** "user@address:port" */
-export function targetLabel(target: SshTarget): string {
+export function sshTargetLabel(target: SshTarget): string {
   const address = target.address.includes(':') ? `[${target.address}]` : target.address;
   return `${target.user}@${address}:${target.port}`;
 }
@@ -96,15 +96,15 @@ export function targetLabel(target: SshTarget): string {
  * Identifies a connection in the pool. Contains the jump hosts, because two hosts behind different ones may have the
  * same address.
  */
-export function targetKey(target: SshTarget): string {
+export function sshPoolKey(target: SshTarget): string {
   const { via } = target;
-  if (via === undefined) return targetLabel(target);
-  return `${targetLabel(target)} via ${via.kind === 'jump' ? targetKey(via.hop) : via.command}`;
+  if (via === undefined) return sshTargetLabel(target);
+  return `${sshTargetLabel(target)} via ${via.kind === 'jump' ? sshPoolKey(via.hop) : via.command}`;
 }
 
 /** "name (user@address:port)", or only the address if it has no name. Used in errors. */
 export function hostLabel(target: SshTarget): string {
-  return target.name === undefined ? targetLabel(target) : `${target.name} (${targetLabel(target)})`;
+  return target.name === undefined ? sshTargetLabel(target) : `${target.name} (${sshTargetLabel(target)})`;
 }
 
 const DEFAULT_KEYS = ['id_rsa', 'id_ecdsa', 'id_ed25519'];

@@ -1,7 +1,7 @@
 /** Reads and writes numbers and strings in SSH's format (RFC 4251, 5). */
 
 /** Throws RangeError if there is not enough data. */
-export class WireReader {
+export class SshWireReader {
   readonly #bytes: Buffer;
   #at = 0;
 
@@ -40,12 +40,12 @@ export class WireReader {
 }
 
 /** A number with one byte. Normal numbers have four. */
-export interface OneByte {
+export interface SshWireByte {
   byte: number;
 }
 
 /** Numbers are written as uint32, texts and bytes with their length in front. */
-export function encodeWire(...parts: readonly (OneByte | number | string | Buffer)[]): Buffer {
+export function encodeSshWire(...parts: readonly (SshWireByte | number | string | Buffer)[]): Buffer {
   return Buffer.concat(
     parts.map((part) => {
       if (typeof part === 'number') return uint32(part);

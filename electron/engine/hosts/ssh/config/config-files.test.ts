@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { configSnapshotOf } from './config-files.ts';
-import { resolveSettings } from './settings.ts';
-import { type SshConfigEnvironment, realWorld } from './world.ts';
+import { sshConfigSnapshotOf } from './config-files.ts';
+import { resolveSshSettings } from './settings.ts';
+import { type SshConfigEnvironment, localSshConfigEnvironment } from './world.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'synod-config-'));
 const path = join(home, '.ssh/config');
@@ -13,7 +13,7 @@ afterAll(() => rmSync(home, { recursive: true }));
 
 function worldWith(config: string | Buffer, overrides: Partial<SshConfigEnvironment> = {}): SshConfigEnvironment {
   writeFileSync(path, config);
-  return realWorld({ home, files: [{ path, kind: 'user' }], ...overrides });
+  return localSshConfigEnvironment({ home, files: [{ path, kind: 'user' }], ...overrides });
 }
 
 it('reads a configuration and its included file in different encodings', async () => {
@@ -21,27 +21,27 @@ it('reads a configuration and its included file in different encodings', async (
   const world = worldWith(
     Buffer.from('\ufeffInclude %d/.ssh/more\r\nHost db1\r\n\u00a0\u00a0Port 2201\r\n', 'utf16le'),
   );
-  expect((await configSnapshotOf(world)).aliases).toEqual(['db2', 'db1']);
-  expect(await resolveSettings('db1', {}, world)).toMatchObject({ port: 2201, unknownKeywords: [] });
-  expect(await resolveSettings('db2', {}, world)).toMatchObject({ user: 'jörg' });
+  expect((await sshConfigSnapshotOf(world)).aliases).toEqual(['db2', 'db1']);
+  expect(await resolveSshSettings('db1', {}, world)).toMatchObject({ port: 2201, unknownKeywords: [] });
+  expect(await resolveSshSettings('db2', {}, world)).toMatchObject({ user: 'jörg' });
 });
 
 it('refuses a value in an unknown encoding, but not a comment', async () => {
   const world = worldWith(Buffer.from('Host a # \xcf\xf0\xe8\nHost b\n User \xcf\xf0\xe8\n', 'latin1'));
-  await resolveSettings('a', {}, world);
-  await expect(resolveSettings('b', {}, world)).rejects.toThrow('config line 3: the text is not in UTF-8');
+  await resolveSshSettings('a', {}, world);
+  await expect(resolveSshSettings('b', {}, world)).rejects.toThrow('config line 3: the text is not in UTF-8');
 });
 
 it('warns of a word that is no keyword, unless IgnoreUnknown names it', async () => {
   const world = worldWith('IgnoreUnknown My*\nHost db1\n Username ops\n ForwardAgent yes\n MyOwn 1\nHost db2\n');
-  expect((await resolveSettings('db1', {}, world)).unknownKeywords).toEqual([
+  expect((await resolveSshSettings('db1', {}, world)).unknownKeywords).toEqual([
     `${path} line 3: "Username" is not an ssh_config keyword, so the line is ignored`,
   ]);
-  expect((await resolveSettings('db2', {}, world)).unknownKeywords).toEqual([]);
+  expect((await resolveSshSettings('db2', {}, world)).unknownKeywords).toEqual([]);
 });
 
 it('includes the file that a token of the host names, and goes on in the block around it', async () => {
   writeFileSync(join(home, '.ssh/db1.conf'), 'User ops\nHost other\n Port 1\n');
   const world = worldWith('Host db*\n Include %n.conf\n Port 2201\n');
-  expect(await resolveSettings('db1', {}, world)).toMatchObject({ user: 'ops', port: 2201 });
+  expect(await resolveSshSettings('db1', {}, world)).toMatchObject({ user: 'ops', port: 2201 });
 });

@@ -5,8 +5,8 @@
 import { isAbsolute } from 'node:path';
 import { systemSshDir } from '../../../state/computer/folders.ts';
 import { ConfigError } from './config-error.ts';
-import { expandPath, type TokenValues } from './tokens.ts';
-import { splitArguments, type ConfigLine, configLines } from './words.ts';
+import { expandSshConfigPath, type SshTokenValues } from './tokens.ts';
+import { splitSshConfigArguments, type SshConfigLine, parseSshConfigLines } from './words.ts';
 import type { SshConfigEnvironment } from './world.ts';
 
 /** The same limit as in ssh. It also stops files that include themselves. */
@@ -14,35 +14,44 @@ const MAX_INCLUDE_DEPTH = 16;
 
 /** An Include with such a token names other files for each host. */
 const TOKEN_OF_HOST = /%[Chjknpr]/;
-const NO_HOST: TokenValues = { hostName: '', originalHost: '', hostKeyAlias: null, port: 22, user: '', jumpHost: '' };
+const NO_HOST: SshTokenValues = {
+  hostName: '',
+  originalHost: '',
+  hostKeyAlias: null,
+  port: 22,
+  user: '',
+  jumpHost: '',
+};
 
 interface Source {
   readonly path: string;
   readonly kind: 'user' | 'system';
   readonly depth: number;
   /** The Host or Match line that must apply for this line to count. null: there is none. */
-  readonly under: FileLine | null;
+  readonly under: SshConfigFileLine | null;
 }
 
-export interface FileLine extends ConfigLine, Source {
+export interface SshConfigFileLine extends SshConfigLine, Source {
   /** This line, or the Host blocks that enclose it, can match only hosts whose name has one of these prefixes. */
   prefixes: readonly string[];
 }
 
 /** The environment with a fixed snapshot of the configuration. It reads each file once. */
-export interface ConfigSnapshot extends SshConfigEnvironment {
+export interface SshConfigSnapshot extends SshConfigEnvironment {
   /** Names in the user's Host lines, without patterns, in file order. */
   readonly aliases: readonly string[];
   /** In file order. */
-  readonly linesFor: (host: string) => FileLine[];
+  readonly linesFor: (host: string) => SshConfigFileLine[];
 }
 
 /** Throws ConfigError. */
-export async function configSnapshotOf(world: SshConfigEnvironment | ConfigSnapshot): Promise<ConfigSnapshot> {
+export async function sshConfigSnapshotOf(world: SshConfigEnvironment | SshConfigSnapshot): Promise<SshConfigSnapshot> {
   if ('linesFor' in world) return world;
-  const lines: FileLine[] = [];
+  const lines: SshConfigFileLine[] = [];
   for (const file of world.files) await readLines({ ...file, depth: 0, under: null }, world, lines);
-  const names = lines.flatMap((line) => (line.keyword === 'host' && line.kind === 'user' ? configWordsOf(line) : []));
+  const names = lines.flatMap((line) =>
+    line.keyword === 'host' && line.kind === 'user' ? sshConfigArgumentsOf(line) : [],
+  );
   const version = once(world.sshVersion);
   return {
     ...world,
@@ -62,9 +71,9 @@ function once<T>(find: (key: string) => T): (key: string) => T {
   };
 }
 
-function indexOf(lines: readonly FileLine[]): ConfigSnapshot['linesFor'] {
+function indexOf(lines: readonly SshConfigFileLine[]): SshConfigSnapshot['linesFor'] {
   // Like ssh, heeds `Match final` even in a file that is included for other hosts.
-  const prefixesOf = ({ keyword, prefixes }: FileLine) =>
+  const prefixesOf = ({ keyword, prefixes }: SshConfigFileLine) =>
     keyword === 'match' || keyword === 'include' ? [''] : prefixes;
   const entries = lines.flatMap((line, at) => prefixesOf(line).map((prefix) => ({ prefix, line, at })));
   const byPrefix = Map.groupBy(entries, ({ prefix }) => prefix);
@@ -77,30 +86,36 @@ function indexOf(lines: readonly FileLine[]): ConfigSnapshot['linesFor'] {
   };
 }
 
-async function readLines(source: Source, world: SshConfigEnvironment, into: FileLine[]): Promise<void> {
+async function readLines(source: Source, world: SshConfigEnvironment, into: SshConfigFileLine[]): Promise<void> {
   let block = source.under;
-  for (const written of configLines((await world.read(source.path)) ?? '')) {
+  for (const written of parseSshConfigLines((await world.read(source.path)) ?? '')) {
     const beginsBlock = written.keyword === 'host' || written.keyword === 'match';
-    const under: FileLine | null = beginsBlock ? source.under : block;
-    const line: FileLine = { ...written, ...source, under, prefixes: under?.prefixes ?? [''] };
+    const under: SshConfigFileLine | null = beginsBlock ? source.under : block;
+    const line: SshConfigFileLine = { ...written, ...source, under, prefixes: under?.prefixes ?? [''] };
     if (line.keyword === 'host') {
-      const own = configWordsOf(line).flatMap((word) => (word.startsWith('!') ? [] : word.split(/[*?]/, 1)));
+      const own = sshConfigArgumentsOf(line).flatMap((word) => (word.startsWith('!') ? [] : word.split(/[*?]/, 1)));
       if (!own.includes('')) line.prefixes = own;
     }
     if (beginsBlock) block = line;
-    if (line.keyword === 'include' && !TOKEN_OF_HOST.test(line.rest)) await readIncluded(line, NO_HOST, world, into);
+    if (line.keyword === 'include' && !TOKEN_OF_HOST.test(line.rest))
+      await readIncludedSshConfig(line, NO_HOST, world, into);
     else into.push(line);
   }
 }
 
 /** Adds the lines of the files that an Include line names. Throws ConfigError. */
-export async function readIncluded(line: FileLine, tokens: TokenValues, world: SshConfigEnvironment, into: FileLine[]) {
+export async function readIncludedSshConfig(
+  line: SshConfigFileLine,
+  tokens: SshTokenValues,
+  world: SshConfigEnvironment,
+  into: SshConfigFileLine[],
+) {
   const { kind, depth, under } = line;
   const folder = kind === 'user' ? `${world.home}/.ssh` : systemSshDir();
-  for (const pattern of configWordsOf(line)) {
+  for (const pattern of sshConfigArgumentsOf(line)) {
     let path: string;
     try {
-      path = expandPath(pattern, tokens, world);
+      path = expandSshConfigPath(pattern, tokens, world);
     } catch (error) {
       // Like ssh, ignores a path with a variable that is not set.
       if (pattern.includes('${')) continue;
@@ -113,8 +128,8 @@ export async function readIncluded(line: FileLine, tokens: TokenValues, world: S
   }
 }
 
-export function configWordsOf(line: FileLine): string[] {
-  const words = splitArguments(line.rest);
+export function sshConfigArgumentsOf(line: SshConfigFileLine): string[] {
+  const words = splitSshConfigArguments(line.rest);
   if (words === null) throw new ConfigError('a quote is not closed', line);
   return words;
 }

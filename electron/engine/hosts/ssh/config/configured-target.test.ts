@@ -1,16 +1,20 @@
 import { expect, it } from 'vitest';
 import type { LoginSecrets } from '../basics/target.ts';
-import { configuredTarget, type TargetRequest } from './configured-target.ts';
-import { realWorld } from './world.ts';
+import { resolveSshTarget, type SshTargetRequest } from './configured-target.ts';
+import { localSshConfigEnvironment } from './world.ts';
 
 const secrets: LoginSecrets = {
   passphrase: () => () => Promise.resolve(''),
   password: () => () => Promise.resolve(''),
   answer: () => () => Promise.resolve(null),
 };
-const world = realWorld({ files: [], home: '/home/kim', homeOf: (user) => (user === 'ops' ? '/srv/ops' : null) });
-const targetOf = (request: Partial<TargetRequest>) =>
-  configuredTarget({ alias: 'db1', overrides: {}, auth: { kind: 'default' }, ...request }, secrets, world);
+const world = localSshConfigEnvironment({
+  files: [],
+  home: '/home/kim',
+  homeOf: (user) => (user === 'ops' ? '/srv/ops' : null),
+});
+const targetOf = (request: Partial<SshTargetRequest>) =>
+  resolveSshTarget({ alias: 'db1', overrides: {}, auth: { kind: 'default' }, ...request }, secrets, world);
 
 it.each([
   ['~/.ssh/id_ed25519', '/home/kim/.ssh/id_ed25519'],

@@ -13,14 +13,14 @@ import {
   type SshProxy,
 } from '../basics/target.ts';
 import { ConfigError } from './config-error.ts';
-import { formatJumps } from './jumps.ts';
-import { resolveSettings, type SshOverrides, type SshSettings } from './settings.ts';
+import { formatJumpHosts } from './jumps.ts';
+import { resolveSshSettings, type SshOverrides, type SshSettings } from './settings.ts';
 import { expandTilde } from './tokens.ts';
 import type { SshConfigEnvironment } from './world.ts';
 
 const DEFAULT_SECURITY_KEYS = ['id_ecdsa_sk', 'id_ed25519_sk'];
 
-export interface TargetRequest {
+export interface SshTargetRequest {
   /** The host's name for ssh: an alias in the configuration, or an address. */
   alias: string;
   /** Name in the fleet. */
@@ -35,8 +35,8 @@ export interface TargetRequest {
 const MAX_HOPS = 8;
 
 /** Throws SshError `badConfiguration`. */
-export async function configuredTarget(
-  request: TargetRequest,
+export async function resolveSshTarget(
+  request: SshTargetRequest,
   secrets: LoginSecrets,
   world: SshConfigEnvironment,
 ): Promise<SshTarget> {
@@ -56,7 +56,7 @@ export async function configuredTarget(
   }
 }
 
-interface Parts {
+interface Deps {
   secrets: LoginSecrets;
   world: SshConfigEnvironment;
   /** Number of jump hosts between the requested host and this one. */
@@ -65,16 +65,16 @@ interface Parts {
   transport: SshTransport;
 }
 
-async function targetOf(request: TargetRequest, parts: Parts): Promise<SshTarget> {
-  const settings = await resolveSettings(request.alias, request.overrides, parts.world);
+async function targetOf(request: SshTargetRequest, deps: Deps): Promise<SshTarget> {
+  const settings = await resolveSshSettings(request.alias, request.overrides, deps.world);
   const { hostName, port, user, serverAliveIntervalS: aliveS, connectTimeoutS } = settings;
   return {
     name: request.name,
     address: hostName,
     port,
     user,
-    auth: authOf(request.auth, settings, parts),
-    via: await proxyOf(settings, parts),
+    auth: authOf(request.auth, settings, deps),
+    via: await proxyOf(settings, deps),
     hostKeyAlias: settings.hostKeyAlias ?? undefined,
     knownHostsPaths: [...settings.userKnownHostsFiles, ...settings.globalKnownHostsFiles],
     revokedKeysPaths: settings.revokedHostKeysFiles,
@@ -85,40 +85,40 @@ async function targetOf(request: TargetRequest, parts: Parts): Promise<SshTarget
     keepaliveCountMax: aliveS === null || aliveS === 0 ? undefined : Math.max(1, settings.serverAliveCountMax),
     addressFamily: settings.addressFamily ?? undefined,
     localAddress: settings.bindAddress ?? undefined,
-    ...(parts.transport === 'openssh' ? { openSsh: openSshLogin(request, parts) } : {}),
+    ...(deps.transport === 'openssh' ? { openSsh: openSshLogin(request, deps) } : {}),
     refusal: settings.refusal ?? undefined,
     passedOver: settings.unknownCriteria,
     unknownKeywords: settings.unknownKeywords,
-    onlyOpenSsh: (await whyNeedsOpenSsh(request.auth, settings, parts.world)) ?? undefined,
+    onlyOpenSsh: (await whyNeedsOpenSsh(request.auth, settings, deps.world)) ?? undefined,
   };
 }
 
-function openSshLogin(request: TargetRequest, { world, secrets }: Parts): OpenSshLogin {
+function openSshLogin(request: SshTargetRequest, { world, secrets }: Deps): OpenSshLogin {
   return { alias: request.alias, configPaths: world.files.map(({ path }) => path), auth: request.auth, secrets };
 }
 
 /** Like ssh: connects through the last jump host, which is reached through the others. */
-async function proxyOf(settings: SshSettings, parts: Parts): Promise<SshProxy | undefined> {
+async function proxyOf(settings: SshSettings, deps: Deps): Promise<SshProxy | undefined> {
   const { proxyJump, proxyCommand } = settings;
   if (proxyCommand !== null) return { kind: 'command', command: proxyCommand };
   const last = proxyJump.at(-1);
   if (last === undefined) return undefined;
-  if (parts.hops >= MAX_HOPS) throw new ConfigError(`ProxyJump: more than ${MAX_HOPS} jump hosts, or a loop`);
+  if (deps.hops >= MAX_HOPS) throw new ConfigError(`ProxyJump: more than ${MAX_HOPS} jump hosts, or a loop`);
   const before = proxyJump.slice(0, -1);
   const overrides: SshOverrides = {
     user: last.user ?? undefined,
     port: last.port ?? undefined,
-    proxyJump: before.length === 0 ? undefined : formatJumps(before),
+    proxyJump: before.length === 0 ? undefined : formatJumpHosts(before),
   };
-  const request: TargetRequest = { alias: last.host, name: last.host, overrides, auth: { kind: 'default' } };
-  return { kind: 'jump', hop: await targetOf(request, { ...parts, hops: parts.hops + 1 }) };
+  const request: SshTargetRequest = { alias: last.host, name: last.host, overrides, auth: { kind: 'default' } };
+  return { kind: 'jump', hop: await targetOf(request, { ...deps, hops: deps.hops + 1 }) };
 }
 
-function authOf(choice: AuthChoice, settings: SshSettings, { secrets, world }: Parts): SshAuth[] {
+function authOf(choice: AuthChoice, settings: SshSettings, { secrets, world }: Deps): SshAuth[] {
   // With different jump hosts, the same address may be a different host.
   const { proxyJump, proxyCommand } = settings;
   const via =
-    proxyJump.length > 0 ? ` via ${formatJumps(proxyJump)}` : proxyCommand === null ? '' : ` by ${proxyCommand}`;
+    proxyJump.length > 0 ? ` via ${formatJumpHosts(proxyJump)}` : proxyCommand === null ? '' : ` by ${proxyCommand}`;
   const login = `${settings.user}@${settings.hostName}:${settings.port}${via}`;
   const key = (path: string): SshAuth => ({ kind: 'key', path, passphrase: secrets.passphrase(path) });
   const password: SshAuth = { kind: 'password', password: secrets.password(login) };

@@ -7,10 +7,15 @@
  */
 import { BlockList, isIP } from 'node:net';
 import { encodingProblem } from '../../../../contract/text-file.ts';
-import { matchesPattern, matchesPatternList } from '../basics/patterns.ts';
+import { matchesSshPattern, matchesSshPatternList } from '../basics/patterns.ts';
 import { ConfigError, withSourceLocation } from './config-error.ts';
-import { type ConfigSnapshot, type FileLine, readIncluded, configWordsOf } from './config-files.ts';
-import { expandHostName, expandTokens } from './tokens.ts';
+import {
+  type SshConfigSnapshot,
+  type SshConfigFileLine,
+  readIncludedSshConfig,
+  sshConfigArgumentsOf,
+} from './config-files.ts';
+import { expandHostNameTokens, expandSshTokens } from './tokens.ts';
 
 /** Keywords that Synod does not use: those of ssh_config(5), older ones that ssh still accepts, and those of vendors. */
 const ignoredSshKeywords: ReadonlySet<string> = new Set(
@@ -81,10 +86,10 @@ const olderNames: Readonly<Record<string, string>> = {
 const MAY_BE_EMPTY = new Set(['tagged', 'command']);
 
 /** Values by keyword (lower case), in file order. Except for `each`, only the words of the first line that applies. */
-export type RawSettings = Map<string, string[]>;
+export type RawSshSettings = Map<string, string[]>;
 
 export class SshConfigEvaluation {
-  readonly settings: RawSettings;
+  readonly settings: RawSshSettings;
   /** The files contain `Match final`, so they must be read again with the final host name. */
   wantsFinalPass = false;
   /** Criteria of newer OpenSSH versions, with file and line. Their blocks were ignored. */
@@ -92,14 +97,14 @@ export class SshConfigEvaluation {
   /** Lines for this host whose keyword ssh does not know. They were ignored. */
   readonly unknownKeywords = new Set<string>();
   /** The Host and Match lines that apply. */
-  readonly #applying = new Set<FileLine>();
+  readonly #applying = new Set<SshConfigFileLine>();
   readonly #originalHost: string;
-  readonly #world: ConfigSnapshot;
+  readonly #world: SshConfigSnapshot;
   /** The final host name. null: in the first pass. */
   readonly #finalHost: string | null;
 
   /** `settings`: values from the command line or the first pass, which take precedence. */
-  constructor(asked: { host: string; settings: RawSettings; finalHost: string | null }, world: ConfigSnapshot) {
+  constructor(asked: { host: string; settings: RawSshSettings; finalHost: string | null }, world: SshConfigSnapshot) {
     this.#originalHost = asked.host;
     this.settings = asked.settings;
     this.#finalHost = asked.finalHost;
@@ -116,13 +121,14 @@ export class SshConfigEvaluation {
     }
   }
 
-  async #heed(line: FileLine, mayApply: boolean): Promise<void> {
+  async #heed(line: SshConfigFileLine, mayApply: boolean): Promise<void> {
     if (line.keyword === 'host' || line.keyword === 'match') {
-      const holds = line.keyword === 'host' ? this.#isHost(configWordsOf(line)) : await this.#matches(line, mayApply);
+      const holds =
+        line.keyword === 'host' ? this.#isHost(sshConfigArgumentsOf(line)) : await this.#matches(line, mayApply);
       if (holds && mayApply) this.#applying.add(line);
     } else if (line.keyword === 'include') {
-      const included: FileLine[] = [];
-      await readIncluded(line, this.#tokens(), this.#world, included);
+      const included: SshConfigFileLine[] = [];
+      await readIncludedSshConfig(line, this.#tokens(), this.#world, included);
       await this.run(included);
     } else if (mayApply) this.#set(line);
   }
@@ -130,17 +136,17 @@ export class SshConfigEvaluation {
   /** Compares the requested name, or the final one in the last pass. */
   #isHost(patterns: readonly string[]): boolean {
     const name = this.#finalHost ?? this.#originalHost;
-    if (patterns.some((one) => one.startsWith('!') && matchesPattern(one.slice(1), name))) return false;
-    const matching = patterns.filter((one) => !one.startsWith('!') && matchesPattern(one, name));
+    if (patterns.some((one) => one.startsWith('!') && matchesSshPattern(one.slice(1), name))) return false;
+    const matching = patterns.filter((one) => !one.startsWith('!') && matchesSshPattern(one, name));
     assertDecoded(matching);
     return matching.length > 0;
   }
 
-  #set(line: FileLine): void {
+  #set(line: SshConfigFileLine): void {
     const name = olderNames[line.keyword] ?? line.keyword;
     const kind = keywords[name];
     if (kind === undefined) return this.#passOver(line);
-    const words = configWordsOf(line);
+    const words = sshConfigArgumentsOf(line);
     assertDecoded(words);
     if (kind === 'rest') {
       this.#setProxy(name, line.rest.replace(/^[ \t=]+/, ''));
@@ -154,9 +160,9 @@ export class SshConfigEvaluation {
     else if (kind === 'each' && !present.includes(first)) present.push(first);
   }
 
-  #passOver(line: FileLine): void {
+  #passOver(line: SshConfigFileLine): void {
     const ignored = this.settings.get('ignoreunknown')?.[0]?.toLowerCase() ?? '';
-    if (ignoredSshKeywords.has(line.keyword) || matchesPatternList(ignored, line.keyword)) return;
+    if (ignoredSshKeywords.has(line.keyword) || matchesSshPatternList(ignored, line.keyword)) return;
     this.unknownKeywords.add(
       withSourceLocation(line, `"${line.written}" is not an ssh_config keyword, so the line is ignored`),
     );
@@ -173,8 +179,8 @@ export class SshConfigEvaluation {
     this.settings.set(name, [name === 'proxyjump' ? value.replace(/#.*$/, '').trimEnd() : value]);
   }
 
-  async #matches(line: FileLine, mayApply: boolean): Promise<boolean> {
-    const words = configWordsOf(line);
+  async #matches(line: SshConfigFileLine, mayApply: boolean): Promise<boolean> {
+    const words = sshConfigArgumentsOf(line);
     let holds = mayApply;
     let count = 0;
     for (let at = 0; at < words.length; at++) {
@@ -212,26 +218,26 @@ export class SshConfigEvaluation {
     const tokens = this.#tokens();
     switch (criterion) {
       case 'host':
-        return matchesPatternList(argument.toLowerCase(), tokens.hostName.toLowerCase());
+        return matchesSshPatternList(argument.toLowerCase(), tokens.hostName.toLowerCase());
       case 'originalhost':
-        return matchesPatternList(argument.toLowerCase(), this.#originalHost.toLowerCase());
+        return matchesSshPatternList(argument.toLowerCase(), this.#originalHost.toLowerCase());
       case 'user':
-        return matchesPatternList(argument, tokens.user);
+        return matchesSshPatternList(argument, tokens.user);
       case 'localuser':
-        return matchesPatternList(argument, localUser);
+        return matchesSshPatternList(argument, localUser);
       case 'exec':
-        return await this.#world.succeeds(expandTokens(argument, tokens, this.#world));
+        return await this.#world.succeeds(expandSshTokens(argument, tokens, this.#world));
       case 'tagged':
         return matchesOrEmpty(argument, this.settings.get('tag')?.[0] ?? '');
       case 'localnetwork':
         return isOnNetwork(argument, this.#world.addresses);
       // Synod only runs its own commands, which no configuration mentions.
       case 'sessiontype':
-        return matchesPatternList(argument, 'exec');
+        return matchesSshPatternList(argument, 'exec');
       case 'command':
         return false;
       case 'version':
-        return matchesPatternList(argument, await this.#world.sshVersion());
+        return matchesSshPatternList(argument, await this.#world.sshVersion());
       default:
         return null;
     }
@@ -243,7 +249,7 @@ export class SshConfigEvaluation {
     const named = first('hostname');
     return {
       hostName:
-        this.#finalHost ?? (named === undefined ? this.#originalHost : expandHostName(named, this.#originalHost)),
+        this.#finalHost ?? (named === undefined ? this.#originalHost : expandHostNameTokens(named, this.#originalHost)),
       originalHost: this.#originalHost,
       hostKeyAlias: first('hostkeyalias') ?? null,
       port: Number(first('port') ?? 22),
@@ -255,7 +261,7 @@ export class SshConfigEvaluation {
 
 /** An empty text only matches an empty pattern. */
 function matchesOrEmpty(pattern: string, text: string): boolean {
-  return text === '' ? pattern === '' : matchesPatternList(pattern, text);
+  return text === '' ? pattern === '' : matchesSshPatternList(pattern, text);
 }
 
 function assertDecoded(words: readonly string[]): void {

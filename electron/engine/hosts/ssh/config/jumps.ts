@@ -10,12 +10,12 @@ export interface JumpHost {
 }
 
 /** "none" or "[user@]host[:port], …", where each part may also be "ssh://…". Throws ConfigError. */
-export function parseJumps(value: string): JumpHost[] {
+export function parseJumpHosts(value: string): JumpHost[] {
   return value.toLowerCase() === 'none' || value === '' ? [] : value.split(',').map((one) => parseJump(one.trim()));
 }
 
-/** The inverse of `parseJumps`, for messages and ssh's -J. */
-export function formatJumps(jumps: readonly JumpHost[]): string {
+/** The inverse of `parseJumpHosts`, for messages and ssh's -J. */
+export function formatJumpHosts(jumps: readonly JumpHost[]): string {
   const one = ({ user, host, port }: JumpHost): string => {
     const place = host.includes(':') ? `[${host}]` : host;
     return `${user === null ? '' : `${user}@`}${place}${port === null ? '' : `:${port}`}`;

@@ -6,19 +6,19 @@
 import { join } from 'node:path';
 import { systemSshDir } from '../../../state/computer/folders.ts';
 import { ConfigError } from './config-error.ts';
-import { configSnapshotOf } from './config-files.ts';
-import { SshConfigEvaluation, type RawSettings } from './evaluate.ts';
-import { type JumpHost, parseJumps } from './jumps.ts';
+import { sshConfigSnapshotOf } from './config-files.ts';
+import { SshConfigEvaluation, type RawSshSettings } from './evaluate.ts';
+import { type JumpHost, parseJumpHosts } from './jumps.ts';
 import {
-  expandHostName,
-  expandJump,
-  expandPath,
+  expandHostNameTokens,
+  expandJumpHostTokens,
+  expandSshConfigPath,
   expandTilde,
-  expandTokens,
-  expandUser,
-  type TokenValues,
+  expandSshTokens,
+  expandUserTokens,
+  type SshTokenValues,
 } from './tokens.ts';
-import { type SshConfigEnvironment, realWorld } from './world.ts';
+import { type SshConfigEnvironment, localSshConfigEnvironment } from './world.ts';
 
 export interface SshSettings {
   hostName: string;
@@ -72,17 +72,17 @@ export interface SshOverrides {
 }
 
 /** Throws ConfigError. */
-export async function resolveSettings(
+export async function resolveSshSettings(
   host: string,
   overrides: SshOverrides = {},
-  computer: SshConfigEnvironment = realWorld(),
+  computer: SshConfigEnvironment = localSshConfigEnvironment(),
 ): Promise<SshSettings> {
-  const world = await configSnapshotOf(computer);
+  const world = await sshConfigSnapshotOf(computer);
   const settings = overridden(overrides);
   const first = new SshConfigEvaluation({ host, settings, finalHost: null }, world);
   await first.run();
   const named = settings.get('hostname')?.[0];
-  const settled = plainAddress((named === undefined ? host : expandHostName(named, host)).toLowerCase());
+  const settled = plainAddress((named === undefined ? host : expandHostNameTokens(named, host)).toLowerCase());
   const canonical = await canonicalName(settled, settings, world);
   if (first.wantsFinalPass || canonical !== null) {
     settings.set('hostname', [(canonical ?? settled).replaceAll('%', '%%')]);
@@ -105,8 +105,8 @@ function plainAddress(host: string): string {
   return new URL(`http://${host}`).hostname;
 }
 
-function overridden(overrides: SshOverrides): RawSettings {
-  const settings: RawSettings = new Map();
+function overridden(overrides: SshOverrides): RawSshSettings {
+  const settings: RawSshSettings = new Map();
   const { hostName, user, port, proxyJump } = overrides;
   // This is an address, not a pattern. So its percent signs (from an IPv6 zone) must be kept.
   if (hostName !== undefined) settings.set('hostname', [hostName.replaceAll('%', '%%')]);
@@ -119,7 +119,11 @@ function overridden(overrides: SshOverrides): RawSettings {
 }
 
 /** CanonicalizeHostname: the name in the first domain in which it exists. null: not configured, or not found. */
-async function canonicalName(host: string, settings: RawSettings, world: SshConfigEnvironment): Promise<string | null> {
+async function canonicalName(
+  host: string,
+  settings: RawSshSettings,
+  world: SshConfigEnvironment,
+): Promise<string | null> {
   const configured = settings.get('canonicalizehostname')?.[0]?.toLowerCase() ?? 'no';
   const isProxied = settings.has('proxyjump') || settings.has('proxycommand');
   if (configured !== 'always' && (configured !== 'yes' || isProxied)) return null;
@@ -140,21 +144,21 @@ interface Names {
 }
 
 function settingsFrom(
-  raw: RawSettings,
+  raw: RawSshSettings,
   names: Names,
   world: SshConfigEnvironment,
 ): Omit<SshSettings, `unknown${string}`> {
   const first = (name: string): string | null => raw.get(name)?.[0] ?? null;
   const port = portNumber(first('port') ?? '22');
   const alias = first('hostkeyalias')?.toLowerCase() ?? null;
-  const jumps = parseJumps(first('proxyjump') ?? 'none');
+  const jumps = parseJumpHosts(first('proxyjump') ?? 'none');
   const known = { hostName: names.hostName, originalHost: names.host, hostKeyAlias: alias, port };
   const before = { ...known, user: '', jumpHost: jumps.at(-1)?.host ?? '' };
   const configured = first('user');
-  const user = names.user ?? (configured === null ? world.localUser : expandUser(configured, before, world));
+  const user = names.user ?? (configured === null ? world.localUser : expandUserTokens(configured, before, world));
   const tokens = { ...before, user };
-  const proxyJump = jumps.map((jump) => expandJump(jump, tokens));
-  const path = (value: string): string => expandPath(value, tokens, world);
+  const proxyJump = jumps.map((jump) => expandJumpHostTokens(jump, tokens));
+  const path = (value: string): string => expandSshConfigPath(value, tokens, world);
   const listed = (name: string): string[] | null => {
     const files = raw.get(name)?.filter((file) => file.toLowerCase() !== 'none');
     return files?.map(path) ?? null;
@@ -196,22 +200,22 @@ function settingsFrom(
 }
 
 /** Only `~` is expanded in these paths. */
-function globalFiles(raw: RawSettings, world: SshConfigEnvironment): string[] {
+function globalFiles(raw: RawSshSettings, world: SshConfigEnvironment): string[] {
   const usual = ['ssh_known_hosts', 'ssh_known_hosts2'].map((name) => join(systemSshDir(), name));
   const files = raw.get('globalknownhostsfile') ?? usual;
   return files.filter((file) => file.toLowerCase() !== 'none').map((file) => expandTilde(file, world));
 }
 
-function proxyCommand(value: string | null, tokens: TokenValues, world: SshConfigEnvironment): string | null {
+function proxyCommand(value: string | null, tokens: SshTokenValues, world: SshConfigEnvironment): string | null {
   if (value === null || value.toLowerCase() === 'none') return null;
-  return expandTokens(value, tokens, world);
+  return expandSshTokens(value, tokens, world);
 }
 
-function agentSocket(value: string | null, tokens: TokenValues, world: SshConfigEnvironment): string | null {
+function agentSocket(value: string | null, tokens: SshTokenValues, world: SshConfigEnvironment): string | null {
   if (value === null || value === 'SSH_AUTH_SOCK') return null;
   const variable = /^\$([A-Za-z_][A-Za-z0-9_]*)$/.exec(value)?.[1];
   if (variable !== undefined) return world.environment[variable] ?? 'none';
-  return value.toLowerCase() === 'none' ? 'none' : expandPath(value, tokens, world);
+  return value.toLowerCase() === 'none' ? 'none' : expandSshConfigPath(value, tokens, world);
 }
 
 function addressFamily(value: string | null): 4 | 6 | null {

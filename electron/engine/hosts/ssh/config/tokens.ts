@@ -5,7 +5,7 @@ import type { JumpHost } from './jumps.ts';
 import type { SshConfigEnvironment } from './world.ts';
 
 /** Values of the tokens for one host. */
-export interface TokenValues {
+export interface SshTokenValues {
   /** `%h` */
   hostName: string;
   /** `%n` */
@@ -23,11 +23,11 @@ export interface TokenValues {
 type Person = Pick<SshConfigEnvironment, 'home' | 'localUser' | 'uid' | 'localHostname' | 'environment' | 'homeOf'>;
 
 /** Throws ConfigError for an unknown token. */
-export function expandTokens(value: string, tokens: TokenValues, person: Person): string {
+export function expandSshTokens(value: string, tokens: SshTokenValues, person: Person): string {
   return replaceTokens(value, meaningsOf(tokens, person));
 }
 
-function meaningsOf(tokens: TokenValues, person: Person): Readonly<Record<string, string>> {
+function meaningsOf(tokens: SshTokenValues, person: Person): Readonly<Record<string, string>> {
   const { hostName, originalHost, port, user, jumpHost } = tokens;
   const hash = createHash('sha1').update(`${person.localHostname}${hostName}${port}${user}${jumpHost}`).digest('hex');
   return {
@@ -48,13 +48,13 @@ function meaningsOf(tokens: TokenValues, person: Person): Readonly<Record<string
 }
 
 /** For User: all tokens except those that contain the user, and variables. */
-export function expandUser(value: string, tokens: TokenValues, person: Person): string {
+export function expandUserTokens(value: string, tokens: SshTokenValues, person: Person): string {
   const { C: _hash, r: _user, ...meanings } = meaningsOf(tokens, person);
   return expandVariables(replaceTokens(value, meanings), person);
 }
 
 /** For ProxyJump: `%h`, `%n`, `%p` and `%r` of the host behind it, and `%%`. */
-export function expandJump(jump: JumpHost, tokens: TokenValues): JumpHost {
+export function expandJumpHostTokens(jump: JumpHost, tokens: SshTokenValues): JumpHost {
   const { hostName, originalHost, port, user } = tokens;
   const meanings = { '%': '%', h: hostName, n: originalHost, p: String(port), r: user };
   const expand = (text: string): string => replaceTokens(text, meanings);
@@ -62,13 +62,13 @@ export function expandJump(jump: JumpHost, tokens: TokenValues): JumpHost {
 }
 
 /** For HostName: only `%h` (the requested name) and `%%`. */
-export function expandHostName(value: string, originalHost: string): string {
+export function expandHostNameTokens(value: string, originalHost: string): string {
   return replaceTokens(value, { h: originalHost, '%': '%' });
 }
 
 /** Expands tokens, `${VARIABLE}` and a leading `~`. Throws ConfigError, also if a variable is not set. */
-export function expandPath(value: string, tokens: TokenValues, person: Person): string {
-  return expandVariables(expandTokens(expandTilde(value, person), tokens, person), person);
+export function expandSshConfigPath(value: string, tokens: SshTokenValues, person: Person): string {
+  return expandVariables(expandSshTokens(expandTilde(value, person), tokens, person), person);
 }
 
 function expandVariables(value: string, person: Person): string {

@@ -1,6 +1,6 @@
 /** Splits lines of ssh_config into words, exactly like OpenSSH (readconf.c and misc.c of OpenSSH 10.5). Pure. */
 
-export interface ConfigLine {
+export interface SshConfigLine {
   /** Line number, from 1. */
   number: number;
   /** In lower case. */
@@ -12,7 +12,7 @@ export interface ConfigLine {
 }
 
 /** Omits empty lines and comments. */
-export function configLines(text: string): ConfigLine[] {
+export function parseSshConfigLines(text: string): SshConfigLine[] {
   return text.split('\n').flatMap((line, index) => {
     // Text that was copied from a web page or a chat is indented with no-break spaces.
     const trimmed = line.trim();
@@ -37,7 +37,7 @@ function keywordOf(text: string): { word: string; rest: string } {
 }
 
 /** The arguments of a keyword, without quotes, backslashes and comments. null: a quote is not closed. */
-export function splitArguments(text: string): string[] | null {
+export function splitSshConfigArguments(text: string): string[] | null {
   const words: string[] = [];
   for (let at = 0; at < text.length; at++) {
     if (text[at] === ' ' || text[at] === '\t') continue;

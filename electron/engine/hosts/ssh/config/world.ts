@@ -9,7 +9,7 @@ import { join, parse, sep } from 'node:path';
 import { decodeText } from '../../../../contract/text-file.ts';
 import { callerEnvironment } from '../../../state/computer/caller.ts';
 import { systemSshDir } from '../../../state/computer/folders.ts';
-import { ownUser } from '../../../state/computer/own-user.ts';
+import { currentOsUser } from '../../../state/computer/own-user.ts';
 import { findProgram, startInShell } from '../../../state/computer/programs.ts';
 
 export interface SshConfigEnvironment {
@@ -37,9 +37,9 @@ export interface SshConfigEnvironment {
 }
 
 /** This computer. `overrides` replaces parts of it. */
-export function realWorld(overrides: Partial<SshConfigEnvironment> = {}): SshConfigEnvironment {
+export function localSshConfigEnvironment(overrides: Partial<SshConfigEnvironment> = {}): SshConfigEnvironment {
   const home = overrides.home ?? homedir();
-  const { username, uid } = ownUser();
+  const { username, uid } = currentOsUser();
   return {
     files: [
       { path: join(home, '.ssh/config'), kind: 'user' },

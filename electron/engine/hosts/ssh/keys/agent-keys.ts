@@ -3,11 +3,11 @@
  * 6).
  */
 import ssh2, { type BaseAgent, type IdentityCallback, type ParsedKey } from 'ssh2';
-import { decodeText, SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
+import { decodeText, MAX_SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
 import { tryOrNull } from '../../../state/basics/attempt.ts';
 import { readSmallFile } from '../../../state/computer/small-file.ts';
-import { WireReader } from '../basics/wire.ts';
-import { openKey } from './private-key.ts';
+import { SshWireReader } from '../basics/wire.ts';
+import { openPrivateKey } from './private-key.ts';
 
 type Key = ParsedKey | string | Buffer;
 
@@ -45,7 +45,7 @@ export class ChosenKeysAgent extends ssh2.BaseAgent<Key> {
 }
 
 /** Puts the keys of `first` before the others. With `only`, omits the others. Pure. */
-export function chooseKeys(
+export function chooseSshAgentKeys(
   keys: readonly string[],
   request: { first: readonly string[]; only: boolean },
 ): readonly string[] {
@@ -59,7 +59,7 @@ export function chooseKeys(
  */
 export async function publicKeyOf(path: string): Promise<string | null> {
   const text = async (file: string): Promise<string> =>
-    await readSmallFile(file, SECRET_FILE_BYTES, { allowsPipe: true }).then(decodeText, () => '');
+    await readSmallFile(file, MAX_SECRET_FILE_BYTES, { allowsPipe: true }).then(decodeText, () => '');
   const beside = /^(?:ssh|ecdsa|sk)-\S+ (\S+)/.exec(await text(path.endsWith('.pub') ? path : `${path}.pub`))?.[1];
   return beside ?? publicPartOf(await text(path));
 }
@@ -71,12 +71,12 @@ export async function publicKeyOf(path: string): Promise<string | null> {
 function publicPartOf(privateKey: string): string | null {
   const body = /-----BEGIN OPENSSH PRIVATE KEY-----([^-]+)-----END/.exec(privateKey)?.[1];
   if (body === undefined) {
-    const opened = openKey(Buffer.from(privateKey));
+    const opened = openPrivateKey(Buffer.from(privateKey));
     if (opened.kind !== 'open') return null;
     const parsed = ssh2.utils.parseKey(opened.key, opened.passphrase);
     return parsed instanceof Error ? null : wireOf(parsed) || null;
   }
-  const reader = new WireReader(Buffer.from(body, 'base64').subarray('openssh-key-v1\0'.length));
+  const reader = new SshWireReader(Buffer.from(body, 'base64').subarray('openssh-key-v1\0'.length));
   return tryOrNull(() => {
     for (let skipped = 0; skipped < 3; skipped++) reader.string();
     reader.uint32();

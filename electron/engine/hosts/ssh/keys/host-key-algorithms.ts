@@ -1,7 +1,7 @@
 /** Selects the host key algorithms to offer, and their order. Pure. */
 import type { ServerHostKeyAlgorithm } from 'ssh2';
 import { type KnownHostLine, knownKeyTypes } from '../basics/known-hosts.ts';
-import { matchesPatternList } from '../basics/patterns.ts';
+import { matchesSshPatternList } from '../basics/patterns.ts';
 import type { SshTarget } from '../basics/target.ts';
 
 const USUAL: readonly ServerHostKeyAlgorithm[] = [
@@ -22,7 +22,7 @@ const ON_REQUEST: ServerHostKeyAlgorithm = 'ssh-rsa';
 export function hostKeyAlgorithms(target: SshTarget, knownHosts: readonly KnownHostLine[]): ServerHostKeyAlgorithm[] {
   const configured = target.hostKeyAlgorithms ?? '';
   const list = configured.replace(/^[+^-]/, '');
-  const named = [...USUAL, ON_REQUEST].filter((algorithm) => matchesPatternList(list, algorithm));
+  const named = [...USUAL, ON_REQUEST].filter((algorithm) => matchesSshPatternList(list, algorithm));
   if (configured !== '' && !/^[+^-]/.test(configured)) return inOrderOf(list, named);
   const known = knownKeyTypes(knownHosts, target);
   const isKnown = (algorithm: ServerHostKeyAlgorithm): boolean =>
@@ -34,6 +34,6 @@ export function hostKeyAlgorithms(target: SshTarget, knownHosts: readonly KnownH
 }
 
 function inOrderOf(list: string, named: readonly ServerHostKeyAlgorithm[]): ServerHostKeyAlgorithm[] {
-  const ordered = list.split(',').flatMap((pattern) => named.filter((one) => matchesPatternList(pattern, one)));
+  const ordered = list.split(',').flatMap((pattern) => named.filter((one) => matchesSshPatternList(pattern, one)));
   return [...new Set(ordered)];
 }

@@ -1,9 +1,13 @@
 /** Errors for host keys that are not trusted. */
 import { hostKeyFingerprint, knownHostName, type OfferedHostKey } from '../basics/known-hosts.ts';
 import { SshError } from '../basics/ssh-error.ts';
-import type { ShownKeyJudgement } from './revoked-keys.ts';
+import type { OfferedKeyJudgement } from './revoked-keys.ts';
 
-export function hostKeyError(about: { host: string; offered: OfferedHostKey; judgement: ShownKeyJudgement }): SshError {
+export function hostKeyError(about: {
+  host: string;
+  offered: OfferedHostKey;
+  judgement: OfferedKeyJudgement;
+}): SshError {
   const { host, offered, judgement } = about;
   const shown = `${offered.keyType} ${offered.fingerprint}`;
   const place = { host, offeredKey: offered };

@@ -40,11 +40,11 @@ export async function trustHostKey(request: {
   const { verdict } = judgeHostKey(parseKnownHosts(present), offered);
   if (verdict === 'known') return;
   if (verdict !== 'unknown') throw refusal(offered, `its key in ${path} is different or revoked`);
-  await addKnownKeys(path, knownHostName(offered), [offered]);
+  await addKnownHostKeys(path, knownHostName(offered), [offered]);
 }
 
 /** Stores keys that are already known for the host under this name. The file is synced to disk. */
-export async function addKnownKeys(
+export async function addKnownHostKeys(
   path: string,
   name: string,
   keys: readonly Pick<KnownHostLine, 'keyType' | 'publicKey'>[],

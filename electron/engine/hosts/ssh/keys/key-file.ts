@@ -2,12 +2,12 @@
  * Checks the operator's key file before contacting the host. A broken key file should not look like a refusal by the
  * host.
  */
-import { decodeText, SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
+import { decodeText, MAX_SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
 import { readSmallFile } from '../../../state/computer/small-file.ts';
 import { type Advice, advice, asNextStep, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
-import { openKey } from './private-key.ts';
+import { openPrivateKey } from './private-key.ts';
 
 const PUBLIC_KEY = /^\s*((ssh|ecdsa|sk)-\S+ AAAA|-+ ?BEGIN [A-Z\d ]*PUBLIC KEY)/;
 
@@ -15,13 +15,13 @@ const PUBLIC_KEY = /^\s*((ssh|ecdsa|sk)-\S+ AAAA|-+ ?BEGIN [A-Z\d ]*PUBLIC KEY)/
 export async function assertKeyFile(target: SshTarget): Promise<void> {
   const [only, ...others] = target.auth;
   if (only?.kind !== 'key' || others.length > 0) return;
-  const text = await readSmallFile(only.path, SECRET_FILE_BYTES, { allowsPipe: true }).catch(
+  const text = await readSmallFile(only.path, MAX_SECRET_FILE_BYTES, { allowsPipe: true }).catch(
     (error: NodeJS.ErrnoException) => error,
   );
   if (text instanceof Error) throw unreadable(target, only.path, { why: text.message, cause: text });
   // OpenSSH supports more formats than Synod's own SSH.
   if (target.openSsh !== undefined) return;
-  const opened = openKey(text);
+  const opened = openPrivateKey(text);
   if (opened.kind !== 'unusable') return;
   const { cause } = opened;
   if (PUBLIC_KEY.test(decodeText(text))) throw unreadable(target, only.path, { why: 'it is a public key', cause });

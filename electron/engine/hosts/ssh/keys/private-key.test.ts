@@ -1,8 +1,8 @@
 import { generateKeyPairSync } from 'node:crypto';
 import ssh2 from 'ssh2';
 import { describe, expect, it } from 'vitest';
-import { newKeyPair } from './key-pair.ts';
-import { openKey } from './private-key.ts';
+import { generateSshKeyPair } from './key-pair.ts';
+import { openPrivateKey } from './private-key.ts';
 
 const pairs = {
   rsa: generateKeyPairSync('rsa', { modulusLength: 2048 }),
@@ -15,7 +15,7 @@ describe.each(Object.entries(pairs))('an %s key in PKCS #8', (_type, { privateKe
   const locked = privateKey.export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: 'secret' });
   /** True if ssh2's signature with the opened key matches this key. */
   const signs = (text: string | Buffer, passphrase?: string) => {
-    const opened = openKey(Buffer.from(text), passphrase);
+    const opened = openPrivateKey(Buffer.from(text), passphrase);
     if (opened.kind !== 'open') return opened.kind;
     const key = ssh2.utils.parseKey(opened.key, opened.passphrase);
     if (key instanceof Error) throw key;
@@ -38,18 +38,20 @@ describe.each(Object.entries(pairs))('an %s key in PKCS #8', (_type, { privateKe
 });
 
 it('tells what is no private key', () => {
-  const { public: text } = newKeyPair();
-  expect(openKey(Buffer.from(text)).kind).toBe('unusable');
-  expect(openKey(Buffer.from('-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n')).kind).toBe('unusable');
+  const { public: text } = generateSshKeyPair();
+  expect(openPrivateKey(Buffer.from(text)).kind).toBe('unusable');
+  expect(openPrivateKey(Buffer.from('-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n')).kind).toBe(
+    'unusable',
+  );
 });
 
 it("opens OpenSSH's format as Windows saves it, or indented", () => {
-  const { private: text } = newKeyPair();
+  const { private: text } = generateSshKeyPair();
   const windows = `\ufeff${text.replaceAll('\n', '\r\n')}`;
   for (const file of [
     Buffer.from(windows),
     Buffer.from(windows, 'utf16le'),
     Buffer.from(text.replace(/^(?=.)/gm, '  ')),
   ])
-    expect(openKey(file)).toMatchObject({ kind: 'open', key: Buffer.from(text) });
+    expect(openPrivateKey(file)).toMatchObject({ kind: 'open', key: Buffer.from(text) });
 });

@@ -5,16 +5,16 @@
 import { createPrivateKey, type KeyObject, randomBytes } from 'node:crypto';
 import ssh2 from 'ssh2';
 import { decodeText } from '../../../../contract/text-file.ts';
-import { encodeWire } from '../basics/wire.ts';
+import { encodeSshWire } from '../basics/wire.ts';
 
 /** `key`: text that ssh2 can read, with `passphrase` if it is encrypted. */
-export type OpenedKey =
+export type OpenedPrivateKey =
   | { readonly kind: 'open'; readonly key: Buffer; readonly passphrase: string | undefined }
   /** The passphrase is missing or wrong. */
   | { readonly kind: 'locked' }
   | { readonly kind: 'unusable'; readonly cause: Error };
 
-export function openKey(file: Buffer, passphrase?: string): OpenedKey {
+export function openPrivateKey(file: Buffer, passphrase?: string): OpenedPrivateKey {
   // Removes the indentation of a key pasted from a ticket or YAML. PuTTY's format signs its text, so it is kept.
   const isPutty = file.includes('PuTTY-User-Key-File');
   const text = isPutty
@@ -56,11 +56,11 @@ function forSsh2(key: KeyObject): Buffer {
 function openSshFormOf(key: KeyObject): Buffer {
   const { x = '', d = '' } = key.export({ format: 'jwk' });
   const [point, seed] = [Buffer.from(x, 'base64url'), Buffer.from(d, 'base64url')];
-  const publicKey = encodeWire('ssh-ed25519', point);
+  const publicKey = encodeSshWire('ssh-ed25519', point);
   const check = randomBytes(4);
-  const secret = Buffer.concat([check, check, publicKey, encodeWire(Buffer.concat([seed, point]), '')]);
+  const secret = Buffer.concat([check, check, publicKey, encodeSshWire(Buffer.concat([seed, point]), '')]);
   const padding = Buffer.from(Array.from({ length: (8 - (secret.length % 8)) % 8 }, (_, at) => at + 1));
-  const fields = encodeWire('none', 'none', '', 1, publicKey, Buffer.concat([secret, padding]));
+  const fields = encodeSshWire('none', 'none', '', 1, publicKey, Buffer.concat([secret, padding]));
   const whole = Buffer.concat([Buffer.from('openssh-key-v1\0'), fields]);
   const lines = whole.toString('base64').match(/.{1,70}/g) ?? [];
   return Buffer.from(

@@ -7,9 +7,9 @@ import { readFile } from 'node:fs/promises';
 import { decodeText } from '../../../../contract/text-file.ts';
 import { type HostKeyJudgement, judgeHostKey, type KnownHostLine, type OfferedHostKey } from '../basics/known-hosts.ts';
 import { SshError } from '../basics/ssh-error.ts';
-import { WireReader } from '../basics/wire.ts';
+import { SshWireReader } from '../basics/wire.ts';
 
-export interface RevokedKeys {
+export interface HostKeyRevocationList {
   path: string;
   /** `key` is in wire format. */
   has: (key: Buffer) => boolean;
@@ -19,7 +19,10 @@ export interface RevokedKeys {
  * If a list cannot be read, all keys count as revoked, like for ssh. Throws SshError `badConfiguration`, which names
  * `host`.
  */
-export async function readRevokedKeys(paths: readonly string[], host: string): Promise<RevokedKeys[]> {
+export async function readHostKeyRevocationLists(
+  paths: readonly string[],
+  host: string,
+): Promise<HostKeyRevocationList[]> {
   return await Promise.all(
     paths.map(async (path) => {
       try {
@@ -38,13 +41,13 @@ export async function readRevokedKeys(paths: readonly string[], host: string): P
 }
 
 /** `list`: the file that contains the key. */
-export type ShownKeyJudgement = HostKeyJudgement | { verdict: 'listed'; list: string };
+export type OfferedKeyJudgement = HostKeyJudgement | { verdict: 'listed'; list: string };
 
 /** Judges a key that a host has offered. */
-export function judgeShownKey(
+export function judgeOfferedKey(
   offered: OfferedHostKey,
-  lists: { known: readonly KnownHostLine[]; revoked: readonly RevokedKeys[] },
-): ShownKeyJudgement {
+  lists: { known: readonly KnownHostLine[]; revoked: readonly HostKeyRevocationList[] },
+): OfferedKeyJudgement {
   const list = lists.revoked.find(({ has }) => has(Buffer.from(offered.publicKey, 'base64')));
   return list === undefined ? judgeHostKey(lists.known, offered) : { verdict: 'listed', list: list.path };
 }
@@ -52,11 +55,11 @@ export function judgeShownKey(
 const KRL_MAGIC = 'SSHKRL\n\0';
 
 /** Throws if the file has neither format. */
-function revokedIn(list: Buffer): RevokedKeys['has'] {
+function revokedIn(list: Buffer): HostKeyRevocationList['has'] {
   return list.toString('latin1', 0, KRL_MAGIC.length) === KRL_MAGIC ? revokedInKrl(list) : revokedInText(list);
 }
 
-function revokedInText(list: Buffer): RevokedKeys['has'] {
+function revokedInText(list: Buffer): HostKeyRevocationList['has'] {
   const lines = decodeText(list).split('\n');
   const keys = new Set<string>();
   for (const [index, line] of lines.entries()) {
@@ -72,7 +75,7 @@ function revokedInText(list: Buffer): RevokedKeys['has'] {
  * Reads revoked keys and digests of keys from OpenSSH's PROTOCOL.krl. Ignores entries about certificates, which only
  * OpenSSH supports.
  */
-function revokedInKrl(list: Buffer): RevokedKeys['has'] {
+function revokedInKrl(list: Buffer): HostKeyRevocationList['has'] {
   const revoked = new Set<string>();
   const sections = new Map([
     [2, 'key'],
@@ -80,12 +83,12 @@ function revokedInKrl(list: Buffer): RevokedKeys['has'] {
     [5, 'sha256'],
   ]);
   // Skips magic text, format version, and the list's number, date and flags.
-  const reader = new WireReader(list.subarray(KRL_MAGIC.length + 4 + 3 * 8));
+  const reader = new SshWireReader(list.subarray(KRL_MAGIC.length + 4 + 3 * 8));
   reader.string();
   reader.string();
   while (!reader.isAtEnd) {
     const kind = sections.get(reader.byte());
-    const section = new WireReader(reader.string());
+    const section = new SshWireReader(reader.string());
     if (kind === undefined) continue;
     while (!section.isAtEnd) revoked.add(`${kind} ${section.string().toString('base64')}`);
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readQuestion } from './askpass.ts';
+import { parseAskpassQuestion } from './askpass.ts';
 
 // Questions in the words of OpenSSH 9.2p1.
 describe('a question of ssh', () => {
@@ -22,7 +22,7 @@ describe('a question of ssh', () => {
     ['Are you sure you want to continue connecting (yes/no/[fingerprint])? ', '', 'confirmation', undefined],
     ['Allow it?', 'confirm', 'confirmation', undefined],
   ])('%s', (text, hint, kind, about) => {
-    const question = readQuestion(text, hint);
+    const question = parseAskpassQuestion(text, hint);
     const { keyPath, login, text: said } = question as Record<string, string | null | undefined>;
     expect([question.kind, keyPath ?? said ?? login ?? undefined]).toEqual([kind, about]);
   });

@@ -9,7 +9,7 @@ import { createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { shellQuote } from '../basics/shell-command.ts';
-import { type OpenSshLogin, type SecretCallback, type SshTarget, targetLabel } from '../basics/target.ts';
+import { type OpenSshLogin, type SecretCallback, type SshTarget, sshTargetLabel } from '../basics/target.ts';
 import { jumpChainOf } from './client-config.ts';
 
 /** The Node program that ssh starts. It must not contain single quotes, because the script wraps it in them. */
@@ -25,7 +25,7 @@ socket.write(JSON.stringify({ text: process.argv[2] ?? "", hint }) + "\\n");
 
 const askedSchema = z.object({ text: z.string(), hint: z.string() });
 
-export interface AskpassParts {
+export interface AskpassOptions {
   folder: string;
   target: SshTarget;
   /** Path of the Node executable. */
@@ -37,14 +37,14 @@ export interface AskpassParts {
 export class Askpass {
   /** Environment variables for ssh. */
   readonly environment: Readonly<Record<string, string>>;
-  readonly #parts: AskpassParts;
+  readonly #parts: AskpassOptions;
   readonly #server = createServer((socket) => void this.#serve(socket));
   /** The last answers, by subject. If ssh asks again, the answer was wrong. */
   readonly #given = new Map<string, string>();
   /** The last key whose passphrase was missing or wrong. null: none. */
   lockedKey: { readonly path: string; readonly wasWrong: boolean } | null = null;
 
-  constructor(parts: AskpassParts) {
+  constructor(parts: AskpassOptions) {
     this.#parts = parts;
     // Before OpenSSH 8.4, ssh only starts the program if there is a display.
     const display = process.env['DISPLAY'] ?? ':0';
@@ -74,7 +74,7 @@ export class Askpass {
     const asked = askedSchema.parse(JSON.parse(line));
     this.#parts.waitingForSecret(true);
     try {
-      const question = readQuestion(asked.text, asked.hint);
+      const question = parseAskpassQuestion(asked.text, asked.hint);
       if (question.kind === 'notice') await this.#showUntilClosed(question.text, socket);
       else {
         const answer = await this.#answer(question);
@@ -150,7 +150,7 @@ export class Askpass {
     const chain = jumpChainOf(this.#parts.target);
     const names = (one: SshTarget): (string | undefined)[] => [one.address, one.hostKeyAlias, one.openSsh?.alias];
     const named = chain.find((one) => names(one).some((name) => `${one.user}@${name}` === said));
-    return targetLabel(named ?? this.#parts.target);
+    return sshTargetLabel(named ?? this.#parts.target);
   }
 }
 
@@ -179,7 +179,7 @@ type AskpassQuestion =
  * Recognises the questions of OpenSSH's client by their text (readpass.c, sshconnect2.c, ssh-sk-client.c). Pure.
  * `hint`: value of $SSH_ASKPASS_PROMPT.
  */
-export function readQuestion(text: string, hint: string): AskpassQuestion {
+export function parseAskpassQuestion(text: string, hint: string): AskpassQuestion {
   if (hint === 'none') return { kind: 'notice', text };
   if (hint === 'confirm' || /\(yes\/no/.test(text)) return { kind: 'confirmation' };
   const keyPath = /^Enter passphrase for (?:key )?'?(.+?)'?: ?$/.exec(text)?.[1];

@@ -1,13 +1,13 @@
 /** One channel of the SSH connection protocol (RFC 4254, 5), with flow control, as Node streams. */
 import { Duplex, Readable, Writable } from 'node:stream';
 import type { CommandExit, RunningShell, TerminalSize } from '../basics/link.ts';
-import { type OneByte, type WireReader, encodeWire } from '../basics/wire.ts';
+import { type SshWireByte, type SshWireReader, encodeSshWire } from '../basics/wire.ts';
 import { SshMessageType } from './message.ts';
 
 /** How much the host may send before it was read, in bytes. Same as OpenSSH's sessions. */
-export const WINDOW_BYTES = 2 << 20;
-export const MAX_PACKET_BYTES = 32 << 10;
-const GRANT_BYTES = WINDOW_BYTES / 8;
+export const SSH_CHANNEL_WINDOW_BYTES = 2 << 20;
+export const MAX_SSH_PACKET_BYTES = 32 << 10;
+const GRANT_BYTES = SSH_CHANNEL_WINDOW_BYTES / 8;
 /** RFC 4254, 5.2: SSH_EXTENDED_DATA_STDERR. */
 const STDERR = 1;
 
@@ -86,7 +86,7 @@ export class SshChannel implements RunningShell {
    * Handles a packet for this channel. `reader` is positioned after the channel number. Returns false for the last
    * packet.
    */
-  receive(type: number, reader: WireReader): boolean {
+  receive(type: number, reader: SshWireReader): boolean {
     switch (type) {
       case SshMessageType.channelWindowAdjust:
         this.#peer.windowBytes += reader.uint32();
@@ -134,7 +134,7 @@ export class SshChannel implements RunningShell {
     this.stderr.push(null);
   }
 
-  #takeRequest(reader: WireReader): void {
+  #takeRequest(reader: SshWireReader): void {
     const name = reader.text();
     const wantsAnswer = reader.boolean();
     if (name === 'exit-status') this.exit = { code: reader.uint32(), signal: null };
@@ -169,8 +169,8 @@ export class SshChannel implements RunningShell {
   }
 
   /** RFC 4254, 5.3: nothing may be sent after closing the channel. */
-  #toPeer(type: number, ...parts: readonly (OneByte | number | string | Buffer)[]): void {
-    if (!this.#hasSentClose) this.#send(encodeWire({ byte: type }, this.#peer.channel, ...parts));
+  #toPeer(type: number, ...parts: readonly (SshWireByte | number | string | Buffer)[]): void {
+    if (!this.#hasSentClose) this.#send(encodeSshWire({ byte: type }, this.#peer.channel, ...parts));
   }
 }
 

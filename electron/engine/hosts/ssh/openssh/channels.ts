@@ -1,6 +1,6 @@
 /** Opens the channels of one connection and passes received packets to them (RFC 4254, 5.1). */
-import { type WireReader, encodeWire } from '../basics/wire.ts';
-import { SshChannel, MAX_PACKET_BYTES, WINDOW_BYTES } from './channel.ts';
+import { type SshWireReader, encodeSshWire } from '../basics/wire.ts';
+import { SshChannel, MAX_SSH_PACKET_BYTES, SSH_CHANNEL_WINDOW_BYTES } from './channel.ts';
 import { SshMessageType } from './message.ts';
 
 /** The host did not open a channel. `reason`: see RFC 4254, 5.1. undefined: the connection had ended. */
@@ -30,16 +30,25 @@ export class SshChannels {
     const id = ++this.#lastId;
     const opened = Promise.withResolvers<SshChannel>();
     this.#opening.set(id, opened);
-    this.#send(encodeWire({ byte: SshMessageType.channelOpen }, kind, id, WINDOW_BYTES, MAX_PACKET_BYTES, ...more));
+    this.#send(
+      encodeSshWire(
+        { byte: SshMessageType.channelOpen },
+        kind,
+        id,
+        SSH_CHANNEL_WINDOW_BYTES,
+        MAX_SSH_PACKET_BYTES,
+        ...more,
+      ),
+    );
     return await opened.promise;
   }
 
   /** Throws RangeError if the packet is too short. */
-  receive(reader: WireReader): void {
+  receive(reader: SshWireReader): void {
     const type = reader.byte();
     if (type === SshMessageType.globalRequest) {
       reader.string();
-      if (reader.boolean()) this.#send(encodeWire({ byte: SshMessageType.requestFailure }));
+      if (reader.boolean()) this.#send(encodeSshWire({ byte: SshMessageType.requestFailure }));
       return;
     }
     if (type < SshMessageType.channelOpenConfirmation || type > SshMessageType.channelFailure) return;

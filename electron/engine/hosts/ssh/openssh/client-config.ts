@@ -5,10 +5,10 @@
  */
 import { SshError } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
-import { formatJumps, type JumpHost } from '../config/jumps.ts';
+import { formatJumpHosts, type JumpHost } from '../config/jumps.ts';
 import { knownHostsPathsOf } from '../ssh2/connect.ts';
 
-export interface ClientConfigParts {
+export interface OpenSshConfigOptions {
   /** Synod's known_hosts file and the default ones. */
   knownHostsPaths: readonly string[];
   connectTimeoutMs: number;
@@ -42,7 +42,7 @@ const INSISTED = [
 ];
 
 /** Throws SshError `badConfiguration` if a value cannot be written in ssh_config. */
-export function clientConfig(target: SshTarget, parts: ClientConfigParts): string {
+export function openSshConfigText(target: SshTarget, parts: OpenSshConfigOptions): string {
   const { connectTimeoutMs, keepaliveIntervalMs } = parts;
   const lines = [
     ...INSISTED,
@@ -63,7 +63,7 @@ export function jumpChainOf(target: SshTarget): SshTarget[] {
 }
 
 /** The host's name for the client. Throws SshError `badConfiguration`. */
-export function aliasOf(target: SshTarget): string {
+export function openSshAliasOf(target: SshTarget): string {
   const alias = target.openSsh?.alias ?? target.address;
   if (/^[A-Za-z0-9_.:%][A-Za-z0-9_.:%-]*$/.test(alias)) return alias;
   throw unwritable(target, alias);
@@ -72,7 +72,7 @@ export function aliasOf(target: SshTarget): string {
 function hostBlock(target: SshTarget, usualKnownHosts: readonly string[]): string[] {
   const knownHosts = knownHostsPathsOf(target, usualKnownHosts).map((path) => tokenless(path, target));
   return [
-    `Host ${aliasOf(target)}`,
+    `Host ${openSshAliasOf(target)}`,
     ` HostName ${tokenless(target.address, target)}`,
     ` Port ${target.port}`,
     ` User ${quoted(target.user, target)}`,
@@ -90,9 +90,9 @@ function proxyLines(target: SshTarget): string[] {
   // Both are needed, because not all versions let one override the other.
   if (via === undefined) return [' ProxyJump none', ' ProxyCommand none'];
   const hops = jumpChainOf(via.hop).reverse();
-  const jumps = hops.map((hop): JumpHost => ({ host: aliasOf(hop), user: hop.user, port: hop.port }));
+  const jumps = hops.map((hop): JumpHost => ({ host: openSshAliasOf(hop), user: hop.user, port: hop.port }));
   // ssh does not support quotes here.
-  return [` ProxyJump ${plain(formatJumps(jumps), target)}`];
+  return [` ProxyJump ${plain(formatJumpHosts(jumps), target)}`];
 }
 
 function loginLines(target: SshTarget): string[] {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { AuthChoice, SshTarget } from '../basics/target.ts';
-import { clientFailure } from './client-failure.ts';
+import { openSshClientError } from './client-failure.ts';
 
 const secrets = {
   passphrase: () => () => Promise.resolve(''),
@@ -17,7 +17,7 @@ const targetWith = (auth: AuthChoice): SshTarget => ({
 
 it('takes a warning about the configuration for no cause', () => {
   const warning = '/etc/ssh/ssh_config line 53: Unsupported option "gssapiauthentication"\n';
-  const kindOf = (said: string) => clientFailure(targetWith({ kind: 'default' }), said).kind;
+  const kindOf = (said: string) => openSshClientError(targetWith({ kind: 'default' }), said).kind;
   expect(kindOf(`${warning}ssh: connect to host 192.0.2.11 port 22: Connection refused\n`)).toBe('refused');
   expect(kindOf(warning)).not.toBe('badConfiguration');
   expect(kindOf('/etc/ssh/ssh_config line 3: Bad port number.\n')).toBe('badConfiguration');
@@ -25,7 +25,7 @@ it('takes a warning about the configuration for no cause', () => {
 
 it('a refused login is put right where it was wrong: the password, or the key', () => {
   const said = 'ops@192.0.2.11: Permission denied (publickey,password).\n';
-  const nextStep = (auth: AuthChoice) => clientFailure(targetWith(auth), said).nextStep;
+  const nextStep = (auth: AuthChoice) => openSshClientError(targetWith(auth), said).nextStep;
   expect(nextStep({ kind: 'password' })).toMatch(/^Check the user name and the password/);
   expect(nextStep({ kind: 'default' })).toMatch(/key or certificate/);
 });

@@ -1,8 +1,8 @@
 /** Finds out from the stderr of OpenSSH's client why it failed. Pure. */
-import { MAY_REFUSE_ED25519 } from '../basics/key-types.ts';
+import { FORBIDDEN_KEY_TYPE_ADVICE } from '../basics/key-types.ts';
 import { SshError, type SshErrorDetails } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
-import { CONNECTION_REJECTED, WRONG_PASSWORD_ADVICE } from '../ssh2/connect.ts';
+import { SSH_REJECTED_FAILURE, WRONG_PASSWORD_ADVICE } from '../ssh2/connect.ts';
 import { jumpChainOf } from './client-config.ts';
 
 type Reason = Pick<SshErrorDetails, 'kind' | 'problem' | 'nextStep' | 'isAtHop'>;
@@ -68,7 +68,7 @@ const RULES: readonly [RegExp, (match: RegExpExecArray) => Reason][] = [
     ([, methods]) => ({
       kind: 'authFailed',
       problem: `the host refused the login; it accepts ${methods}`,
-      nextStep: `Check the user name, and that the host accepts the key or certificate ('ssh -v' shows which keys are offered). ${MAY_REFUSE_ED25519}`,
+      nextStep: `Check the user name, and that the host accepts the key or certificate ('ssh -v' shows which keys are offered). ${FORBIDDEN_KEY_TYPE_ADVICE}`,
     }),
   ],
   [
@@ -80,7 +80,7 @@ const RULES: readonly [RegExp, (match: RegExpExecArray) => Reason][] = [
         'Check that an SSH server listens on this port and that it shares algorithms with this ssh (ssh -v shows them).',
     }),
   ],
-  [/^kex_exchange_identification: /, () => CONNECTION_REJECTED],
+  [/^kex_exchange_identification: /, () => SSH_REJECTED_FAILURE],
   [
     /^unix_listener: .*|^ControlPath too long.*|^ControlSocket .*/,
     ([line]) => ({
@@ -91,7 +91,7 @@ const RULES: readonly [RegExp, (match: RegExpExecArray) => Reason][] = [
   ],
 ];
 
-export function clientFailure(target: SshTarget, stderr: string): SshError {
+export function openSshClientError(target: SshTarget, stderr: string): SshError {
   const lines = stderr.split(/\r?\n/).filter((line) => line.trim() !== '' && !WARNING.test(line));
   const fault = configurationFault(lines);
   if (fault !== null) {

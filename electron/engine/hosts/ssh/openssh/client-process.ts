@@ -15,7 +15,7 @@ const MAX_REST_MS = 1000;
 /** On a dead network, the client would wait for an answer when it closes the connection. */
 const MAX_GOODBYE_MS = 2000;
 
-export interface ClientCommand {
+export interface OpenSshCommand {
   program: string;
   args: readonly string[];
   /** Created for this process and deleted at its end. */
@@ -23,7 +23,7 @@ export interface ClientCommand {
   environment?: Readonly<Record<string, string>>;
 }
 
-export class ClientProcess {
+export class OpenSshProcess {
   /** Resolves with its stderr when it has ended. The folder exists until `end` or `kill`. */
   readonly ended: Promise<string>;
   readonly #child: ChildProcess;
@@ -32,7 +32,7 @@ export class ClientProcess {
   #stderr = '';
 
   /** Starts it in a new session, so it has no terminal to ask questions. */
-  constructor({ program, args, folder, environment }: ClientCommand) {
+  constructor({ program, args, folder, environment }: OpenSshCommand) {
     const child = spawn('/bin/sh', ['-c', LAUNCH, folder, program, ...args], {
       stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
       detached: true,

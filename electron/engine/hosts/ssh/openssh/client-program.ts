@@ -3,7 +3,7 @@ import { canShareSshConnections, findProgram } from '../../../state/computer/pro
 import { SshError } from '../basics/ssh-error.ts';
 
 /** Finds its path in $PATH. Throws SshError `noSshClient`. */
-export async function sshClient(host: string, searchPath?: string): Promise<string> {
+export async function findSshProgram(host: string, searchPath?: string): Promise<string> {
   if (!canShareSshConnections) {
     throw noClient(host, {
       problem: "the Windows OpenSSH client cannot share a connection, which the transport 'openssh' needs",

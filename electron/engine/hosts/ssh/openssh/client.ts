@@ -6,18 +6,18 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { SshTarget } from '../basics/target.ts';
-import type { ConnectOptions } from '../ssh2/connect.ts';
+import type { SshConnectOptions } from '../ssh2/connect.ts';
 import { Askpass } from './askpass.ts';
-import { aliasOf, clientConfig } from './client-config.ts';
-import { ClientProcess } from './client-process.ts';
+import { openSshAliasOf, openSshConfigText } from './client-config.ts';
+import { OpenSshProcess } from './client-process.ts';
 import type { LoginTimer } from './login-clock.ts';
 
-export interface OpenSshClientOptions extends Omit<ConnectOptions, 'stream'> {
+export interface OpenSshClientOptions extends Omit<SshConnectOptions, 'stream'> {
   /** Node executable, which answers the client's questions. */
   nodePath: string;
 }
 
-export interface ClientStart {
+export interface OpenSshLaunch {
   target: SshTarget;
   /** Path of the ssh program. */
   program: string;
@@ -27,7 +27,7 @@ export interface ClientStart {
 
 export interface OpenSshClient {
   folder: string;
-  process: ClientProcess;
+  process: OpenSshProcess;
   askpass: Askpass;
 }
 
@@ -37,7 +37,7 @@ export interface OpenSshClient {
 const MAX_FOLDER_BYTES = 104 - 17 - 2 - '/control'.length;
 
 /** Path of ssh's control socket. */
-export function controlPath(folder: string): string {
+export function sshControlPath(folder: string): string {
   return join(folder, 'control');
 }
 
@@ -45,12 +45,12 @@ export function controlPath(folder: string): string {
  * `args`: further arguments, in addition to configuration and host. Throws SshError `badConfiguration`, or the
  * system's error.
  */
-export async function startClient(
-  start: ClientStart,
+export async function startOpenSshClient(
+  start: OpenSshLaunch,
   args: (folder: string) => readonly string[],
 ): Promise<OpenSshClient> {
   const { target, program, options, clock } = start;
-  const config = clientConfig(target, options);
+  const config = openSshConfigText(target, options);
   const folder = await makeFolder();
   const askpass = new Askpass({
     folder,
@@ -62,8 +62,8 @@ export async function startClient(
     const configPath = join(folder, 'config');
     await writeFile(configPath, config, { mode: 0o600 });
     await askpass.start();
-    const all = ['-F', configPath, ...args(folder), '--', aliasOf(target)];
-    const process = new ClientProcess({ program, args: all, folder, environment: askpass.environment });
+    const all = ['-F', configPath, ...args(folder), '--', openSshAliasOf(target)];
+    const process = new OpenSshProcess({ program, args: all, folder, environment: askpass.environment });
     return { folder, process, askpass };
   } catch (error) {
     askpass.close();

@@ -5,7 +5,7 @@
  */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { WireReader, encodeWire } from '../basics/wire.ts';
+import { SshWireReader, encodeSshWire } from '../basics/wire.ts';
 import { SshChannels } from './channels.ts';
 
 const HELLO = 1;
@@ -16,19 +16,19 @@ const REQUEST_ID = 1;
 /** OpenSSH's maximum packet size, in bytes (PACKET_MAX_SIZE). */
 const MAX_FRAME_BYTES = 256 << 10;
 
-export interface ControlConnection {
+export interface SshControlConnection {
   channels: SshChannels;
   socket: Socket;
 }
 
 /** Throws the system's error, or an Error if the client does not support proxy mode. */
-export async function connectControlSocket(path: string): Promise<ControlConnection> {
+export async function connectControlSocket(path: string): Promise<SshControlConnection> {
   const socket = connect(path);
   const channels = new SshChannels((payload) => sendFrame(socket, Buffer.concat([Buffer.of(0), payload])));
   const agreed = new Promise<void>((resolve, reject) => {
     let isProxy = false;
     onFrames(socket, (payload) => {
-      const reader = new WireReader(payload);
+      const reader = new SshWireReader(payload);
       if (isProxy) {
         // Skips the length of the padding, which is always 0.
         reader.byte();
@@ -36,7 +36,7 @@ export async function connectControlSocket(path: string): Promise<ControlConnect
         return;
       }
       const type = reader.uint32();
-      if (type === HELLO) sendFrame(socket, encodeWire(REQUEST_PROXY, REQUEST_ID));
+      if (type === HELLO) sendFrame(socket, encodeSshWire(REQUEST_PROXY, REQUEST_ID));
       else if (type === PROXY) {
         isProxy = true;
         resolve();
@@ -48,7 +48,7 @@ export async function connectControlSocket(path: string): Promise<ControlConnect
   agreed.catch(() => {});
   try {
     await once(socket, 'connect');
-    sendFrame(socket, encodeWire(HELLO, VERSION));
+    sendFrame(socket, encodeSshWire(HELLO, VERSION));
     await agreed;
     return { channels, socket };
   } catch (error) {

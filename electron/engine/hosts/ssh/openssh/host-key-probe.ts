@@ -18,11 +18,11 @@ import { readIfPresent } from '../config/world.ts';
 import { hostKeyAlgorithms } from '../keys/host-key-algorithms.ts';
 import { hostKeyError } from '../keys/host-key-errors.ts';
 import { readKnownHosts } from '../keys/host-keys.ts';
-import { judgeShownKey, readRevokedKeys } from '../keys/revoked-keys.ts';
+import { judgeOfferedKey, readHostKeyRevocationLists } from '../keys/revoked-keys.ts';
 import { knownHostsPathsOf } from '../ssh2/connect.ts';
-import { type ClientStart, startClient } from './client.ts';
+import { type OpenSshLaunch, startOpenSshClient } from './client.ts';
 import { jumpChainOf } from './client-config.ts';
-import { clientFailure } from './client-failure.ts';
+import { openSshClientError } from './client-failure.ts';
 
 /** True if the key of the host or a jump host is not trusted. */
 export function isHostKeyRefusal(stderr: string): boolean {
@@ -30,14 +30,14 @@ export function isHostKeyRefusal(stderr: string): boolean {
 }
 
 /** Returns the same error as Synod's own SSH. If the key belongs to a jump host, the error says so. */
-export async function hostKeyRefusal(start: ClientStart, stderr: string): Promise<SshError> {
+export async function hostKeyRefusal(start: OpenSshLaunch, stderr: string): Promise<SshError> {
   const { target, options } = start;
   const name = /(?:is known|[Hh]ost key) for (\S+) (?:and|has|is)/.exec(stderr)?.[1];
   const refused = jumpChainOf(target).find((one) => knownHostName(one) === name) ?? target;
   const known = await readKnownHosts(knownHostsPathsOf(refused, options.knownHostsPaths));
-  const revoked = await readRevokedKeys(refused.revokedKeysPaths ?? [], hostLabel(refused));
+  const revoked = await readHostKeyRevocationLists(refused.revokedKeysPaths ?? [], hostLabel(refused));
   const offered = await probe({ ...start, target: refused }, known);
-  const judgement = judgeShownKey(offered, { known, revoked });
+  const judgement = judgeOfferedKey(offered, { known, revoked });
   const error =
     judgement.verdict === 'known'
       ? refusedByOpenSsh(refused, stderr)
@@ -46,11 +46,11 @@ export async function hostKeyRefusal(start: ClientStart, stderr: string): Promis
 }
 
 /** Throws SshError if the host offers no key. */
-async function probe(start: ClientStart, known: readonly KnownHostLine[]): Promise<OfferedHostKey> {
+async function probe(start: OpenSshLaunch, known: readonly KnownHostLine[]): Promise<OfferedHostKey> {
   const { target, clock } = start;
   const algorithms = hostKeyAlgorithms(target, known).join(',');
   const shownPath = (folder: string): string => join(folder, 'shown');
-  const client = await startClient(start, (folder) => {
+  const client = await startOpenSshClient(start, (folder) => {
     const settings = [
       'StrictHostKeyChecking=accept-new',
       `UserKnownHostsFile="${shownPath(folder)}"`,
@@ -64,7 +64,7 @@ async function probe(start: ClientStart, known: readonly KnownHostLine[]): Promi
   try {
     const stderr = await Promise.race([client.process.ended, clock.expired]);
     const [shown] = parseKnownHosts((await readIfPresent(shownPath(client.folder))) ?? '');
-    if (shown === undefined) throw clientFailure(target, stderr);
+    if (shown === undefined) throw openSshClientError(target, stderr);
     return offeredHostKey(Buffer.from(shown.publicKey, 'base64'), target);
   } finally {
     client.askpass.close();

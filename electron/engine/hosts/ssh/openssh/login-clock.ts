@@ -2,7 +2,7 @@
 import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { SshError } from '../basics/ssh-error.ts';
 
-export interface LoginTimerParts {
+export interface LoginTimerOptions {
   host: string;
   timeoutMs: number;
   signal: AbortSignal | undefined;
@@ -11,13 +11,13 @@ export interface LoginTimerParts {
 export class LoginTimer {
   /** Rejects with SshError `timeout` or `aborted`. Never resolves. */
   readonly expired: Promise<never>;
-  readonly #parts: LoginTimerParts;
+  readonly #parts: LoginTimerOptions;
   readonly #reject: (error: SshError) => void;
   #patience: ProgressTimeout | undefined;
   #secretsWaitedFor = 0;
   readonly #onAbort = (): void => this.#reject(this.#aborted());
 
-  constructor(parts: LoginTimerParts) {
+  constructor(parts: LoginTimerOptions) {
     this.#parts = parts;
     const { promise, reject } = Promise.withResolvers<never>();
     this.expired = promise;

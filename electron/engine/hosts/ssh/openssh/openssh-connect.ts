@@ -5,11 +5,17 @@ import type { SshLink } from '../basics/link.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
 import { assertKeyFile } from '../keys/key-file.ts';
-import { passphraseNeeded, tooManyKeys } from '../ssh2/connect.ts';
-import { type OpenSshClient, type OpenSshClientOptions, type ClientStart, controlPath, startClient } from './client.ts';
-import { clientFailure } from './client-failure.ts';
-import { sshClient } from './client-program.ts';
-import { type ControlConnection, connectControlSocket } from './control-socket.ts';
+import { passphraseNeededError, tooManyKeysError } from '../ssh2/connect.ts';
+import {
+  type OpenSshClient,
+  type OpenSshClientOptions,
+  type OpenSshLaunch,
+  sshControlPath,
+  startOpenSshClient,
+} from './client.ts';
+import { openSshClientError } from './client-failure.ts';
+import { findSshProgram } from './client-program.ts';
+import { type SshControlConnection, connectControlSocket } from './control-socket.ts';
 import { hostKeyRefusal, isHostKeyRefusal } from './host-key-probe.ts';
 import { LoginTimer } from './login-clock.ts';
 import { openSshLink } from './openssh-link.ts';
@@ -18,7 +24,7 @@ import { openSshLink } from './openssh-link.ts';
 export async function connectOpenSsh(target: SshTarget, options: OpenSshClientOptions): Promise<SshLink> {
   await assertKeyFile(target);
   const host = hostLabel(target);
-  const program = await sshClient(host);
+  const program = await findSshProgram(host);
   const timeoutMs = target.connectTimeoutMs ?? options.connectTimeoutMs;
   const clock = new LoginTimer({ host, timeoutMs, signal: options.signal });
   try {
@@ -30,8 +36,8 @@ export async function connectOpenSsh(target: SshTarget, options: OpenSshClientOp
   }
 }
 
-async function logIn(start: ClientStart): Promise<SshLink> {
-  const client = await startClient(start, (folder) => ['-M', '-S', controlPath(folder), '-N', '-T']);
+async function logIn(start: OpenSshLaunch): Promise<SshLink> {
+  const client = await startOpenSshClient(start, (folder) => ['-M', '-S', sshControlPath(folder), '-N', '-T']);
   const watching = new AbortController();
   try {
     const loggedIn = controlOf(client.folder, watching.signal).then((control) => ({ control }));
@@ -49,18 +55,18 @@ async function logIn(start: ClientStart): Promise<SshLink> {
 }
 
 /** Waits for the control socket, which ssh creates after the login. */
-async function controlOf(folder: string, signal: AbortSignal): Promise<ControlConnection> {
-  const path = controlPath(folder);
+async function controlOf(folder: string, signal: AbortSignal): Promise<SshControlConnection> {
+  const path = sshControlPath(folder);
   for await (const { filename } of watch(folder, { signal })) if (filename === basename(path)) break;
   return await connectControlSocket(path);
 }
 
-async function failureOf(start: ClientStart, client: OpenSshClient, stderr: string): Promise<SshError> {
+async function failureOf(start: OpenSshLaunch, client: OpenSshClient, stderr: string): Promise<SshError> {
   if (isHostKeyRefusal(stderr)) return await hostKeyRefusal(start, stderr);
-  if (/Too many authentication failures/i.test(stderr)) return tooManyKeys(start.target, new Error(stderr.trim()));
-  const failure = clientFailure(start.target, stderr);
+  if (/Too many authentication failures/i.test(stderr)) return tooManyKeysError(start.target, new Error(stderr.trim()));
+  const failure = openSshClientError(start.target, stderr);
   const locked = client.askpass.lockedKey;
-  return failure.kind === 'authFailed' && locked !== null ? passphraseNeeded(start.target, locked) : failure;
+  return failure.kind === 'authFailed' && locked !== null ? passphraseNeededError(start.target, locked) : failure;
 }
 
 function notStarted(host: string, cause: Error): SshError {

@@ -1,20 +1,20 @@
 /** A connection through the system's OpenSSH client. Each command uses a channel on its control socket. */
-import { type SshLink, LOGIN_SHELL, notStartedError, TERMINAL_TYPE } from '../basics/link.ts';
-import { underPosixShell } from '../basics/shell-command.ts';
-import { notForwardedError } from '../ssh2/ssh2-link.ts';
+import { type SshLink, LOGIN_SHELL, commandNotStartedError, TERMINAL_TYPE } from '../basics/link.ts';
+import { wrapForLoginShell } from '../basics/shell-command.ts';
+import { portForwardingError } from '../ssh2/ssh2-link.ts';
 import { duplexOf } from './channel.ts';
-import type { ClientProcess } from './client-process.ts';
-import type { ControlConnection } from './control-socket.ts';
+import type { OpenSshProcess } from './client-process.ts';
+import type { SshControlConnection } from './control-socket.ts';
 
-export interface OpenSshLinkParts {
-  control: ControlConnection;
-  process: ClientProcess;
+export interface OpenSshLinkOptions {
+  control: SshControlConnection;
+  process: OpenSshProcess;
   /** Name of the host in errors. */
   host: string;
 }
 
 /** Ends the control connection and the process together with this connection. */
-export function openSshLink({ control, process, host }: OpenSshLinkParts): SshLink {
+export function openSshLink({ control, process, host }: OpenSshLinkOptions): SshLink {
   const { channels, socket } = control;
   let ending: { cause: Error | undefined } | null = null;
   const ended = new Promise<void>((resolve) => socket.once('close', () => resolve())).then(async () => {
@@ -28,16 +28,16 @@ export function openSshLink({ control, process, host }: OpenSshLinkParts): SshLi
   return {
     start: async (command) => {
       const fail = (cause: unknown): never => {
-        throw notStartedError({ host, command }, cause);
+        throw commandNotStartedError({ host, command }, cause);
       };
       const channel = await channels.open('session').catch(fail);
-      if (await channel.request('exec', underPosixShell(command))) return channel;
+      if (await channel.request('exec', wrapForLoginShell(command))) return channel;
       channel.close();
       return fail(new Error('the host refused to run a command'));
     },
     openShell: async ({ columns, rows }) => {
       const fail = (cause: unknown): never => {
-        throw notStartedError({ host, command: LOGIN_SHELL }, cause);
+        throw commandNotStartedError({ host, command: LOGIN_SHELL }, cause);
       };
       const channel = await channels.open('session').catch(fail);
       // RFC 4254, 6.2. The size in pixels and the terminal's modes are not sent.
@@ -49,7 +49,7 @@ export function openSshLink({ control, process, host }: OpenSshLinkParts): SshLi
     forward: async ({ address, port }) => {
       const opened = channels.open('direct-tcpip', [address, port, '127.0.0.1', 0]);
       return duplexOf(
-        await opened.catch((cause: Error) => Promise.reject(notForwardedError(host, { address, port }, cause))),
+        await opened.catch((cause: Error) => Promise.reject(portForwardingError(host, { address, port }, cause))),
       );
     },
     ending: () => ending,

@@ -15,11 +15,16 @@ import { hostKeyAlgorithms } from '../keys/host-key-algorithms.ts';
 import { hostKeyError } from '../keys/host-key-errors.ts';
 import { readKnownHosts } from '../keys/host-keys.ts';
 import { assertKeyFile, needsOpenSshAdvice, unsupportedKeyAdvice } from '../keys/key-file.ts';
-import { judgeShownKey, type RevokedKeys, readRevokedKeys, type ShownKeyJudgement } from '../keys/revoked-keys.ts';
+import {
+  judgeOfferedKey,
+  type HostKeyRevocationList,
+  readHostKeyRevocationLists,
+  type OfferedKeyJudgement,
+} from '../keys/revoked-keys.ts';
 import { Ssh2Login } from './login.ts';
-import { onLoginAlgorithms, ssh2Link, wrapInboundKey } from './ssh2-link.ts';
+import { onLoginAlgorithms, ssh2Link, cacheSsh2DecryptionKey } from './ssh2-link.ts';
 
-export interface ConnectOptions {
+export interface SshConnectOptions {
   /** known_hosts files, unless the target has its own. */
   knownHostsPaths: readonly string[];
   /** For each of TCP connection, key exchange and login. Does not include waiting for the operator. */
@@ -32,10 +37,10 @@ export interface ConnectOptions {
 }
 
 /** Throws an SshError that names the failed step. */
-export async function connectOnce(target: SshTarget, options: ConnectOptions): Promise<SshLink> {
+export async function connectSsh2(target: SshTarget, options: SshConnectOptions): Promise<SshLink> {
   await assertKeyFile(target);
   const knownHosts = await readKnownHosts(knownHostsPathsOf(target, options.knownHostsPaths));
-  const revokedKeys = await readRevokedKeys(target.revokedKeysPaths ?? [], hostLabel(target));
+  const revokedKeys = await readHostKeyRevocationLists(target.revokedKeysPaths ?? [], hostLabel(target));
   if (options.signal?.aborted === true) throw abortedBeforeConnect(target);
   return await new Promise<SshLink>((resolve, reject) => {
     new Attempt({ target, options, knownHosts, revokedKeys, resolve, reject }).start();
@@ -48,36 +53,36 @@ export function knownHostsPathsOf(target: SshTarget, usual: readonly string[]): 
   return target.knownHostsPaths === undefined ? usual : [...usual.slice(0, 1), ...target.knownHostsPaths];
 }
 
-interface AttemptParts {
+interface AttemptDeps {
   target: SshTarget;
-  options: ConnectOptions;
+  options: SshConnectOptions;
   knownHosts: readonly KnownHostLine[];
-  revokedKeys: readonly RevokedKeys[];
+  revokedKeys: readonly HostKeyRevocationList[];
   resolve: (link: SshLink) => void;
   reject: (error: SshError) => void;
 }
 
 class Attempt {
-  readonly #parts: AttemptParts;
+  readonly #deps: AttemptDeps;
   readonly #client = new ssh2.Client();
   readonly #login: Ssh2Login;
-  #judgement: ShownKeyJudgement | null = null;
+  #judgement: OfferedKeyJudgement | null = null;
   #offered: OfferedHostKey | undefined;
   #stage: 'reaching' | 'greeting' | 'loggingIn' = 'reaching';
   #patience: ProgressTimeout | undefined;
   #loginAlgorithms: readonly string[] | null = null;
   #settled = false;
-  readonly #onAbort = (): void => this.#fail(abortedBeforeConnect(this.#parts.target));
+  readonly #onAbort = (): void => this.#fail(abortedBeforeConnect(this.#deps.target));
 
-  constructor(parts: AttemptParts) {
-    this.#parts = parts;
-    this.#login = new Ssh2Login(parts.target, {
+  constructor(deps: AttemptDeps) {
+    this.#deps = deps;
+    this.#login = new Ssh2Login(deps.target, {
       waitingForSecret: (waiting) => (waiting ? this.#patience?.stop() : this.#startTimer()),
     });
   }
 
   start(): void {
-    const { target, options, knownHosts } = this.#parts;
+    const { target, options, knownHosts } = this.#deps;
     const client = this.#client;
     options.signal?.addEventListener('abort', this.#onAbort, { once: true });
     client.on('connect', () => {
@@ -87,7 +92,7 @@ class Attempt {
       this.#stage = 'greeting';
     });
     client.on('handshake', () => (this.#stage = 'loggingIn'));
-    client.on('handshake', () => wrapInboundKey(client));
+    client.on('handshake', () => cacheSsh2DecryptionKey(client));
     client.once('handshake', () => onLoginAlgorithms(client, (all) => (this.#loginAlgorithms = all)));
     const progress = () => this.#patience?.progress();
     client.once('connect', progress).once('handshake', progress);
@@ -131,9 +136,9 @@ class Attempt {
   }
 
   #verify(key: Buffer): boolean {
-    this.#offered = offeredHostKey(key, this.#parts.target);
-    const { knownHosts: known, revokedKeys: revoked } = this.#parts;
-    this.#judgement = judgeShownKey(this.#offered, { known, revoked });
+    this.#offered = offeredHostKey(key, this.#deps.target);
+    const { knownHosts: known, revokedKeys: revoked } = this.#deps;
+    this.#judgement = judgeOfferedKey(this.#offered, { known, revoked });
     return this.#judgement.verdict === 'known';
   }
 
@@ -146,7 +151,7 @@ class Attempt {
 
   #startTimer(): void {
     this.#patience?.stop();
-    const timeoutMs = this.#parts.target.connectTimeoutMs ?? this.#parts.options.connectTimeoutMs;
+    const timeoutMs = this.#deps.target.connectTimeoutMs ?? this.#deps.options.connectTimeoutMs;
     this.#patience = new ProgressTimeout(timeoutMs, () => this.#fail(this.#timeoutError(timeoutMs)));
   }
 
@@ -155,7 +160,7 @@ class Attempt {
     const client = this.#client;
     // Replaces all listeners at once, because an 'error' event without a listener ends the process.
     client.removeAllListeners();
-    this.#parts.resolve(ssh2Link(client, hostLabel(this.#parts.target)));
+    this.#deps.resolve(ssh2Link(client, hostLabel(this.#deps.target)));
   }
 
   #fail(error: SshError): void {
@@ -164,14 +169,14 @@ class Attempt {
     // Later errors of an abandoned connection are ignored, but an 'error' event needs a listener.
     this.#client.on('error', () => {});
     this.#client.destroy();
-    this.#parts.reject(error);
+    this.#deps.reject(error);
   }
 
   #settle(): boolean {
     if (this.#settled) return false;
     this.#settled = true;
     this.#patience?.stop();
-    this.#parts.options.signal?.removeEventListener('abort', this.#onAbort);
+    this.#deps.options.signal?.removeEventListener('abort', this.#onAbort);
     return true;
   }
 
@@ -179,7 +184,7 @@ class Attempt {
     const reached = this.#stage !== 'reaching';
     return new SshError({
       kind: 'timeout',
-      host: hostLabel(this.#parts.target),
+      host: hostLabel(this.#deps.target),
       problem: reached
         ? `accepted the connection but did not finish the SSH handshake within ${timeoutMs} ms`
         : `no response within ${timeoutMs} ms`,
@@ -192,11 +197,11 @@ class Attempt {
   #errorFrom(cause: Error & { code?: string }): SshError {
     const [judgement, offered] = [this.#judgement, this.#offered];
     if (judgement !== null && offered !== undefined && judgement.verdict !== 'known')
-      return hostKeyError({ host: hostLabel(this.#parts.target), offered, judgement });
-    const host = hostLabel(this.#parts.target);
+      return hostKeyError({ host: hostLabel(this.#deps.target), offered, judgement });
+    const host = hostLabel(this.#deps.target);
     if (this.#stage === 'loggingIn') return this.#loginError(cause);
     if (this.#stage === 'reaching') return reachError(host, cause);
-    if (/lost before handshake/.test(cause.message)) return new SshError({ ...CONNECTION_REJECTED, host, cause });
+    if (/lost before handshake/.test(cause.message)) return new SshError({ ...SSH_REJECTED_FAILURE, host, cause });
     const unshared = /no matching (?:\S+>\S+ )?(key exchange|cipher|MAC|host key)/.exec(cause.message)?.[1];
     if (unshared !== undefined) {
       const problem = `the SSH handshake failed: the host accepts no ${unshared} algorithm that Synod's built-in SSH client supports`;
@@ -206,7 +211,7 @@ class Attempt {
         kind: 'protocol',
         host,
         problem,
-        ...asNextStep(needsOpenSshAdvice(this.#parts.target, needed)),
+        ...asNextStep(needsOpenSshAdvice(this.#deps.target, needed)),
         cause,
       });
     }
@@ -222,20 +227,20 @@ class Attempt {
 
   #loginError(cause: Error): SshError {
     const locked = this.#login.lockedKey;
-    if (locked !== null) return passphraseNeeded(this.#parts.target, locked);
-    if (/Too many authentication failures/i.test(cause.message)) return tooManyKeys(this.#parts.target, cause);
+    if (locked !== null) return passphraseNeededError(this.#deps.target, locked);
+    if (/Too many authentication failures/i.test(cause.message)) return tooManyKeysError(this.#deps.target, cause);
     const tried = this.#login.tried.join('; ');
     return new SshError({
       kind: 'authFailed',
-      host: hostLabel(this.#parts.target),
-      problem: `the host refused the login of "${this.#parts.target.user}" (${tried === '' ? cause.message : tried})`,
+      host: hostLabel(this.#deps.target),
+      problem: `the host refused the login of "${this.#deps.target.user}" (${tried === '' ? cause.message : tried})`,
       ...asNextStep(this.#loginAdvice()),
       cause,
     });
   }
 
   #loginAdvice(): Advice {
-    const { target } = this.#parts;
+    const { target } = this.#deps;
     const { unsupportedKey, hadPassword } = this.#login;
     if (target.onlyOpenSsh !== undefined)
       return needsOpenSshAdvice(target, `${target.onlyOpenSsh}, which is configured for this host`);
@@ -250,7 +255,7 @@ export const WRONG_PASSWORD_ADVICE =
   'Check the user name and the password, then enter the password again, or log in with a key that the host knows.';
 
 /** The host counts all offered keys, and ended the login before the right one was offered. */
-export function tooManyKeys(target: SshTarget, cause: Error): SshError {
+export function tooManyKeysError(target: SshTarget, cause: Error): SshError {
   return new SshError({
     kind: 'authFailed',
     host: hostLabel(target),
@@ -265,14 +270,14 @@ export function tooManyKeys(target: SshTarget, cause: Error): SshError {
  * Since version 9.8, OpenSSH refuses addresses with several failed logins for a while (PerSourcePenalties). All
  * versions do it if there are too many simultaneous logins.
  */
-export const CONNECTION_REJECTED = {
+export const SSH_REJECTED_FAILURE = {
   kind: 'protocol',
   problem: 'the host closed the connection before the SSH handshake',
   nextStep:
     'Wait a minute and try again: the host may be starting, busy, or rejecting this computer after failed logins. Otherwise, check that an SSH server listens on this port.',
 } as const;
 
-export function passphraseNeeded(target: SshTarget, locked: { path: string; wasWrong: boolean }): SshError {
+export function passphraseNeededError(target: SshTarget, locked: { path: string; wasWrong: boolean }): SshError {
   const { path, wasWrong } = locked;
   return new SshError({
     kind: 'passphraseNeeded',

@@ -1,11 +1,11 @@
 /** Tries the target's login methods one after the other. Asks for a secret only when it is needed. */
 import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
-import { SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
+import { MAX_SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
 import { defaultSshAgent } from '../../../state/computer/programs.ts';
 import { readSmallFile } from '../../../state/computer/small-file.ts';
 import type { LoginQuestions, SshAuth, SshTarget } from '../basics/target.ts';
-import { ChosenKeysAgent, chooseKeys, publicKeyOf } from '../keys/agent-keys.ts';
-import { type OpenedKey, openKey } from '../keys/private-key.ts';
+import { ChosenKeysAgent, chooseSshAgentKeys, publicKeyOf } from '../keys/agent-keys.ts';
+import { type OpenedPrivateKey, openPrivateKey } from '../keys/private-key.ts';
 
 export interface LoginObserver {
   /** Called before and after waiting for the operator, because that time does not count towards the login timeout. */
@@ -27,7 +27,7 @@ export class Ssh2Login {
   unsupportedKey: string | null = null;
   #locked: { readonly path: string; readonly wasWrong: boolean } | null = null;
   #offered = false;
-  readonly #keyFiles: Extract<OpenedKey, { kind: 'open' }>[] = [];
+  readonly #keyFiles: Extract<OpenedPrivateKey, { kind: 'open' }>[] = [];
   readonly #target: SshTarget;
   readonly #watch: LoginObserver;
   readonly #left: SshAuth[];
@@ -96,13 +96,13 @@ export class Ssh2Login {
   }
 
   async #keyMethod(auth: AuthOf<'key'>): Promise<AnyAuthMethod | null> {
-    const text = await readSmallFile(auth.path, SECRET_FILE_BYTES, { allowsPipe: true }).catch(
+    const text = await readSmallFile(auth.path, MAX_SECRET_FILE_BYTES, { allowsPipe: true }).catch(
       (error: NodeJS.ErrnoException) => error,
     );
     if (text instanceof Error) return this.#skip(`key ${auth.path}: ${text.code ?? 'cannot be read'}`);
     const publicKey = this.#agent === null ? null : await publicKeyOf(auth.path);
     if (publicKey !== null && this.#agent?.offered.includes(publicKey)) return null;
-    const opened = openKey(text);
+    const opened = openPrivateKey(text);
     if (opened.kind === 'open') return this.#key(auth.path, opened);
     if (opened.kind === 'unusable') return this.#skip(`key ${auth.path}: not a private key`);
     return await this.#encryptedKey(auth, text);
@@ -116,7 +116,7 @@ export class Ssh2Login {
     for (let tries = 0; tries < MAX_TRIES; tries++) {
       const passphrase = await this.#fromOperator(() => ask(last !== null));
       if (passphrase === null || passphrase === last) break;
-      const opened = openKey(text, passphrase);
+      const opened = openPrivateKey(text, passphrase);
       if (opened.kind === 'open') return this.#key(auth.path, opened);
       if (opened.kind === 'unusable') {
         this.unsupportedKey = auth.path;
@@ -127,7 +127,7 @@ export class Ssh2Login {
     return this.#skipLocked(auth.path, last !== null);
   }
 
-  #key(path: string, { key, passphrase }: Extract<OpenedKey, { kind: 'open' }>): AnyAuthMethod {
+  #key(path: string, { key, passphrase }: Extract<OpenedPrivateKey, { kind: 'open' }>): AnyAuthMethod {
     this.tried.push(`key ${path}: refused by the host`);
     this.#keyFiles.push({ kind: 'open', key, passphrase });
     const secret = passphrase === undefined ? {} : { passphrase };
@@ -141,7 +141,7 @@ export class Ssh2Login {
     const first = named.filter((key) => key !== null);
     if (auth.only && first.length === 0) return null;
     this.tried.push('SSH agent: none of its keys was accepted');
-    this.#agent = new ChosenKeysAgent(socket, (keys) => chooseKeys(keys, { first, only: auth.only ?? false }));
+    this.#agent = new ChosenKeysAgent(socket, (keys) => chooseSshAgentKeys(keys, { first, only: auth.only ?? false }));
     return { type: 'agent', username: this.#target.user, agent: this.#agent };
   }
 

@@ -5,12 +5,12 @@ import type { Client, ClientCallback, ClientChannel } from 'ssh2';
 import {
   type SshLink,
   LOGIN_SHELL,
-  notStartedError,
+  commandNotStartedError,
   type RunningCommand,
   TERMINAL_TYPE,
   type TerminalSize,
 } from '../basics/link.ts';
-import { underPosixShell } from '../basics/shell-command.ts';
+import { wrapForLoginShell } from '../basics/shell-command.ts';
 import { SshError } from '../basics/ssh-error.ts';
 
 /** A dead host never closes the connection, and the open socket would keep this process running. */
@@ -30,9 +30,9 @@ export function ssh2Link(client: Client, host: string): SshLink {
   return {
     start: (command) =>
       openChannel(
-        (answer) => client.exec(underPosixShell(command), answer),
+        (answer) => client.exec(wrapForLoginShell(command), answer),
         (channel) => watch(channel, client),
-      ).catch((cause: unknown) => Promise.reject(notStartedError({ host, command }, cause))),
+      ).catch((cause: unknown) => Promise.reject(commandNotStartedError({ host, command }, cause))),
     openShell: ({ columns, rows }) =>
       openChannel(
         (answer) => client.shell({ term: TERMINAL_TYPE, cols: columns, rows, width: 0, height: 0 }, answer),
@@ -40,12 +40,12 @@ export function ssh2Link(client: Client, host: string): SshLink {
           const resize = (size: TerminalSize) => channel.setWindow(size.rows, size.columns, 0, 0);
           return Object.assign(watch(channel, client), { resize });
         },
-      ).catch((cause: unknown) => Promise.reject(notStartedError({ host, command: LOGIN_SHELL }, cause))),
+      ).catch((cause: unknown) => Promise.reject(commandNotStartedError({ host, command: LOGIN_SHELL }, cause))),
     forward: (place) =>
       openChannel(
         (answer) => client.forwardOut('127.0.0.1', 0, place.address, place.port, answer),
         (channel) => channel,
-      ).catch((cause: Error) => Promise.reject(notForwardedError(host, place, cause))),
+      ).catch((cause: Error) => Promise.reject(portForwardingError(host, place, cause))),
     ending: () => ending,
     onEnd: (listener) => void ended.then(listener),
     close: () => {
@@ -68,7 +68,7 @@ function openChannel<T>(request: (answer: ClientCallback) => void, wrap: (channe
  * Converts ssh2's AES-GCM key to a key object once. ssh2 passes the key to Node for every packet, and for a buffer,
  * Node 24's type check throws two errors internally, which costs more than the decryption.
  */
-export function wrapInboundKey(client: Client): void {
+export function cacheSsh2DecryptionKey(client: Client): void {
   const decipher = (client as unknown as { _protocol: { _decipher: { _decipherKey?: unknown } } })._protocol._decipher;
   if (Buffer.isBuffer(decipher._decipherKey)) decipher._decipherKey = createSecretKey(decipher._decipherKey);
 }
@@ -144,7 +144,7 @@ function stopOnHost(channel: ClientChannel): void {
   channel.close();
 }
 
-export function notForwardedError(
+export function portForwardingError(
   host: string,
   place: { address: string; port: number },
   cause: Error & { reason?: number },

@@ -1,12 +1,12 @@
 import { beforeEach, expect, test } from 'vitest';
-import { findingsIn } from '../../../../shared/post-mortem.ts';
+import { incidentFindingsByRole } from '../../../../shared/post-mortem.ts';
 import { explainIncident } from '../explain.ts';
 import { at, calmDown, facts, node, suffer } from '../records-under-test.ts';
 
 beforeEach(calmDown);
 
 const steps = () =>
-  findingsIn(explainIncident(facts))
+  incidentFindingsByRole(explainIncident(facts))
     .todo.map(({ nextStep }) => nextStep)
     .join('\n');
 

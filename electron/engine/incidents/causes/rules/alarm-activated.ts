@@ -2,7 +2,7 @@
 import { episodesOf, toPeriod } from '../../../../shared/periods.ts';
 import { type CauseRule, journalEvidence, effectWeights } from '../cause.ts';
 import { alarmsFor } from '../endings.ts';
-import { ifCallsCounted } from '../facts.ts';
+import { textIfCallsCounted } from '../facts.ts';
 
 export const alarmActivatedRule: CauseRule = {
   explainsNothing: true,
@@ -18,5 +18,5 @@ export const alarmActivatedRule: CauseRule = {
         journalEvidence(alarm, alarm.node, `${alarm.node.name} refused puts because of the alarm.`),
       ),
     })),
-  against: (facts) => ifCallsCounted(facts, 'No node reported an activated alarm.'),
+  against: (facts) => textIfCallsCounted(facts, 'No node reported an activated alarm.'),
 };

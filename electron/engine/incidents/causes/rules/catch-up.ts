@@ -1,7 +1,13 @@
 /** A node fetched a snapshot, or worked through slots that the others had decided long before. */
 import { itemsDuring, periodEndingAt, episodesOf, toPeriod } from '../../../../shared/periods.ts';
-import { type CauseRule, chartEvidence, journalEvidence, nodeSeries } from '../cause.ts';
-import { describeWorstValue, eventsOf, type IndexedFacts, type NodeFacts, type TimedSample } from '../facts.ts';
+import { type CauseRule, chartEvidence, journalEvidence, nodeSeriesKeys } from '../cause.ts';
+import {
+  describeWorstValue,
+  eventsOf,
+  type IndexedIncidentFacts,
+  type NodeIncidentFacts,
+  type TimedSample,
+} from '../facts.ts';
 
 const BEHIND_MS = 2000;
 
@@ -15,7 +21,11 @@ export const catchUpRule: CauseRule = {
         nodes: [node],
         text: `${node.name} caught up with the other nodes`,
         evidence: [
-          chartEvidence(episode, nodeSeries(facts.nodes, 'appliedUpTo'), `${node.name} was behind the other nodes.`),
+          chartEvidence(
+            episode,
+            nodeSeriesKeys(facts.nodes, 'appliedUpTo'),
+            `${node.name} was behind the other nodes.`,
+          ),
           ...itemsDuring(fetched, episode).map((event) => journalEvidence(event, node, `${node.name} ${event.text}.`)),
         ],
       }));
@@ -32,7 +42,7 @@ export const catchUpRule: CauseRule = {
  * Samples in which the node applied slots but was still behind the slot that another node had reached `BEHIND_MS`
  * earlier.
  */
-function gaining(facts: IndexedFacts, { samples }: NodeFacts): TimedSample[] {
+function gaining(facts: IndexedIncidentFacts, { samples }: NodeIncidentFacts): TimedSample[] {
   return samples.filter(({ appliedUpTo, hasQuorum, atUnixMs, spanMs }, at) => {
     // A node that has just started applies its own log, even if nobody talks to it.
     if (hasQuorum === 0) return false;

@@ -1,14 +1,20 @@
 /** Certificates of the cluster or of a client had expired. Connections that are already open go on. */
-import { isRefusalByPeer } from '../../../../../cluster-node/shared/contract/cluster/link-problems.ts';
+import { isLinkRefusalByPeer } from '../../../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import { adviceOnDiagnosis } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
-import { renewalRemedy } from '../../../../contract/certificates.ts';
+import { certificateRenewalRemedy } from '../../../../contract/certificates.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { episodesOf, toPeriod } from '../../../../shared/periods.ts';
 import { advice } from '../../../state/failures/pure/advice.ts';
 import { type CauseRule, type DetectedCause, journalEvidence } from '../cause.ts';
-import { type IndexedFacts, ifCallsCounted, type NodeFacts } from '../facts.ts';
+import { type IndexedIncidentFacts, textIfCallsCounted, type NodeIncidentFacts } from '../facts.ts';
 import { linkProblemsOf, signOfLinkProblem } from '../links.ts';
-import { cannotConnectHarm, findRefusedClients, probesOf, signOfRefusals, sinceFirstFailure } from '../refusals.ts';
+import {
+  cannotConnectHarm,
+  findRefusedClients,
+  clientPortProbesOf,
+  signOfRefusals,
+  extendToFirstProbeFailure,
+} from '../refusals.ts';
 import { membersDuring } from '../tenure.ts';
 
 export const certificatesExpiredRule: CauseRule = {
@@ -16,30 +22,30 @@ export const certificatesExpiredRule: CauseRule = {
   find: (facts, name) => [...ofCluster(facts), ...findRefusedClients(facts, name)],
   sign: (facts, name) =>
     signOfRefusals(facts, name, 'an out-of-date certificate') ?? signOfLinkProblem(facts, (flaw) => flaw === 'expired'),
-  against: (facts) => ifCallsCounted(facts, 'No handshake or probe failed because of an expired certificate.'),
+  against: (facts) => textIfCallsCounted(facts, 'No handshake or probe failed because of an expired certificate.'),
 };
 
 /** When the node's certificates expire. A node of an earlier release does not say, but the console has copies. */
-const endOf = (facts: IndexedFacts, { present }: NodeFacts) =>
+const endOf = (facts: IndexedIncidentFacts, { present }: NodeIncidentFacts) =>
   present?.certificatesExpireAtUnixMs ?? facts.certificatesExpireAtUnixMs ?? Number.POSITIVE_INFINITY;
 
 /** Whether the nodes disagreed on the validity of certificates, although these had not expired. */
-export function hadWrongClock(facts: IndexedFacts): boolean {
+export function hadWrongClock(facts: IndexedIncidentFacts): boolean {
   if (facts.nodes.some((node) => endOf(facts, node) < facts.toUnixMs)) return false;
-  return linkProblemsOf(facts).some(({ flaw }) => flaw === 'notYetValid' || isRefusalByPeer(flaw));
+  return linkProblemsOf(facts).some(({ flaw }) => flaw === 'notYetValid' || isLinkRefusalByPeer(flaw));
 }
 
-function ofCluster(facts: IndexedFacts): DetectedCause[] {
+function ofCluster(facts: IndexedIncidentFacts): DetectedCause[] {
   const proofs = facts.nodes.flatMap((node) => {
     const proof = (period: Period, text: string) => ({ ...period, text, node });
     const since = { fromUnixMs: endOf(facts, node), toUnixMs: node.readAtUnixMs };
-    const probed = episodesOf(probesOf(facts, node).filter(({ state }) => state === 'expired'));
+    const probed = episodesOf(clientPortProbesOf(facts, node).filter(({ state }) => state === 'expired'));
     return [
       ...(since.fromUnixMs < since.toUnixMs
         ? [proof(since, `A certificate of ${node.name} expired ${facts.at(since.fromUnixMs)}.`)]
         : []),
       ...probed.map((episode) =>
-        proof(sinceFirstFailure(episode), `Probes found the certificate of ${node.name} expired.`),
+        proof(extendToFirstProbeFailure(episode), `Probes found the certificate of ${node.name} expired.`),
       ),
     ];
   });
@@ -57,7 +63,7 @@ function ofCluster(facts: IndexedFacts): DetectedCause[] {
       // A host whose clock is wrong finds valid certificates out of date.
       symptomOf: hadWrongClock(facts) ? ['peerRefused'] : [],
       evidence: episode.parts.map((part) => journalEvidence(part, part.node, part.text)),
-      advice: advice(step.text, renewalRemedy(facts.clusterName, facts.keys), ...step.remedies),
+      advice: advice(step.text, certificateRenewalRemedy(facts.clusterName, facts.keys), ...step.remedies),
     };
   });
 }

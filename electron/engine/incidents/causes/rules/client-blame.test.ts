@@ -1,7 +1,10 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { ApiUsage } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { ClientResourceUse } from '../../../../../cluster-node/shared/contract/clients/resource-use.ts';
-import { mergeTraffic, RECORDED_TRAFFIC_ROWS } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import {
+  mergeTrafficPeriods,
+  MAX_RECORDED_TRAFFIC_ROWS,
+} from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { withoutClientNames } from '../../bundles/pure/client-names.ts';
 import { explainIncident } from '../explain.ts';
 import { at, calmDown, facts, named, node, slots, suffer } from '../records-under-test.ts';
@@ -252,7 +255,7 @@ test('an application that floods from more addresses than are recorded is named,
     sent('crawler', 'KV/Put', { address: `10.1.0.${pod}`, calls: { ok: 500 } }),
   );
   record(30, [sent('shop', 'KV/Put', { calls: { ok: 600 } }), ...pods]);
-  node(2).traffic = [mergeTraffic(node(2).traffic!, RECORDED_TRAFFIC_ROWS)];
+  node(2).traffic = [mergeTrafficPeriods(node(2).traffic!, MAX_RECORDED_TRAFFIC_ROWS)];
   expect(advised()).toEqual(['limitClient crawler 100']);
   expect(JSON.stringify(withoutClientNames(facts))).not.toContain('crawler');
 });
@@ -271,7 +274,7 @@ test('an application that fills the quota from many addresses is named', () => {
     20,
     Array.from({ length: 100 }, (_, pod) => sent('logs', 'KV/Put', { address: `10.1.0.${pod}`, receivedBytes: 15e4 })),
   );
-  node(2).traffic = [mergeTraffic(node(2).traffic!, RECORDED_TRAFFIC_ROWS)];
+  node(2).traffic = [mergeTrafficPeriods(node(2).traffic!, MAX_RECORDED_TRAFFIC_ROWS)];
   expect(advised()).toEqual(['limitClient logs 0']);
 });
 

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { CallCounts, HandshakeCounts } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
-  PATH_BROKEN_AFTER_MS,
+  PROBE_PATH_BROKEN_AFTER_MS,
   type ProbePathState,
   probePathStates,
 } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
@@ -193,7 +193,7 @@ test('expired certificates are the cause although the probes found them later th
   suffer(slots, { abortedHandshakes: 2, servedClients: 0 });
   called({}, { refusedHandshakes: { aborted: 60 } });
   for (const slot of slots)
-    hear(slot, (second) => (second >= 3 + PATH_BROKEN_AFTER_MS / 1000 ? probed('expired')() : {}));
+    hear(slot, (second) => (second >= 3 + PROBE_PATH_BROKEN_AFTER_MS / 1000 ? probed('expired')() : {}));
   expect(named()).toEqual(['certificatesExpired']);
 });
 

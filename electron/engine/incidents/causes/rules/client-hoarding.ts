@@ -1,16 +1,22 @@
 /** One application held a large part of the room for watches, leases, connections or buffers. */
 import {
-  findExcessiveUse,
+  findExcessiveResourceUse,
   formatResourceUse,
   type ClientResource,
 } from '../../../../../cluster-node/shared/contract/clients/resource-use.ts';
 import { itemsDuring, episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { total } from '../../../../shared/statistics.ts';
-import { backlogTestFor } from '../backlog.ts';
-import { type CauseRule, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
+import { backlogPredicateFor } from '../backlog.ts';
+import { type CauseRule, chartEvidence, nodeSeriesKeys, effectWeights } from '../cause.ts';
 import { trafficInPeriod } from '../culprits.ts';
-import { type IndexedFacts, type NodeFacts, extendPeriod, type TimedSample, TRAFFIC_WINDOW_MS } from '../facts.ts';
-import { timesText } from '../words.ts';
+import {
+  type IndexedIncidentFacts,
+  type NodeIncidentFacts,
+  extendPeriod,
+  type TimedSample,
+  TRAFFIC_WINDOW_MS,
+} from '../facts.ts';
+import { occurrenceCountText } from '../words.ts';
 
 const charts = {
   watches: 'watchers',
@@ -30,19 +36,22 @@ export const clientHoardingRule: CauseRule = {
         const refusals = (sample: TimedSample) =>
           what === 'requests' ? sample.overloadedCalls : sample.overLimitHandshakes;
         const refused = total(facts.nodes, ({ samples }) => total(itemsDuring(samples, period), refusals));
-        return findExcessiveUse(trafficInPeriod(facts.nodes, episode).holdings ?? [])
+        return findExcessiveResourceUse(trafficInPeriod(facts.nodes, episode).holdings ?? [])
           .filter((excess) => excess.resource === resource)
           .map((excess) => ({
             ...period,
             nodes: [],
             text: `the client ${excess.client} held ${formatResourceUse(excess)}`,
             ...(resource === 'bufferedBytes' && { briefs: ['a client kept the buffers full'] }),
-            remark: refused > 0 ? `${what} were refused ${timesText(refused)} because of resource limits` : undefined,
+            remark:
+              refused > 0
+                ? `${what} were refused ${occurrenceCountText(refused)} because of resource limits`
+                : undefined,
             ...(refused > 0 && { harm: { text: `Some ${what} failed`, weight: effectWeights.oneClient } }),
             evidence: [
               chartEvidence(
                 period,
-                nodeSeries(facts.nodes, charts[resource]),
+                nodeSeriesKeys(facts.nodes, charts[resource]),
                 `${formatResourceUse(excess)} used a large part of ${resource === 'leases' ? 'the quota' : "a node's capacity"}.`,
               ),
             ],
@@ -71,16 +80,16 @@ export const clientHoardingRule: CauseRule = {
   },
 };
 
-function excessWindows({ traffic }: NodeFacts) {
+function excessWindows({ traffic }: NodeIncidentFacts) {
   return traffic.flatMap((window) =>
-    findExcessiveUse(window.holdings ?? []).map(({ resource }) => ({ ...toPeriod(window), resource })),
+    findExcessiveResourceUse(window.holdings ?? []).map(({ resource }) => ({ ...toPeriod(window), resource })),
   );
 }
 
 /** Leaves out buffers that filled while requests waited for a disk or a quorum. */
-function hoardingWindows(facts: IndexedFacts, node: NodeFacts) {
+function hoardingWindows(facts: IndexedIncidentFacts, node: NodeIncidentFacts) {
   const windows = excessWindows(node);
   if (windows.length === 0) return [];
-  const wasDelayed = backlogTestFor(facts, node);
+  const wasDelayed = backlogPredicateFor(facts, node);
   return windows.filter((window) => window.resource !== 'bufferedBytes' || !wasDelayed(window));
 }

@@ -1,7 +1,7 @@
 /** A node ran and its peers heard it, but they or this console could not connect to its client port as they had before. */
 import { isProbeFailure, type ProbePathState } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
 import { LONG_SYNC_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { refusalDescriptions } from '../../../../../cluster-node/shared/judgement/causes/refusals.ts';
+import { requestRefusalDescriptions } from '../../../../../cluster-node/shared/judgement/causes/refusals.ts';
 import type { Period } from '../../../../contract/period.ts';
 import {
   episodesOf,
@@ -14,8 +14,13 @@ import {
 } from '../../../../shared/periods.ts';
 import { type CauseRule, chartEvidence, type DetectedCause, journalEvidence } from '../cause.ts';
 import { risingEpisodes } from '../experience.ts';
-import { type IndexedFacts, type NodeFacts, wasNodeDown } from '../facts.ts';
-import { cannotConnectHarm, type ProbePeriod, probesOf, sinceFirstFailure } from '../refusals.ts';
+import { type IndexedIncidentFacts, type NodeIncidentFacts, wasNodeDown } from '../facts.ts';
+import {
+  cannotConnectHarm,
+  type ClientPortProbePeriod,
+  clientPortProbesOf,
+  extendToFirstProbeFailure,
+} from '../refusals.ts';
 import { membersDuring } from '../tenure.ts';
 import { nodeNamesOf } from '../words.ts';
 
@@ -31,9 +36,9 @@ const failures: Readonly<Partial<Record<ProbePathState, string>>> = {
   untrusted: 'received a certificate from another CA or for another address',
 };
 
-function detailsOf({ faults }: IndexedFacts, period: Period, probe: ProbePathState): DetectedCause['details'] {
+function detailsOf({ faults }: IndexedIncidentFacts, period: Period, probe: ProbePathState): DetectedCause['details'] {
   const fault = faults.find(({ fromUnixMs }) => Math.abs(fromUnixMs - period.fromUnixMs) <= STALE_MS)?.title;
-  return { probe, fault, demand: probe === 'closed' ? refusalDescriptions.overLimit?.demand : undefined };
+  return { probe, fault, demand: probe === 'closed' ? requestRefusalDescriptions.overLimit?.demand : undefined };
 }
 
 export const clientPortBlockedRule: CauseRule = {
@@ -51,7 +56,7 @@ export const clientPortBlockedRule: CauseRule = {
   },
   sign: (facts) => {
     const failing = facts.nodes.filter((node) =>
-      probesOf(facts, node).some(
+      clientPortProbesOf(facts, node).some(
         (probe) =>
           failures[probe.state] &&
           periodsOverlap(probe, facts) &&
@@ -63,14 +68,16 @@ export const clientPortBlockedRule: CauseRule = {
   against: (facts) =>
     !facts.brokenPaths?.some(({ state }) => failures[state]) &&
     facts.nodes.every((node) =>
-      probesOf(facts, node).some((one) => one.state === 'ok' && one.by !== node && periodsOverlap(one, facts)),
+      clientPortProbesOf(facts, node).some(
+        (one) => one.state === 'ok' && one.by !== node && periodsOverlap(one, facts),
+      ),
     )
       ? 'Each client port responded to probes from its peers. The paths from other networks are not monitored.'
       : null,
 };
 
-function blockages(facts: IndexedFacts, node: NodeFacts): DetectedCause[] {
-  const probes = probesOf(facts, node);
+function blockages(facts: IndexedIncidentFacts, node: NodeIncidentFacts): DetectedCause[] {
+  const probes = clientPortProbesOf(facts, node);
   const broken = probes.filter((probe) => failures[probe.state] && hadNoOtherReason(facts, node, probe));
   const open = episodesOf(
     probes.filter(({ state }) => state === 'ok'),
@@ -82,7 +89,7 @@ function blockages(facts: IndexedFacts, node: NodeFacts): DetectedCause[] {
     const probers = [...new Set(episode.parts.map(({ by }) => by))];
     // If another node got through all the time, the fault may be at the prober's end.
     const isShut = episode.parts.some((part) => itemsDuring(open, part).length === 0);
-    const period = sinceFirstFailure(episode);
+    const period = extendToFirstProbeFailure(episode);
     const text = 'was cut off from new clients';
     return {
       ...period,
@@ -102,15 +109,15 @@ function blockages(facts: IndexedFacts, node: NodeFacts): DetectedCause[] {
 }
 
 /** No host is to blame: the peers get through, so the fault is on the path from the console's network. */
-function seenOnlyByConsole(facts: IndexedFacts): DetectedCause[] {
+function seenOnlyByConsole(facts: IndexedIncidentFacts): DetectedCause[] {
   const broken = (facts.brokenPaths ?? []).flatMap((path) => {
     const node = facts.nodes.find(({ memberSlot }) => memberSlot === path.memberSlot);
     if (node === undefined || !failures[path.state] || !hadNoOtherReason(facts, node, { ...path, by: node })) return [];
     const near = widenPeriod(path, STALE_MS);
-    const isSeenByPeers = probesOf(facts, node).some(
+    const isSeenByPeers = clientPortProbesOf(facts, node).some(
       (probe) => isProbeFailure(probe.state) && periodsOverlap(probe, near),
     );
-    return isSeenByPeers ? [] : { ...sinceFirstFailure(toPeriod(path)), state: path.state, node };
+    return isSeenByPeers ? [] : { ...extendToFirstProbeFailure(toPeriod(path)), state: path.state, node };
   });
   return episodesOf(broken).map(({ parts, ...period }) => {
     const first = parts[0]?.state ?? 'ok';
@@ -138,7 +145,11 @@ function seenOnlyByConsole(facts: IndexedFacts): DetectedCause[] {
 }
 
 /** Rules out other reasons for a failed probe, such as a node that was down or a bad link between the two hosts. */
-function hadNoOtherReason({ electionTimeoutMs }: IndexedFacts, node: NodeFacts, probe: ProbePeriod): boolean {
+function hadNoOtherReason(
+  { electionTimeoutMs }: IndexedIncidentFacts,
+  node: NodeIncidentFacts,
+  probe: ClientPortProbePeriod,
+): boolean {
   const lately = periodEndingAt(probe.toUnixMs, STALE_MS);
   const links = [
     ...itemsDuring(probe.by.samples, lately).map(({ peers }) =>

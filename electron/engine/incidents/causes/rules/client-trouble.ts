@@ -4,21 +4,21 @@ import type { ClientEventKind } from '../../../../../cluster-node/shared/contrac
 import type { Period } from '../../../../contract/period.ts';
 import { itemsDuring, periodEndingAt, periodMs, toPeriod, overlapMs, widenPeriod } from '../../../../shared/periods.ts';
 import { type ValueGetter, highest, median, total } from '../../../../shared/statistics.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys, effectWeights } from '../cause.ts';
 import { clientConflictsIn } from '../conflicts.ts';
 import { trafficInPeriod } from '../culprits.ts';
 import { describeDeletion, massDeletionsIn } from '../deletions.ts';
 import {
   clientEventsIn,
   eventCountOf,
-  ifNoClientEvents,
-  periodJustBefore,
+  textIfNoClientEvents,
+  baselinePeriodBefore,
   dominantClient,
   totalRateIn,
   risingEpisodes,
 } from '../experience.ts';
-import type { IndexedFacts, TimedSample } from '../facts.ts';
-import { durationText, timesText } from '../words.ts';
+import type { IndexedIncidentFacts, TimedSample } from '../facts.ts';
+import { durationText, occurrenceCountText } from '../words.ts';
 
 const NOISE_MS = 100;
 /** A client that waits this long has not given up early. */
@@ -40,7 +40,7 @@ interface Trouble {
   readonly counted: string;
   readonly effect: string;
   /** Says what happened. null: the rise is harmless, or has another cause. */
-  readonly describe: (facts: IndexedFacts, rise: Rise) => string | null;
+  readonly describe: (facts: IndexedIncidentFacts, rise: Rise) => string | null;
   readonly symptomOf?: DetectedCause['symptomOf'];
 }
 
@@ -78,7 +78,7 @@ function ruleFor({ kinds, counted, effect, describe, symptomOf = [] }: Trouble):
             evidence: [
               chartEvidence(
                 rise,
-                nodeSeries(facts.nodes, 'callsPerSecond'),
+                nodeSeriesKeys(facts.nodes, 'callsPerSecond'),
                 `The nodes counted ${rise.count} ${counted}.`,
               ),
             ],
@@ -88,22 +88,22 @@ function ruleFor({ kinds, counted, effect, describe, symptomOf = [] }: Trouble):
         // Signals that rise together show one problem.
         .filter((one, at, all) => !all.slice(0, at).some((stronger) => overlapMs(one, stronger) > periodMs(one) / 2)),
     sign: ({ samples }) => (samples.some(countIn) ? `the nodes counted ${total(samples, countIn)} ${counted}` : null),
-    against: (facts) => ifNoClientEvents(facts, kinds, `The nodes counted no ${counted}.`),
+    against: (facts) => textIfNoClientEvents(facts, kinds, `The nodes counted no ${counted}.`),
   };
 }
 
-const typicalIn = ({ nodes }: IndexedFacts, period: Period, figure: ValueGetter<TimedSample>) =>
+const typicalIn = ({ nodes }: IndexedIncidentFacts, period: Period, figure: ValueGetter<TimedSample>) =>
   nodes.map(({ samples }) => median(itemsDuring(samples, period), figure) ?? 0);
 
 /**
  * Whether a measured duration grew on some node. A busy host is always somewhat slow, and that explains no new problem.
  */
-function hasGrown(facts: IndexedFacts, rise: Period, ms: ValueGetter<TimedSample>): boolean {
+function hasGrown(facts: IndexedIncidentFacts, rise: Period, ms: ValueGetter<TimedSample>): boolean {
   const worst = (period: Period) => Math.max(...typicalIn(facts, period, ms));
-  return worst(rise) > 2 * worst(periodJustBefore(rise)) + NOISE_MS;
+  return worst(rise) > 2 * worst(baselinePeriodBefore(rise)) + NOISE_MS;
 }
 
-const hasSlowed = (facts: IndexedFacts, rise: Period) => hasGrown(facts, rise, ({ callP99Ms }) => callP99Ms);
+const hasSlowed = (facts: IndexedIncidentFacts, rise: Period) => hasGrown(facts, rise, ({ callP99Ms }) => callP99Ms);
 
 const signsOfLoss = (one: TimedSample) => (one.tcpRetransmits ?? 0) + (one.tcpOutOfOrder ?? 0);
 
@@ -118,14 +118,15 @@ function servedWhenSlow(samples: readonly TimedSample[]): number {
 const refusedCalls = (one: TimedSample) =>
   total([one.unauthenticatedCalls, one.deniedCalls, one.tooLargeCalls, one.limitedCalls], (count) => count);
 
-export const clientRules = {
+export const clientCauseRules = {
   /** A short queue at a lock is normal, so only abandoned waits count. */
   lockContended: ruleFor({
     kinds: ['abandonedLockWaits'],
     counted: 'abandoned waits for a lock',
     effect: 'Some clients could not acquire a lock',
     symptomOf: ['lockHeld'],
-    describe: (_, { who, under, count }) => `${who} gave up ${timesText(count)} in the queue of a lock${under}`,
+    describe: (_, { who, under, count }) =>
+      `${who} gave up ${occurrenceCountText(count)} in the queue of a lock${under}`,
   }),
   /** The kernel counts retransmissions per host, so this rule also requires healthy peer links and affected clients. */
   clientNetwork: {
@@ -141,12 +142,12 @@ export const clientRules = {
           totalRateIn(facts, rise, (one) => one.abandonedCalls ?? one.timedOutCalls) * (periodMs(rise) / 1000);
         const served = (period: Period) =>
           total(facts.nodes, ({ samples }) => servedWhenSlow(itemsDuring(samples, period)));
-        if (abandoned < MIN_ABANDONED && served(rise) >= SLOWED_RATIO * served(periodJustBefore(rise))) return null;
+        if (abandoned < MIN_ABANDONED && served(rise) >= SLOWED_RATIO * served(baselinePeriodBefore(rise))) return null;
         const broken = total(rise.parts, (one) => one.brokenConnections);
-        if (broken > rise.count / 2) return `connections of ${rise.who} were reset ${timesText(broken)}`;
+        if (broken > rise.count / 2) return `connections of ${rise.who} were reset ${occurrenceCountText(broken)}`;
         // A busy host also retransmits a little. New refusals are direct evidence of why clients suffered.
         const newRefusalRate =
-          totalRateIn(facts, rise, refusedCalls) - totalRateIn(facts, periodJustBefore(rise), refusedCalls);
+          totalRateIn(facts, rise, refusedCalls) - totalRateIn(facts, baselinePeriodBefore(rise), refusedCalls);
         if ((newRefusalRate * periodMs(rise)) / 1000 > Math.max(MIN_ABANDONED, abandoned)) return null;
         return totalRateIn(facts, rise, signsOfLoss) < MIN_LOSS_RATE
           ? null
@@ -170,7 +171,7 @@ export const clientRules = {
         total(prefixes.filter(isSame), ({ calls }) => (calls.ok ?? 0) / 2),
       );
       if (rise.count < Math.max(attempts / 3, (MIN_CONFLICT_RATE * periodMs(rise)) / 1000)) return null;
-      return `compare-and-swap transactions of ${rise.who}${rise.under} failed ${timesText(rise.count)}`;
+      return `compare-and-swap transactions of ${rise.who}${rise.under} failed ${occurrenceCountText(rise.count)}`;
     },
   }),
   /** Many leases are meant to expire, so an expiry counts only if the owner tried to use the lease afterwards. */
@@ -198,7 +199,7 @@ export const clientRules = {
         prefix !== null &&
         (rise.prefix === prefix ||
           (!!prefix && !!rise.prefix && (rise.prefix.startsWith(prefix) || prefix.startsWith(rise.prefix))));
-      const missed = `${rise.who} found no key ${timesText(rise.count)}`;
+      const missed = `${rise.who} found no key ${occurrenceCountText(rise.count)}`;
       const expired = clientEventsIn(facts, onset, 'expiredLeases').filter(isRead);
       if (expired.length > 0)
         return `a lease of ${dominantClient(expired).who} expired with its keys${rise.under}, and ${missed}`;

@@ -4,11 +4,11 @@ import {
   clientKey,
   clientName,
   clientIdentityOf,
-  totalOf,
+  sumCounts,
 } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { formatResourceUse } from '../../../../../cluster-node/shared/contract/clients/resource-use.ts';
 import {
-  totalBytes,
+  totalTrafficBytes,
   trafficRankings,
   type ClientTraffic,
 } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
@@ -32,17 +32,17 @@ import {
   total,
   lowerQuartile,
 } from '../../../../shared/statistics.ts';
-import { backlogTestFor, isBacklog } from '../backlog.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries } from '../cause.ts';
+import { backlogPredicateFor, isTrafficFromBacklog } from '../backlog.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { describeMainClient, trafficInPeriod } from '../culprits.ts';
-import { commitMs, typicalValueIn } from '../effect.ts';
+import { commitP99MsOf, typicalValueIn } from '../effect.ts';
 import {
   describeWorstValue,
   eventsOf,
-  type IndexedFacts,
-  hasCurrentMetrics,
+  type IndexedIncidentFacts,
+  hasCurrentReleaseMetrics,
   longestPauseMs,
-  type NodeFacts,
+  type NodeIncidentFacts,
   type TimedSample,
   samplesIn,
   wasNodeDown,
@@ -51,18 +51,18 @@ import {
   admittedCalls,
   clientBytes,
   clientDemandOf,
-  fixForMethod,
-  HEAVY_BYTES_PER_SECOND,
+  adviceForDominantMethod,
+  HEAVY_CLIENT_BYTES_PER_SECOND,
   mainLoadSource,
   bytesReceived,
   type LoadSource,
-  sourceOfClient,
-  sourceOfRise,
+  loadSourceOfClient,
+  loadSourceOfRise,
 } from '../load-source.ts';
 import { durationText } from '../words.ts';
 
 const REQUESTS_PER_SECOND = { atLeast: 100, atMost: 20_000 };
-const BYTES_PER_SECOND = { atLeast: HEAVY_BYTES_PER_SECOND, atMost: 50e6 };
+const BYTES_PER_SECOND = { atLeast: HEAVY_CLIENT_BYTES_PER_SECOND, atMost: 50e6 };
 const SLOWER_RATIO = 2;
 const LASTING_MS = 1500;
 /** A client may rest between two large reads. */
@@ -84,7 +84,7 @@ const CALLS_PER_WATCH = 2;
 
 /** All requests, except those that a limit refuses. Older nodes count only reads and writes of keys. */
 function requests(sample: TimedSample): number {
-  const calls = totalOf(callCountsIn(sample) ?? {}) - (sample.limitedCalls ?? 0);
+  const calls = sumCounts(callCountsIn(sample) ?? {}) - (sample.limitedCalls ?? 0);
   return (Math.max(calls, (sample.writes ?? 0) + (sample.reads ?? 0)) * 1000) / sample.spanMs;
 }
 
@@ -104,7 +104,7 @@ export const clientsLoadRule: CauseRule = {
       total(facts.nodes, ({ samples }) => lowerQuartile(samples, figure));
     const mostRequests = anomalyThreshold(usually(requests), REQUESTS_PER_SECOND);
     const mostBytes = anomalyThreshold(usually(clientBytes), BYTES_PER_SECOND);
-    const slowMs = (typicalValueIn(facts, commitMs) ?? 0) * SLOWER_RATIO;
+    const slowMs = (typicalValueIn(facts, commitP99MsOf) ?? 0) * SLOWER_RATIO;
     const usualCallMs = highest(facts.nodes, ({ samples }) =>
       lowerQuartile(samples, ({ callP99Ms }) => callP99Ms ?? 0),
     );
@@ -121,14 +121,14 @@ export const clientsLoadRule: CauseRule = {
       (sample.longestPauseMs ?? 0) >= COSTLY_MS ||
       (sample.callP99Ms ?? 0) > slowCallMs ||
       isFlooded(sample) ||
-      samplesIn(facts, sample).some((one) => (commitMs(one) ?? 0) > slowMs);
+      samplesIn(facts, sample).some((one) => (commitP99MsOf(one) ?? 0) > slowMs);
     const waves = episodesOf(busy, REST_MS)
       .filter(
         ({ parts }) =>
           total(parts, periodMs) >= LASTING_MS || parts.some((one) => clientBytes(one) >= BYTES_PER_SECOND.atMost),
       )
       .filter(({ parts }) => parts.filter(isSlower).length > parts.length / 2)
-      .filter((episode) => !isBacklog(facts, episode))
+      .filter((episode) => !isTrafficFromBacklog(facts, episode))
       .map((episode) => ({ ...episode, fromUnixMs: arrivalOf(facts, episode) }));
     return episodesOf(waves, 0).map((group) => {
       const episode = { ...group, parts: group.parts.flatMap(({ parts }) => parts) };
@@ -139,7 +139,7 @@ export const clientsLoadRule: CauseRule = {
   },
   against: (facts) =>
     // Under steady heavy load, the records cannot show how fast the cluster would be without it.
-    hasCurrentMetrics(facts) &&
+    hasCurrentReleaseMetrics(facts) &&
     facts.nodes.every(({ samples }) => (lowerQuartile(samples, requests) ?? 0) < 2 * FLOOD.perSecond)
       ? describeWorstValue(facts, requests, (rate) => {
           const most = `${Math.round(rate)} requests of all kinds and ${formatBytes(highest(facts.samples, clientBytes) ?? 0)} per second`;
@@ -152,7 +152,7 @@ export const clientsLoadRule: CauseRule = {
  * Requests are counted when they finish. If a client's requests were queued behind its own responses, its load began
  * when they arrived, which can be many seconds earlier.
  */
-function arrivalOf(facts: IndexedFacts, episode: Episode<TimedSample>): number {
+function arrivalOf(facts: IndexedIncidentFacts, episode: Episode<TimedSample>): number {
   const arrivals = episode.parts.map(({ fromUnixMs, callP99Ms }) => fromUnixMs - (callP99Ms ?? 0));
   const queued = { fromUnixMs: lowest(arrivals, (at) => at) ?? episode.fromUnixMs, toUnixMs: episode.fromUnixMs };
   if (periodMs(queued) < LASTING_MS) return episode.fromUnixMs;
@@ -161,13 +161,13 @@ function arrivalOf(facts: IndexedFacts, episode: Episode<TimedSample>): number {
     (held) =>
       held.excessive?.includes('bufferedBytes') && source?.rows.some((row) => clientKey(row) === clientKey(held)),
   );
-  const wasStalled = (node: NodeFacts) =>
-    longestPauseMs(node, queued) > periodMs(queued) / 2 || backlogTestFor(facts, node)(queued);
+  const wasStalled = (node: NodeIncidentFacts) =>
+    longestPauseMs(node, queued) > periodMs(queued) / 2 || backlogPredicateFor(facts, node)(queued);
   return filledBuffers && !facts.nodes.some(wasStalled) ? queued.fromUnixMs : episode.fromUnixMs;
 }
 
 /** Finds the samples in which the slowest call was a read, and took as long as the node was busy with one task. */
-function costlyReads(node: NodeFacts): (sample: TimedSample) => boolean {
+function costlyReads(node: NodeIncidentFacts): (sample: TimedSample) => boolean {
   const ownWork = episodesOf([...eventsOf(node, 'snapshotTaken'), ...eventsOf(node, 'snapshotFetched')]);
   return (sample) => {
     const pauseMs = sample.longestPauseMs ?? 0;
@@ -197,7 +197,11 @@ interface Shape {
   readonly usualRequests: number;
 }
 
-function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usualRequests }: Shape): DetectedCause {
+function load(
+  facts: IndexedIncidentFacts,
+  period: Period,
+  { isByCount, isByBytes, usualRequests }: Shape,
+): DetectedCause {
   const samples = samplesIn(facts, widenPeriod(period, -1));
   const rate = (figure: ValueGetter<TimedSample>) =>
     total(samples, (sample) => (figure(sample) ?? 0) * sample.spanMs) / periodMs(period);
@@ -207,14 +211,15 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
   const worst = isByBytes ? traffic.largest[0] : costliestRead(traffic);
   const caller =
     worst && `${clientName(worst.client)} with ${worst.method}${worst.prefix ? ` under "${worst.prefix}"` : ''}`;
-  const reader = worst ? sourceOfClient(worst.client, traffic) : null;
+  const reader = worst ? loadSourceOfClient(worst.client, traffic) : null;
   const did = isByBytes ? `read ${formatBytes(sent)} per second` : 'sent costly reads';
   const example = worst && {
     ...periodEndingAt(traffic.atUnixMs - worst.agoMs, worst.tookMs),
-    text: `One request from ${caller} transferred ${formatBytes(totalBytes(worst))} and took ${durationText(worst.tookMs)}.`,
+    text: `One request from ${caller} transferred ${formatBytes(totalTrafficBytes(worst))} and took ${durationText(worst.tookMs)}.`,
   };
   const fix =
-    fixForMethod(traffic, isByCount ? admittedCalls : trafficRankings.bytes) ?? (isRead ? PAGINATE : SEND_LESS);
+    adviceForDominantMethod(traffic, isByCount ? admittedCalls : trafficRankings.bytes) ??
+    (isRead ? PAGINATE : SEND_LESS);
   const waiting = highest(samples, ({ pendingRequests }) => pendingRequests) ?? 0;
   return {
     ...toPeriod(period),
@@ -228,16 +233,16 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
         }),
     evidence: [
       ...(example && !isByCount && !isMostlyEvents(traffic)
-        ? [chartEvidence(example, nodeSeries(facts.nodes, 'callP99Ms'), example.text)]
+        ? [chartEvidence(example, nodeSeriesKeys(facts.nodes, 'callP99Ms'), example.text)]
         : []),
       chartEvidence(
         period,
-        nodeSeries(facts.nodes, hasCurrentMetrics(facts) ? 'callsPerSecond' : 'writesPerSecond'),
+        nodeSeriesKeys(facts.nodes, hasCurrentReleaseMetrics(facts) ? 'callsPerSecond' : 'writesPerSecond'),
         `Clients usually send ${Math.round(usualRequests)} requests per second.`,
       ),
       chartEvidence(
         period,
-        nodeSeries(facts.nodes, 'pendingRequests'),
+        nodeSeriesKeys(facts.nodes, 'pendingRequests'),
         `Up to ${pluralize(waiting, 'request')} waited at one node.`,
       ),
     ],
@@ -247,12 +252,12 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
 const isWatch = ({ method }: ClientTraffic['methods'][number]) => method === 'Watch/Watch';
 
 function isMostlyEvents({ methods }: ClientTraffic): boolean {
-  return (methods.find(isWatch)?.sentBytes ?? 0) > total(methods, totalBytes) / 2;
+  return (methods.find(isWatch)?.sentBytes ?? 0) > total(methods, totalTrafficBytes) / 2;
 }
 
 /** Events are attributed to the writer, unless a client multiplies them with its watches or replays the history. */
 function blame(
-  facts: IndexedFacts,
+  facts: IndexedIncidentFacts,
   period: Period,
   { traffic, isByCount, fix }: { readonly traffic: ClientTraffic; readonly isByCount: boolean; readonly fix: string },
 ): Pick<DetectedCause, 'remark' | 'details'> {
@@ -262,7 +267,7 @@ function blame(
     remark: describeMainClient(source?.name ?? null, traffic, by),
     details: { demand: clientDemandOf(source, period, step) },
   });
-  const main = sourceOfRise(nodes, period, ranking);
+  const main = loadSourceOfRise(nodes, period, ranking);
   if (!isMostlyEvents(traffic)) return naming(main, fix);
   const held = traffic.holdings?.filter((one) => main?.rows.some((row) => clientKey(row) === clientKey(one)));
   const amount = total(held ?? [], ({ watches }) => watches);
@@ -285,6 +290,6 @@ function blame(
     ({ samples }) => highest(itemsDuring(samples, period), ({ watchers }) => watchers) ?? 0,
   );
   const areLive = (traffic.methods.find(isWatch)?.sentBytes ?? 0) <= maxBytesPerWatch * Math.max(1, amount, allWatches);
-  const writer = areLive ? sourceOfRise(nodes, period, bytesReceived, NEW_WRITES_RATIO) : null;
+  const writer = areLive ? loadSourceOfRise(nodes, period, bytesReceived, NEW_WRITES_RATIO) : null;
   return naming(writer, SEND_LESS, writer ? bytesReceived : ranking);
 }

@@ -1,11 +1,11 @@
 /** Clients were refused repeatedly because of their identity: their user, its permissions, or their certificate. */
 import type { CauseRule } from '../cause.ts';
-import { ifCallsCounted } from '../facts.ts';
+import { textIfCallsCounted } from '../facts.ts';
 import { signOfRefusals, findRefusedClients } from '../refusals.ts';
 
 export const clientsUnauthorizedRule: CauseRule = {
   explainsNothing: true,
   find: findRefusedClients,
   sign: (facts, name) => signOfRefusals(facts, name, "a client's credentials"),
-  against: (facts) => ifCallsCounted(facts, 'No client was repeatedly refused because of its user or certificate.'),
+  against: (facts) => textIfCallsCounted(facts, 'No client was repeatedly refused because of its user or certificate.'),
 };

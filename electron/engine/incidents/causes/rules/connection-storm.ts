@@ -8,9 +8,15 @@ import {
   toPeriod,
 } from '../../../../shared/periods.ts';
 import { highest, total, lowerQuartile } from '../../../../shared/statistics.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys, effectWeights } from '../cause.ts';
 import { clientEventsIn, dominantClient } from '../experience.ts';
-import { describeWorstValue, eventsOf, type IndexedFacts, type NodeFacts, type TimedSample } from '../facts.ts';
+import {
+  describeWorstValue,
+  eventsOf,
+  type IndexedIncidentFacts,
+  type NodeIncidentFacts,
+  type TimedSample,
+} from '../facts.ts';
 
 const MIN_CONNECTIONS = 300;
 /** New connections per second at one node. An overloaded node admits few clients. */
@@ -43,7 +49,7 @@ export const connectionStormRule: CauseRule = {
  * its first request. `added` is the net increase, because a client that reconnects for each request counts as load
  * instead.
  */
-function arrivalsAt(node: NodeFacts): Arrivals[] {
+function arrivalsAt(node: NodeIncidentFacts): Arrivals[] {
   const starts = eventsOf(node, 'runBegan');
   const all = node.samples.map((sample, at) => {
     const previous = node.samples[at - 1] ?? sample;
@@ -57,7 +63,7 @@ function arrivalsAt(node: NodeFacts): Arrivals[] {
   return all.filter((sample) => rate(sample) >= limit);
 }
 
-function storm(facts: IndexedFacts, episode: Episode<Arrivals>): DetectedCause {
+function storm(facts: IndexedIncidentFacts, episode: Episode<Arrivals>): DetectedCause {
   const count = total(episode.parts, ({ added }) => added);
   const { who } = dominantClient(clientEventsIn(facts, episode, 'openedConnections'));
   const earlier = periodEndingAt(episode.fromUnixMs - 1, 60_000);
@@ -75,8 +81,8 @@ function storm(facts: IndexedFacts, episode: Episode<Arrivals>): DetectedCause {
     remark: `${count} new connections`,
     harm: { text: `Clients waited as many ${verb} at once`, weight: effectWeights.someClients },
     evidence: [
-      chartEvidence(episode, nodeSeries(facts.nodes, 'connections'), `The nodes accepted ${count} connections.`),
-      chartEvidence(episode, nodeSeries(facts.nodes, 'eventLoopLagMs'), 'Their event loops were late meanwhile.'),
+      chartEvidence(episode, nodeSeriesKeys(facts.nodes, 'connections'), `The nodes accepted ${count} connections.`),
+      chartEvidence(episode, nodeSeriesKeys(facts.nodes, 'eventLoopLagMs'), 'Their event loops were late meanwhile.'),
     ],
   };
 }

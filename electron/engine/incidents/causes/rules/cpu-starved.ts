@@ -3,25 +3,25 @@ import { BUSY_CPU_RATIO } from '../../../../../cluster-node/shared/contract/comm
 import { CPU_STARVED_RATIO, waitsForCpu } from '../../../../../cluster-node/shared/judgement/stalls.ts';
 import { type Episode, episodesOf, periodMs, toPeriod } from '../../../../shared/periods.ts';
 import { type ValueGetter, median, total } from '../../../../shared/statistics.ts';
-import { type CauseRule, type DetectedCause, hostSeries, chartEvidence, nodeSeries } from '../cause.ts';
+import { type CauseRule, type DetectedCause, hostSeriesKeys, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { describeBusyNeighbour, joinRemarks } from '../culprits.ts';
 import {
   describeWorstValue,
-  type IndexedFacts,
+  type IndexedIncidentFacts,
   longestPauseMs,
-  type NodeFacts,
+  type NodeIncidentFacts,
   type TimedSample,
-  isOutlier,
+  isNodeOutlier,
   wasNodeDown,
 } from '../facts.ts';
-import { clientBytes, HEAVY_BYTES_PER_SECOND } from '../load-source.ts';
+import { clientBytes, HEAVY_CLIENT_BYTES_PER_SECOND } from '../load-source.ts';
 import { signAboveThreshold } from '../signs.ts';
 import { durationText, percentText } from '../words.ts';
 
 const STOLEN_RATIO = 0.2;
 /** Caps the span by which a sample is judged, so a ten-second sample counts if the node was starved for half of it. */
 const JUDGED_MS = 5000;
-const LEAST_DENIED_MS = 1200;
+const MIN_DENIED_MS = 1200;
 
 /**
  * The kernel does not count every wait, such as for a hypervisor. So any delay that is not explained by work or by a
@@ -40,7 +40,7 @@ export const cpuStarvedRule: CauseRule = {
   find: (facts) =>
     facts.nodes.flatMap((node) =>
       episodesOf(node.samples.filter((sample) => isStarved(sample) && !wasNodeDown(node, sample)))
-        .filter(({ parts }) => total(parts, deniedMs) >= LEAST_DENIED_MS)
+        .filter(({ parts }) => total(parts, deniedMs) >= MIN_DENIED_MS)
         .map((episode) => starvation(facts, node, episode))
         .concat(lastingStarvation(facts, node)),
     ),
@@ -66,7 +66,7 @@ export const cpuStarvedRule: CauseRule = {
 };
 
 /** The node gets too little CPU time to record anything, but its host reports why. */
-function lastingStarvation(facts: IndexedFacts, node: NodeFacts): DetectedCause[] {
+function lastingStarvation(facts: IndexedIncidentFacts, node: NodeIncidentFacts): DetectedCause[] {
   const { standstill, present, name, hostName } = node;
   if (standstill === null || present?.shortage !== 'cpu') return [];
   const proof = `${name} records nothing, and its control group is waiting for a CPU.`;
@@ -75,18 +75,23 @@ function lastingStarvation(facts: IndexedFacts, node: NodeFacts): DetectedCause[
       ...standstill,
       nodes: [node],
       text: `${name} on ${hostName} was starved of CPU`,
-      evidence: [chartEvidence(standstill, nodeSeries(facts.nodes, 'decidedUpTo'), proof)],
+      evidence: [chartEvidence(standstill, nodeSeriesKeys(facts.nodes, 'decidedUpTo'), proof)],
     },
   ];
 }
 
-function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<TimedSample>): DetectedCause {
+function starvation(
+  facts: IndexedIncidentFacts,
+  node: NodeIncidentFacts,
+  episode: Episode<TimedSample>,
+): DetectedCause {
   const share = (figure: ValueGetter<TimedSample>) =>
     percentText(Math.min(1, total(episode.parts, figure) / periodMs(episode)));
   const stolen = median(episode.parts, ({ stolenRatio }) => stolenRatio);
   const busy = median(episode.parts, ({ cpuRatio }) => cpuRatio);
   // A node under heavy load needs more CPU than the others, so it also waits more.
-  const ownLoad = (median(episode.parts, clientBytes) ?? 0) >= HEAVY_BYTES_PER_SECOND ? (['clientsLoad'] as const) : [];
+  const ownLoad =
+    (median(episode.parts, clientBytes) ?? 0) >= HEAVY_CLIENT_BYTES_PER_SECOND ? (['clientsLoad'] as const) : [];
   const isStolen = (stolen ?? 0) >= STOLEN_RATIO;
   return {
     ...toPeriod(episode),
@@ -103,12 +108,12 @@ function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Timed
     evidence: [
       chartEvidence(
         episode,
-        nodeSeries(facts.nodes, 'eventLoopLagMs'),
+        nodeSeriesKeys(facts.nodes, 'eventLoopLagMs'),
         `The event loop of ${node.name} was late for ${share(({ lateMs }) => lateMs)} of the time and ran for ${share(({ cpuRunMs }) => cpuRunMs)}.`,
       ),
       chartEvidence(
         episode,
-        hostSeries(node, 'cpuRatio'),
+        hostSeriesKeys(node, 'cpuRatio'),
         `The CPUs of ${node.hostName} were ${percentText(busy)} busy and ${percentText(stolen)} stolen.`,
       ),
     ],
@@ -116,7 +121,7 @@ function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Timed
     hasJointAdvice: !isStolen,
     symptomOf: [
       ...(isStolen ? [] : (['connectionStorm'] as const)),
-      ...(isOutlier(facts, episode, deniedMs) ? ownLoad : (['snapshot', 'clientsLoad'] as const)),
+      ...(isNodeOutlier(facts, episode, deniedMs) ? ownLoad : (['snapshot', 'clientsLoad'] as const)),
     ],
   };
 }

@@ -1,11 +1,11 @@
 /** The disk was full. The flight record cannot be written then either, so reports from the node's peers count too. */
 import { FULL_DISK_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { itemsDuring, periodEndingAt, episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
-import { type CauseRule, type DetectedCause, hostSeries, chartEvidence, journalEvidence } from '../cause.ts';
+import { type CauseRule, type DetectedCause, hostSeriesKeys, chartEvidence, journalEvidence } from '../cause.ts';
 import { describeBusyNeighbour, joinRemarks } from '../culprits.ts';
 import { findExitCauses } from '../endings.ts';
-import { describeWorstValue, type NodeFacts, type TimedSample } from '../facts.ts';
-import { signAboveThreshold, signOnHost } from '../signs.ts';
+import { describeWorstValue, type NodeIncidentFacts, type TimedSample } from '../facts.ts';
+import { signAboveThreshold, signOfHostProblem } from '../signs.ts';
 import { percentText } from '../words.ts';
 
 const NO_SPACE_RATIO = 0.995;
@@ -24,7 +24,11 @@ export const diskFullRule: CauseRule = {
         text: `${node.name}'s disk on ${node.hostName} was full`,
         evidence: [
           journalEvidence(episode, node, `${node.name} had no space for its log and stopped voting.`),
-          chartEvidence(episode, hostSeries(node, 'diskUsedRatio'), `Used space on the data disk on ${node.hostName}.`),
+          chartEvidence(
+            episode,
+            hostSeriesKeys(node, 'diskUsedRatio'),
+            `Used space on the data disk on ${node.hostName}.`,
+          ),
         ],
       })),
     ),
@@ -34,7 +38,7 @@ export const diskFullRule: CauseRule = {
     signAboveThreshold(facts, ({ diskUsedRatio }) => diskUsedRatio, {
       limit: FULL_DISK_RATIO,
       say: (ratio) => `had a disk that was ${percentText(ratio)} full`,
-    }) ?? signOnHost(facts, ['space']),
+    }) ?? signOfHostProblem(facts, ['space']),
   against: (facts) =>
     describeWorstValue(
       facts,
@@ -55,7 +59,7 @@ function sinceLastPause(samples: readonly TimedSample[]): TimedSample[] {
 }
 
 /** The disk ran out of space, but the log could still write to the space that it had allocated. */
-function filledUp(node: NodeFacts): DetectedCause[] {
+function filledUp(node: NodeIncidentFacts): DetectedCause[] {
   const { samples, reports, name, hostName } = node;
   return episodesOf(samples.filter((sample) => usedRatio(sample) >= NO_SPACE_RATIO)).flatMap((episode) => {
     const [first, ...later] = sinceLastPause(itemsDuring(samples, periodEndingAt(episode.fromUnixMs + 1, FILLING.ms)));
@@ -74,7 +78,7 @@ function filledUp(node: NodeFacts): DetectedCause[] {
       evidence: [
         chartEvidence(
           period,
-          hostSeries(node, 'diskUsedRatio'),
+          hostSeriesKeys(node, 'diskUsedRatio'),
           `Used space on the data disk on ${hostName} ${growth}.`,
         ),
       ],

@@ -1,5 +1,5 @@
 /** Somebody injected a fault. The other rules ignore this and detect the fault's effects. */
-import { LONG_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { LONG_EVENT_LOOP_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { faultName } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
 import { periodEndingAt, episodesOf, periodsOverlap, toPeriod, widenPeriod } from '../../../../shared/periods.ts';
 import { highest, lowest } from '../../../../shared/statistics.ts';
@@ -9,10 +9,10 @@ import {
   auditEvidence,
   chartEvidence,
   journalEvidence,
-  nodeSeries,
+  nodeSeriesKeys,
 } from '../cause.ts';
-import { eventsOf, type IndexedFacts } from '../facts.ts';
-import { signOfInterruption } from '../links.ts';
+import { eventsOf, type IndexedIncidentFacts } from '../facts.ts';
+import { signOfLinkInterruption } from '../links.ts';
 import { nodeNamesOf } from '../words.ts';
 
 const CLOCK_DOUBT_MS = 250;
@@ -22,15 +22,15 @@ export const faultInjectedRule: CauseRule = {
   against: (facts) => {
     // Pauses and packet faults are applied on the host, so the node does not record them when another console injects them.
     const mayBeOnHost =
-      signOfInterruption(facts) !== null ||
+      signOfLinkInterruption(facts) !== null ||
       facts.nodes.some(({ standstill }) => standstill !== null) ||
-      facts.samples.some(({ longestPauseMs }) => (longestPauseMs ?? 0) >= LONG_PAUSE_MS);
+      facts.samples.some(({ longestPauseMs }) => (longestPauseMs ?? 0) >= LONG_EVENT_LOOP_PAUSE_MS);
     return mayBeOnHost ? null : 'Neither this console nor a node recorded an injected fault.';
   },
 };
 
 /** What the nodes recorded of each fault, by its id. A fault ends with the process that holds it. */
-function recorded(facts: IndexedFacts) {
+function recorded(facts: IndexedIncidentFacts) {
   const held = facts.nodes.flatMap((node) =>
     eventsOf(node, 'faultInjected').map(({ faultId, text, atUnixMs }) => {
       const reported = eventsOf(node, 'faultEnded').filter((event) => event.faultId === faultId);
@@ -42,7 +42,7 @@ function recorded(facts: IndexedFacts) {
   return Map.groupBy(held, ({ faultId }) => faultId);
 }
 
-function ofThisConsole(facts: IndexedFacts): DetectedCause[] {
+function ofThisConsole(facts: IndexedIncidentFacts): DetectedCause[] {
   const byId = recorded(facts);
   return facts.faults.map(({ faultId, kind, nodeIds, title, toUnixMs, ...known }) => {
     const held = byId.get(faultId) ?? [];
@@ -68,7 +68,7 @@ function ofThisConsole(facts: IndexedFacts): DetectedCause[] {
       briefs: holders.length === 1 ? [`${brief} on ${nodeNamesOf(holders)}`, brief] : [brief],
       text: `${act?.who ?? 'an operator'} injected the fault "${title}"`,
       evidence: [
-        chartEvidence(period, nodeSeries(facts.nodes, 'commitP99Ms'), `The fault ID is ${faultId}.`),
+        chartEvidence(period, nodeSeriesKeys(facts.nodes, 'commitP99Ms'), `The fault ID is ${faultId}.`),
         ...(act ? [auditEvidence(act)] : []),
       ],
       details: { isOver: period.toUnixMs < facts.nowUnixMs },
@@ -76,7 +76,7 @@ function ofThisConsole(facts: IndexedFacts): DetectedCause[] {
   });
 }
 
-function ofOtherConsoles(facts: IndexedFacts): DetectedCause[] {
+function ofOtherConsoles(facts: IndexedIncidentFacts): DetectedCause[] {
   return [...recorded(facts)]
     .filter(([faultId]) => !facts.faults.some((fault) => fault.faultId === faultId))
     .flatMap(([, held]) => episodesOf(held, 0))

@@ -1,15 +1,15 @@
 /** A client repeatedly compacted recent history, so watches could not resume and reads of a revision failed. */
 import { isConsoleClient } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { mergeCompactions } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { mergeClientCompactions } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { itemsDuring, episodesOf, widenPeriod } from '../../../../shared/periods.ts';
 import { total } from '../../../../shared/statistics.ts';
-import { type CauseRule, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
-import { MAX_GAP_MS } from '../conflicts.ts';
+import { type CauseRule, chartEvidence, nodeSeriesKeys, effectWeights } from '../cause.ts';
+import { MAX_CONFLICT_GAP_MS } from '../conflicts.ts';
 import { eventCountOf } from '../experience.ts';
-import { type IndexedFacts, extendPeriod, TRAFFIC_WINDOW_MS } from '../facts.ts';
+import { type IndexedIncidentFacts, extendPeriod, TRAFFIC_WINDOW_MS } from '../facts.ts';
 import { mainLoadSource } from '../load-source.ts';
-import { durationText, timesText } from '../words.ts';
+import { durationText, occurrenceCountText } from '../words.ts';
 
 /** If this much history remains, the fault lies with the client that asks for older revisions. Kubernetes keeps 5 min. */
 const RECENT_MS = 30_000;
@@ -17,11 +17,11 @@ const RECENT_MS = 30_000;
 const MIN_COMPACTIONS = 3;
 const MIN_FAILURES = 3;
 
-const failuresIn = ({ nodes }: IndexedFacts) =>
+const failuresIn = ({ nodes }: IndexedIncidentFacts) =>
   nodes.flatMap(({ traffic }) => traffic.filter(({ compactedCalls }) => compactedCalls));
 
 /** Compactions at a revision that did not exist `RECENT_MS` earlier. */
-function earlyCompactions({ nodes }: IndexedFacts, period: Period) {
+function earlyCompactions({ nodes }: IndexedIncidentFacts, period: Period) {
   return nodes.flatMap(({ traffic, samples }) =>
     itemsDuring(traffic, period).flatMap(({ compactions = [], toUnixMs }) => {
       const [earlier] = itemsDuring(samples, { fromUnixMs: toUnixMs - RECENT_MS, toUnixMs });
@@ -33,28 +33,28 @@ function earlyCompactions({ nodes }: IndexedFacts, period: Period) {
 export const historyCompactedRule: CauseRule = {
   explainsNothing: true,
   find: (facts) =>
-    episodesOf(failuresIn(facts), MAX_GAP_MS).flatMap((episode) => {
+    episodesOf(failuresIn(facts), MAX_CONFLICT_GAP_MS).flatMap((episode) => {
       const failures = total(episode.parts, ({ compactedCalls = 0 }) => compactedCalls);
       const compactions = earlyCompactions(facts, widenPeriod(episode, TRAFFIC_WINDOW_MS));
       const count = total(compactions, eventCountOf);
       if (failures < MIN_FAILURES || count < MIN_COMPACTIONS) return [];
-      const client = mainLoadSource(mergeCompactions(compactions), eventCountOf)?.name;
+      const client = mainLoadSource(mergeClientCompactions(compactions), eventCountOf)?.name;
       const period = extendPeriod(facts, episode);
-      const failed = `reads asked for a compacted revision ${timesText(failures)}`;
+      const failed = `reads asked for a compacted revision ${occurrenceCountText(failures)}`;
       return {
         ...period,
         nodes: [],
-        text: `${client ? `the client ${client}` : 'several clients'} compacted the history ${timesText(count)}`,
+        text: `${client ? `the client ${client}` : 'several clients'} compacted the history ${occurrenceCountText(count)}`,
         remark: `less than ${durationText(RECENT_MS)} of history remained, and watches or ${failed}`,
         harm: { text: 'Some watches or reads were rejected', weight: effectWeights.slow },
-        evidence: [chartEvidence(period, nodeSeries(facts.nodes, 'watchers'), `Watches or ${failed}.`)],
+        evidence: [chartEvidence(period, nodeSeriesKeys(facts.nodes, 'watchers'), `Watches or ${failed}.`)],
         details: { demand: { resource: 'history', client } },
       };
     }),
   sign: (facts) => {
     const windows = facts.nodes.flatMap(({ traffic }) => itemsDuring(traffic, facts));
     const count = total(windows, ({ compactedCalls = 0 }) => compactedCalls);
-    return count > 0 ? `clients asked for a compacted revision ${timesText(count)}` : null;
+    return count > 0 ? `clients asked for a compacted revision ${occurrenceCountText(count)}` : null;
   },
   against: (facts) =>
     // Earlier releases count neither rate-limited calls nor cancelled watches. Also, the traffic lists expire before the

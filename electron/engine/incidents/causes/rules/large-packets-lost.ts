@@ -2,16 +2,16 @@
 import type { Period } from '../../../../contract/period.ts';
 import { periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { type CauseRule, journalEvidence } from '../cause.ts';
-import type { IndexedFacts } from '../facts.ts';
+import type { IndexedIncidentFacts } from '../facts.ts';
 import {
   linkProblemsOf,
   hasLinkCuts,
-  ifLinksAreKnown,
+  textIfLinksKnown,
   linkInterruptions,
-  locateLinkEpisodes,
-  signOfInterruption,
+  commonNodesOfLinkEpisodes,
+  signOfLinkInterruption,
 } from '../links.ts';
-import { probesOf } from '../refusals.ts';
+import { clientPortProbesOf } from '../refusals.ts';
 
 export const largePacketsLostRule: CauseRule = {
   losesRequests: true,
@@ -21,8 +21,8 @@ export const largePacketsLostRule: CauseRule = {
       .map((group) => {
         const probed = unanswered(facts, group);
         const [byLinks, withProbes] = [
-          locateLinkEpisodes(group.parts),
-          locateLinkEpisodes([...group.parts, ...probed]),
+          commonNodesOfLinkEpisodes(group.parts),
+          commonNodesOfLinkEpisodes([...group.parts, ...probed]),
         ];
         const { nodes, words } = withProbes.nodes.length < byLinks.nodes.length ? withProbes : byLinks;
         const reported = new Map(group.stuck.map((flaw) => [`${flaw.receiver.name} ${flaw.text}.`, flaw]));
@@ -39,13 +39,13 @@ export const largePacketsLostRule: CauseRule = {
     linkProblemsOf(facts).some((one) => one.flaw === 'largePackets' && periodsOverlap(one, facts)),
   against: (facts) =>
     // A stall leaves this cause possible: only a new handshake tests the path, and a short stall triggers no handshake.
-    signOfInterruption(facts) === null ? ifLinksAreKnown(facts, 'No link between running nodes stalled.') : null,
+    signOfLinkInterruption(facts) === null ? textIfLinksKnown(facts, 'No link between running nodes stalled.') : null,
 };
 
 /** A link between two followers may never carry a large message, but their probes of each other's client port do. */
-function unanswered(facts: IndexedFacts, period: Period) {
+function unanswered(facts: IndexedIncidentFacts, period: Period) {
   return facts.nodes.flatMap((sender) => {
-    const failed = probesOf(facts, sender).filter(
+    const failed = clientPortProbesOf(facts, sender).filter(
       (probe) => probe.state === 'unanswered' && periodsOverlap(probe, period),
     );
     return [...new Set(failed.map(({ by }) => by))].map((receiver) => ({ sender, receiver, ...toPeriod(period) }));

@@ -1,14 +1,14 @@
 /** A client revoked leases that other applications were still renewing. */
 import { clientIdentityOf } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { mergeConflicts } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { mergeClientConflicts } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { episodesOf } from '../../../../shared/periods.ts';
 import { total } from '../../../../shared/statistics.ts';
-import { type CauseRule, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
-import { areConflictsRecorded, clientConflictsIn, MAX_GAP_MS } from '../conflicts.ts';
+import { type CauseRule, chartEvidence, nodeSeriesKeys, effectWeights } from '../cause.ts';
+import { areClientConflictsRecorded, clientConflictsIn, MAX_CONFLICT_GAP_MS } from '../conflicts.ts';
 import { eventCountOf } from '../experience.ts';
 import { extendPeriod } from '../facts.ts';
 import { mainLoadSource } from '../load-source.ts';
-import { timesText } from '../words.ts';
+import { occurrenceCountText } from '../words.ts';
 
 /** An operator may revoke a lease or two to release a lock. */
 const MIN_REVOCATIONS = 3;
@@ -18,7 +18,7 @@ const RENEWAL_MS = 20_000;
 export const leasesRevokedRule: CauseRule = {
   explainsNothing: true,
   find: (facts) =>
-    episodesOf(clientConflictsIn(facts, 'revokedLease'), MAX_GAP_MS).flatMap((episode) => {
+    episodesOf(clientConflictsIn(facts, 'revokedLease'), MAX_CONFLICT_GAP_MS).flatMap((episode) => {
       const period = extendPeriod(facts, episode, RENEWAL_MS);
       const revoked = total(episode.parts, eventCountOf);
       const revokers = new Set(episode.parts.map(clientIdentityOf));
@@ -28,15 +28,15 @@ export const leasesRevokedRule: CauseRule = {
       );
       const lost = total(losses, eventCountOf);
       if (revoked < MIN_REVOCATIONS || lost === 0) return [];
-      const client = mainLoadSource(mergeConflicts(episode.parts), eventCountOf)?.name;
-      const failed = `tried ${timesText(lost)} to renew a lease that had ended`;
+      const client = mainLoadSource(mergeClientConflicts(episode.parts), eventCountOf)?.name;
+      const failed = `tried ${occurrenceCountText(lost)} to renew a lease that had ended`;
       return {
         ...period,
         nodes: [],
         text: `${client ? `the client ${client}` : 'several clients'} revoked ${revoked} leases of other applications`,
         remark: `clients ${failed}`,
         harm: { text: 'Some clients lost their leases', weight: effectWeights.slow },
-        evidence: [chartEvidence(period, nodeSeries(facts.nodes, 'leases'), `Clients ${failed}.`)],
+        evidence: [chartEvidence(period, nodeSeriesKeys(facts.nodes, 'leases'), `Clients ${failed}.`)],
         details: { demand: { resource: 'requests', client } },
       };
     }),
@@ -45,5 +45,7 @@ export const leasesRevokedRule: CauseRule = {
       ? 'a client revoked a lease of another application'
       : null,
   against: (facts) =>
-    areConflictsRecorded(facts) ? 'No client revoked a lease that was known to belong to another application.' : null,
+    areClientConflictsRecorded(facts)
+      ? 'No client revoked a lease that was known to belong to another application.'
+      : null,
 };

@@ -1,5 +1,5 @@
 /** Both nodes were running, and one of them heard nothing from the other. */
-import { LONG_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { LONG_EVENT_LOOP_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { itemsDuring, periodEndingAt, periodMs, toPeriod } from '../../../../shared/periods.ts';
 import { median } from '../../../../shared/statistics.ts';
@@ -9,10 +9,10 @@ import {
   linkInterruptions,
   type LinkEpisode,
   longestSilenceMs,
-  locateLinkEpisodes,
+  commonNodesOfLinkEpisodes,
   peerReportsIn,
   SLOW_ROUND_TRIP_MS,
-  signOfInterruption,
+  signOfLinkInterruption,
 } from '../links.ts';
 import { durationText } from '../words.ts';
 
@@ -36,7 +36,8 @@ function isOnlyDelayed(link: LinkEpisode): boolean {
 /** A node that keeps pausing can lose its connections and be too slow to establish new ones. */
 const hasStallingEnd = (link: LinkEpisode) =>
   [link.sender, link.receiver].some(
-    ({ samples }) => (median(itemsDuring(samples, link), ({ longestPauseMs }) => longestPauseMs) ?? 0) >= LONG_PAUSE_MS,
+    ({ samples }) =>
+      (median(itemsDuring(samples, link), ({ longestPauseMs }) => longestPauseMs) ?? 0) >= LONG_EVENT_LOOP_PAUSE_MS,
   );
 
 /** The link was still silent at the end of the episode's first sample, so that sample shows when the silence began. */
@@ -52,7 +53,7 @@ export const linkCutRule: CauseRule = {
     linkInterruptions(facts)
       .filter(({ cut, stuck }) => stuck.length === 0 && cut.some((link) => !isOnlyDelayed(link)))
       .map(({ cut, ...period }) => {
-        const { nodes, words } = locateLinkEpisodes(cut);
+        const { nodes, words } = commonNodesOfLinkEpisodes(cut);
         const isOneDirection = !cut.some((a) => cut.some((b) => a.sender === b.receiver && a.receiver === b.sender));
         const directions = formatList([
           ...new Set(cut.map(({ sender, receiver }) => `from ${sender.name} to ${receiver.name}`)),
@@ -75,7 +76,7 @@ export const linkCutRule: CauseRule = {
         };
       }),
   isFoundAsAnother: hasLinkProblems,
-  sign: signOfInterruption,
+  sign: signOfLinkInterruption,
   against: (facts) =>
     peerReportsIn(facts).length === 0 ? null : 'No link stayed silent while both of its ends were running.',
 };

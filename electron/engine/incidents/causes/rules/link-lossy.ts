@@ -1,9 +1,15 @@
 /** Heartbeats were lost, or repeatedly delayed as by TCP retransmissions. */
-import { MAX_SILENCE_MS } from '../../../../../cluster-node/shared/judgement/evidence.ts';
+import { MAX_PEER_SILENCE_MS } from '../../../../../cluster-node/shared/judgement/evidence.ts';
 import { itemsDuring, episodesOf, periodMs, toPeriod } from '../../../../shared/periods.ts';
 import { median, total, lowerQuartile } from '../../../../shared/statistics.ts';
-import { type CauseRule, chartEvidence, nodeSeries } from '../cause.ts';
-import { type IndexedFacts, isRecordUnread, longestPauseMs, type TimedSample, wasNodeDown } from '../facts.ts';
+import { type CauseRule, chartEvidence, nodeSeriesKeys } from '../cause.ts';
+import {
+  type IndexedIncidentFacts,
+  isFlightRecordUnread,
+  longestPauseMs,
+  type TimedSample,
+  wasNodeDown,
+} from '../facts.ts';
 import {
   hasLinkCuts,
   hasLinkProblems,
@@ -12,43 +18,43 @@ import {
   heartbeatLateAfterMs,
   directedLinksOf,
   longestSilenceMs,
-  locateLinkEpisodes,
+  commonNodesOfLinkEpisodes,
   peerReportsIn,
   SLOW_ROUND_TRIP_MS,
-  signOfInterruption,
+  signOfLinkInterruption,
 } from '../links.ts';
-import { signOnHost } from '../signs.ts';
+import { signOfHostProblem } from '../signs.ts';
 import { durationText, nodeNamesOf } from '../words.ts';
 
 const LASTING_MS = 2500;
-const LEAST_LOST = 3;
+const MIN_LOST = 3;
 /** With random loss, at least this share of the round trips stays short. A full queue delays all of them. */
 const FAST_TRIPS_RATIO = 0.25;
 
 const lostOn = ({ parts }: LinkEpisode) => total(parts, ({ lostHeartbeats }) => lostHeartbeats);
 const retransmits = ({ tcpRetransmits }: TimedSample) => tcpRetransmits;
-const recordedEnd = ({ sender, receiver }: LinkEpisode) => (isRecordUnread(sender) ? receiver : sender);
+const recordedEnd = ({ sender, receiver }: LinkEpisode) => (isFlightRecordUnread(sender) ? receiver : sender);
 const resentOn = (link: LinkEpisode) => total(itemsDuring(recordedEnd(link).samples, link), retransmits);
 const isLossy = (link: LinkEpisode) =>
-  lostOn(link) >= LEAST_LOST || (periodMs(link) >= LASTING_MS && resentOn(link) >= LEAST_LOST);
+  lostOn(link) >= MIN_LOST || (periodMs(link) >= LASTING_MS && resentOn(link) >= MIN_LOST);
 
 /** TCP sends lost packets again, so their share is unknown unless heartbeats were lost for good. */
 function lossOn(links: readonly LinkEpisode[]): { lossRatio?: number } {
   const lost = total(links, lostOn);
   const arrived = total(links, ({ parts }) => total(parts, ({ heartbeats }) => heartbeats));
-  return lost < LEAST_LOST ? {} : { lossRatio: lost / (lost + arrived) };
+  return lost < MIN_LOST ? {} : { lossRatio: lost / (lost + arrived) };
 }
 
 /**
  * Packet loss also keeps the console from reading the sender's record. The receiver then keeps retransmitting while
  * heartbeats arrive. A stalled process does not cause that, because its kernel still acknowledges segments.
  */
-function seenFromOneEnd(facts: IndexedFacts): LinkEpisode[] {
+function seenFromOneEnd(facts: IndexedIncidentFacts): LinkEpisode[] {
   return directedLinksOf(facts).flatMap(({ sender, receiver, reports }) => {
-    if (!isRecordUnread(sender) || sender.present?.shortage) return [];
+    if (!isFlightRecordUnread(sender) || sender.present?.shortage) return [];
     const usualRetransmits = lowerQuartile(receiver.samples, retransmits) ?? 0;
     const late = reports
-      .filter((report) => (report.silentMs ?? 0) <= MAX_SILENCE_MS && !wasNodeDown(receiver, report))
+      .filter((report) => (report.silentMs ?? 0) <= MAX_PEER_SILENCE_MS && !wasNodeDown(receiver, report))
       .map((report) => ({ ...report, pauseMs: longestPauseMs(receiver, report) }))
       .filter(({ silentMs, pauseMs }) => (silentMs ?? 0) - pauseMs >= heartbeatLateAfterMs(facts));
     return episodesOf(late, LASTING_MS).flatMap((episode) => {
@@ -60,13 +66,13 @@ function seenFromOneEnd(facts: IndexedFacts): LinkEpisode[] {
           retransmits,
         ) ?? 0;
       const isLoss =
-        fast.length >= Math.max(LEAST_LOST, heard.length * FAST_TRIPS_RATIO) && resent > 2 * usualRetransmits;
+        fast.length >= Math.max(MIN_LOST, heard.length * FAST_TRIPS_RATIO) && resent > 2 * usualRetransmits;
       return isLoss ? { ...episode, sender, receiver } : [];
     });
   });
 }
 
-function lossyGroups(facts: IndexedFacts) {
+function lossyGroups(facts: IndexedIncidentFacts) {
   return [
     ...linkInterruptions(facts).filter(
       ({ cut, stuck, parts }) => cut.length + stuck.length === 0 && parts.some(isLossy),
@@ -79,14 +85,14 @@ export const linkLossyRule: CauseRule = {
   losesRequests: true,
   find: (facts) =>
     lossyGroups(facts).map((group) => {
-      const { nodes, words } = locateLinkEpisodes(group.parts);
-      const unread = nodeNamesOf(nodes.filter(isRecordUnread));
+      const { nodes, words } = commonNodesOfLinkEpisodes(group.parts);
+      const unread = nodeNamesOf(nodes.filter(isFlightRecordUnread));
       const evidence = group.parts.map((link) => {
         const { sender, receiver } = link;
         const missed = `${receiver.name} waited up to ${durationText(longestSilenceMs(link))} for heartbeats from ${sender.name} and missed ${lostOn(link)}`;
         return chartEvidence(
           link,
-          nodeSeries([sender, receiver], 'slowestPeerMs'),
+          nodeSeriesKeys([sender, receiver], 'slowestPeerMs'),
           `${missed}; ${recordedEnd(link).hostName} retransmitted ${resentOn(link)} TCP segments.`,
         );
       });
@@ -100,7 +106,7 @@ export const linkLossyRule: CauseRule = {
       };
     }),
   isFoundAsAnother: (facts) => hasLinkProblems(facts) || hasLinkCuts(facts),
-  sign: (facts) => signOfInterruption(facts) ?? signOnHost(facts, ['network']),
+  sign: (facts) => signOfLinkInterruption(facts) ?? signOfHostProblem(facts, ['network']),
   against: (facts) =>
     peerReportsIn(facts).length === 0 ? null : 'No working link repeatedly lost or delayed heartbeats.',
 };

@@ -1,17 +1,23 @@
 /** Round trips took long, and neither process was late enough to account for that. */
-import { MAX_SILENCE_MS } from '../../../../../cluster-node/shared/judgement/evidence.ts';
+import { MAX_PEER_SILENCE_MS } from '../../../../../cluster-node/shared/judgement/evidence.ts';
 import { itemsDuring, episodesOf, periodMs, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { highest, anomalyThreshold, median, total, lowerQuartile } from '../../../../shared/statistics.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries } from '../cause.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import {
-  type IndexedFacts,
-  isRecordUnread,
+  type IndexedIncidentFacts,
+  isFlightRecordUnread,
   longestPauseMs,
-  type NodeFacts,
+  type NodeIncidentFacts,
   type PeerReport,
   wasNodeDown,
 } from '../facts.ts';
-import { badEpisodes, type LinkEpisode, directedLinksOf, locateLinkEpisodes, SLOW_ROUND_TRIP_MS } from '../links.ts';
+import {
+  badLinkEpisodes,
+  type LinkEpisode,
+  directedLinksOf,
+  commonNodesOfLinkEpisodes,
+  SLOW_ROUND_TRIP_MS,
+} from '../links.ts';
 import { durationText, nodeNamesOf } from '../words.ts';
 
 const SLOW_MS = { atLeast: 30, atMost: SLOW_ROUND_TRIP_MS };
@@ -26,16 +32,19 @@ function seenFromOneEnd({ sender, receiver, reports }: ReturnType<typeof directe
     .filter((report) => report.heartbeats && !wasNodeDown(receiver, report))
     .map((report) => ({ ...report, pauseMs: longestPauseMs(receiver, report) }))
     .filter((reading) => (tripMs(reading) ?? 0) - reading.pauseMs >= SLOW_ROUND_TRIP_MS);
-  return episodesOf(late, MAX_SILENCE_MS).map((episode) => {
-    const next = itemsDuring(reports, { fromUnixMs: episode.toUnixMs, toUnixMs: episode.toUnixMs + MAX_SILENCE_MS });
+  return episodesOf(late, MAX_PEER_SILENCE_MS).map((episode) => {
+    const next = itemsDuring(reports, {
+      fromUnixMs: episode.toUnixMs,
+      toUnixMs: episode.toUnixMs + MAX_PEER_SILENCE_MS,
+    });
     const silent = next.findLast(({ heartbeats }) => heartbeats === 0);
     return { ...episode, sender, receiver, toUnixMs: silent?.toUnixMs ?? episode.toUnixMs };
   });
 }
 
 /** Without a node's own record, its pauses cannot be distinguished from delays in the network. */
-function withoutRecord(nodes: readonly NodeFacts[]): Partial<DetectedCause> {
-  const unread = nodes.filter(isRecordUnread);
+function withoutRecord(nodes: readonly NodeIncidentFacts[]): Partial<DetectedCause> {
+  const unread = nodes.filter(isFlightRecordUnread);
   if (unread.length === 0) return {};
   return {
     briefs: [`slow network or host at ${nodeNamesOf(unread)}`],
@@ -45,11 +54,11 @@ function withoutRecord(nodes: readonly NodeFacts[]): Partial<DetectedCause> {
   };
 }
 
-function slowLinks(facts: IndexedFacts) {
+function slowLinks(facts: IndexedIncidentFacts) {
   return directedLinksOf(facts).flatMap((link) => {
-    if (isRecordUnread(link.sender)) return seenFromOneEnd(link);
+    if (isFlightRecordUnread(link.sender)) return seenFromOneEnd(link);
     const limitMs = anomalyThreshold(lowerQuartile(link.reports, tripMs), SLOW_MS);
-    return badEpisodes(link, (report, pauseMs) => (tripMs(report) ?? 0) - pauseMs >= limitMs);
+    return badLinkEpisodes(link, (report, pauseMs) => (tripMs(report) ?? 0) - pauseMs >= limitMs);
   });
 }
 
@@ -60,7 +69,7 @@ export const linkSlowRule: CauseRule = {
     return episodesOf(slow, 0)
       .filter((group) => group.parts.some(({ parts }) => total(parts, periodMs) >= LASTING_MS))
       .map((group) => {
-        const { nodes, words } = locateLinkEpisodes(group.parts);
+        const { nodes, words } = commonNodesOfLinkEpisodes(group.parts);
         const roundTripMs = median(
           group.parts.flatMap(({ parts }) => parts),
           tripMs,
@@ -73,7 +82,7 @@ export const linkSlowRule: CauseRule = {
           evidence: group.parts.map((link) =>
             chartEvidence(
               link,
-              nodeSeries([link.receiver], 'slowestPeerMs'),
+              nodeSeriesKeys([link.receiver], 'slowestPeerMs'),
               `${link.receiver.name} measured ${durationText(median(link.parts, tripMs))} to ${link.sender.name} and back, of which pauses explain ${durationText(median(link.parts, ({ pauseMs }) => pauseMs))}.`,
             ),
           ),

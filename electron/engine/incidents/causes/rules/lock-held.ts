@@ -1,7 +1,7 @@
 /** A client kept a lock while others waited for it. */
 import { clientName } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { ClientEventKind } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
-import { type ClientConflict, conflictKey } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { type ClientConflict, clientConflictKey } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../../contract/period.ts';
 import {
   itemsDuring,
@@ -12,12 +12,12 @@ import {
   toPeriod,
 } from '../../../../shared/periods.ts';
 import { highest, total } from '../../../../shared/statistics.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
-import { clientConflictsIn, MAX_GAP_MS } from '../conflicts.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys, effectWeights } from '../cause.ts';
+import { clientConflictsIn, MAX_CONFLICT_GAP_MS } from '../conflicts.ts';
 import { trafficInPeriod } from '../culprits.ts';
-import { clientEventsIn, eventCountOf, ifNoClientEvents, dominantClient } from '../experience.ts';
-import { type IndexedFacts, samplesIn } from '../facts.ts';
-import { timesText } from '../words.ts';
+import { clientEventsIn, eventCountOf, textIfNoClientEvents, dominantClient } from '../experience.ts';
+import { type IndexedIncidentFacts, samplesIn } from '../facts.ts';
+import { occurrenceCountText } from '../words.ts';
 
 const MIN_WAITS = 2;
 /** Longer than two recording intervals, which a short hold can straddle. */
@@ -37,16 +37,16 @@ export const lockHeldRule: CauseRule = {
   },
   // A client that polls a lock of its own design shows only as failed comparisons.
   against: (facts) =>
-    ifNoClientEvents(
+    textIfNoClientEvents(
       facts,
       ['abandonedLockWaits', 'failedComparisons'],
       'No client waited for a lock, or failed to take one. Elections are not counted.',
     ),
 };
 
-function holdsIn(facts: IndexedFacts): DetectedCause[] {
-  return [...Map.groupBy(clientConflictsIn(facts, 'heldLock'), conflictKey).values()]
-    .flatMap((sameHold) => episodesOf(sameHold, MAX_GAP_MS))
+function holdsIn(facts: IndexedIncidentFacts): DetectedCause[] {
+  return [...Map.groupBy(clientConflictsIn(facts, 'heldLock'), clientConflictKey).values()]
+    .flatMap((sameHold) => episodesOf(sameHold, MAX_CONFLICT_GAP_MS))
     .flatMap((episode) => {
       const [holder] = episode.parts;
       const waits = total(episode.parts, eventCountOf);
@@ -58,7 +58,7 @@ function holdsIn(facts: IndexedFacts): DetectedCause[] {
       // Earlier releases record a holder only when a request gives up.
       const abandoned = prefix === undefined ? waits : total(events('abandonedLockWaits'), eventCountOf);
       const waiter = dominantClient(events('abandonedLockWaits', 'lockWaitSeconds', 'busyLocks')).who;
-      const waited = `${waiter} ${abandoned > 0 ? `gave up waiting for the lock ${timesText(abandoned)}` : 'waited for the lock'}`;
+      const waited = `${waiter} ${abandoned > 0 ? `gave up waiting for the lock ${occurrenceCountText(abandoned)}` : 'waited for the lock'}`;
       // Nodes do not record when a lock is released, so the hold counts as ongoing until the next wait is overdue.
       const isOngoing = facts.nowUnixMs - episode.toUnixMs < MIN_HELD_MS + periodMs(episode) / (waits - 1);
       const isHarmful = abandoned > 0 || !isStandby(facts, holder);
@@ -71,14 +71,14 @@ function holdsIn(facts: IndexedFacts): DetectedCause[] {
         ...(isHarmful && {
           harm: { text: 'Some clients could not acquire a lock', weight: effectWeights.someClients },
         }),
-        evidence: [chartEvidence(episode, nodeSeries(facts.nodes, 'leases'), `In this time, ${waited}.`)],
+        evidence: [chartEvidence(episode, nodeSeriesKeys(facts.nodes, 'leases'), `In this time, ${waited}.`)],
         details: { who },
       };
     });
 }
 
 /** A standby was already waiting before the period, at a lock that does not change hands. `first`: its first wait. */
-function isStandby(facts: IndexedFacts, first: ClientConflict & Period): boolean {
+function isStandby(facts: IndexedIncidentFacts, first: ClientConflict & Period): boolean {
   const before = { fromUnixMs: first.fromUnixMs, toUnixMs: facts.fromUnixMs };
   const wasWaiting =
     first.fromUnixMs < facts.fromUnixMs &&

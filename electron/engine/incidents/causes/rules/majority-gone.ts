@@ -1,6 +1,6 @@
 /** Too few nodes could vote together. Other causes say why each one could not. */
 import { itemsDuring } from '../../../../shared/periods.ts';
-import { type CauseRule, chartEvidence, nodeSeries } from '../cause.ts';
+import { type CauseRule, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { periodsWithoutMajority } from '../effect.ts';
 import { wasNodeDown } from '../facts.ts';
 import { membersDuring } from '../tenure.ts';
@@ -16,7 +16,7 @@ export const majorityGoneRule: CauseRule = {
       evidence: [
         chartEvidence(
           period,
-          nodeSeries(facts.nodes, 'believedLeader'),
+          nodeSeriesKeys(facts.nodes, 'believedLeader'),
           `At least half of the ${membersDuring(facts, period).length} nodes were down, paused, without a working disk or cut off.`,
         ),
       ],

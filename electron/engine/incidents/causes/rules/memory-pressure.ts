@@ -2,16 +2,22 @@
 import {
   FULL_CGROUP_RATIO,
   FULL_MEMORY_RATIO,
-  LONG_PAUSE_MS,
+  LONG_EVENT_LOOP_PAUSE_MS,
 } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { isCgroupFull, isMemoryFull, CPU_STARVED_RATIO } from '../../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { highest, total } from '../../../../shared/statistics.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries } from '../cause.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { describeBusyNeighbour, joinRemarks } from '../culprits.ts';
-import { ifExitsAreKnown } from '../endings.ts';
-import { describeWorstValue, type IndexedFacts, type NodeFacts, type TimedSample, wasNodeDown } from '../facts.ts';
+import { textIfExitsKnown } from '../endings.ts';
+import {
+  describeWorstValue,
+  type IndexedIncidentFacts,
+  type NodeIncidentFacts,
+  type TimedSample,
+  wasNodeDown,
+} from '../facts.ts';
 import { signAboveThreshold } from '../signs.ts';
 import { durationText, percentText } from '../words.ts';
 
@@ -22,15 +28,15 @@ const WAITING_RATIO = 0.2;
 const BETWEEN_STALLS_MS = 5000;
 
 const isStalled = ({ longestPauseMs, lateMs, spanMs }: TimedSample) =>
-  (longestPauseMs ?? 0) >= LONG_PAUSE_MS || (lateMs ?? 0) >= spanMs * CPU_STARVED_RATIO;
+  (longestPauseMs ?? 0) >= LONG_EVENT_LOOP_PAUSE_MS || (lateMs ?? 0) >= spanMs * CPU_STARVED_RATIO;
 
 export const memoryPressureRule: CauseRule = {
   find: (facts) => facts.nodes.flatMap(stallsOf),
   sign: signOfFullMemory,
-  against: memoryInUse,
+  against: describeMemoryUse,
 };
 
-export function signOfFullMemory(facts: IndexedFacts): string | null {
+export function signOfFullMemory(facts: IndexedIncidentFacts): string | null {
   const used = (limit: number, what: string) => ({
     limit,
     say: (ratio: number) => `saw ${percentText(ratio)} of ${what} in use`,
@@ -43,13 +49,14 @@ export function signOfFullMemory(facts: IndexedFacts): string | null {
   );
 }
 
-const watchdogExits = ({ absences }: NodeFacts) => absences.filter(({ exitReason }) => exitReason === 'watchdog');
+const watchdogExits = ({ absences }: NodeIncidentFacts) =>
+  absences.filter(({ exitReason }) => exitReason === 'watchdog');
 
 /** A frozen node measures nothing, and its memory is free again after a restart. */
-const wasFrozen = (node: NodeFacts, period: Period) =>
+const wasFrozen = (node: NodeIncidentFacts, period: Period) =>
   [node.standstill ?? [], watchdogExits(node)].flat().some((freeze) => periodsOverlap(freeze, period));
 
-function signOfLimit(facts: IndexedFacts): string | null {
+function signOfLimit(facts: IndexedIncidentFacts): string | null {
   const node = facts.nodes.find(
     (one) => wasFrozen(one, facts) && one.samples.some((sample) => sample.cgroupMemoryRatio),
   );
@@ -57,7 +64,7 @@ function signOfLimit(facts: IndexedFacts): string | null {
 }
 
 /** null: a node did not measure its control group, or could measure nothing while it stalled. */
-export function memoryInUse(facts: IndexedFacts): string | null {
+export function describeMemoryUse(facts: IndexedIncidentFacts): string | null {
   const isBlind =
     facts.nodes.some((node) => wasFrozen(node, facts)) ||
     facts.samples.some(({ longestPauseMs }) => (longestPauseMs ?? 0) >= BLIND_MS);
@@ -69,7 +76,7 @@ export function memoryInUse(facts: IndexedFacts): string | null {
   );
   return isBlind || !host || !group
     ? null
-    : ifExitsAreKnown(facts, `The fullest host used ${host} of its memory, and ${group}.`);
+    : textIfExitsKnown(facts, `The fullest host used ${host} of its memory, and ${group}.`);
 }
 
 /** A stall, with the samples around it that show full memory, and how long tasks waited for memory during it. */
@@ -85,7 +92,7 @@ function waitedBetween(before: TimedSample | undefined, after: TimedSample | und
 const fullOf = (...samples: (TimedSample | undefined)[]) =>
   samples.flatMap((one) => (one && isMemoryFull(one) ? one : []));
 
-function memoryStalls(node: NodeFacts): Stall[] {
+function memoryStalls(node: NodeIncidentFacts): Stall[] {
   const { samples, standstill, present } = node;
   // A sample is taken after its stall, when the memory may be free again.
   const sampled = samples.flatMap((sample, at) =>
@@ -114,7 +121,7 @@ function describe(full: readonly TimedSample[], waitedMs: number): string {
     : 'its control group was waiting for memory';
 }
 
-function stallsOf(node: NodeFacts): DetectedCause[] {
+function stallsOf(node: NodeIncidentFacts): DetectedCause[] {
   const { name, hostName } = node;
   return episodesOf(memoryStalls(node), BETWEEN_STALLS_MS).map(({ parts, ...period }) => {
     const full = parts.flatMap((stall) => stall.full);
@@ -126,7 +133,7 @@ function stallsOf(node: NodeFacts): DetectedCause[] {
       text: `${name} on ${hostName} was short of memory`,
       details: { isHostShort: full.length > 0 && !full.some(isCgroupFull) },
       remark: joinRemarks(use, describeBusyNeighbour(node, period, 'memory')),
-      evidence: [chartEvidence(period, nodeSeries([node], 'eventLoopLagMs'), `${name} stalled while ${use}.`)],
+      evidence: [chartEvidence(period, nodeSeriesKeys([node], 'eventLoopLagMs'), `${name} stalled while ${use}.`)],
     };
   });
 }

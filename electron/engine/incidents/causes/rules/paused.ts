@@ -1,25 +1,25 @@
 /** The event loop had one long stall that lack of CPU time does not explain. */
-import { LONG_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { LONG_EVENT_LOOP_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { causeOfShortage } from '../../../../../cluster-node/shared/judgement/signs.ts';
 import { periodMs } from '../../../../shared/periods.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries } from '../cause.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { longestPauseIn } from '../effect.ts';
 import { findExitCauses } from '../endings.ts';
-import { describeWorstValue, type IndexedFacts, type NodeFacts, type TimedSample } from '../facts.ts';
+import { describeWorstValue, type IndexedIncidentFacts, type NodeIncidentFacts, type TimedSample } from '../facts.ts';
 import { signAboveThreshold } from '../signs.ts';
 import { durationText } from '../words.ts';
 
 const MIN_MS = 300;
 const SHORTAGES = [causeOfShortage.memory, causeOfShortage.cpu];
 
-export const pausedRule: CauseRule = {
+export const processPausedRule: CauseRule = {
   find: (facts) => [
     ...facts.nodes.flatMap((node) => [...pastPauses(node), ...lastingPause(facts, node)]),
     ...findExitCauses(facts, 'paused').map((one) => ({ ...one, symptomOf: ['memoryPressure'] as const })),
   ],
   sign: (facts) =>
     signAboveThreshold(facts, (sample) => (isForCpu(sample) ? 0 : sample.longestPauseMs), {
-      limit: LONG_PAUSE_MS,
+      limit: LONG_EVENT_LOOP_PAUSE_MS,
       say: (ms) => `paused for ${durationText(ms)}`,
     }),
   against: (facts) =>
@@ -33,7 +33,7 @@ export const pausedRule: CauseRule = {
 const isLong = (sample: TimedSample) => periodMs(longestPauseIn(sample)) >= MIN_MS;
 const isForCpu = (sample: TimedSample) => (sample.cpuWaitMs ?? 0) >= periodMs(longestPauseIn(sample)) / 2;
 
-function pastPauses(node: NodeFacts): DetectedCause[] {
+function pastPauses(node: NodeIncidentFacts): DetectedCause[] {
   return node.samples
     .filter((sample) => isLong(sample) && !isForCpu(sample))
     .map((sample) => {
@@ -47,7 +47,7 @@ function pastPauses(node: NodeFacts): DetectedCause[] {
         evidence: [
           chartEvidence(
             sample,
-            nodeSeries([node], 'eventLoopLagMs'),
+            nodeSeriesKeys([node], 'eventLoopLagMs'),
             `${node.name} paused for ${durationText(periodMs(pause))}; within ${durationText(sample.spanMs)} ${cpu}.`,
           ),
         ],
@@ -56,7 +56,7 @@ function pastPauses(node: NodeFacts): DetectedCause[] {
 }
 
 /** The process is there, but its record has ended and nobody hears from it. */
-function lastingPause(facts: IndexedFacts, node: NodeFacts): DetectedCause[] {
+function lastingPause(facts: IndexedIncidentFacts, node: NodeIncidentFacts): DetectedCause[] {
   const period = node.standstill;
   if (period === null) return [];
   const proof = `The process of ${node.name} exists, but it records nothing and does not respond.`;
@@ -66,19 +66,19 @@ function lastingPause(facts: IndexedFacts, node: NodeFacts): DetectedCause[] {
       ...frozen(node),
       nodes: [node],
       time: `${facts.at(period.fromUnixMs)} and has not resumed`,
-      evidence: [chartEvidence(period, nodeSeries(facts.nodes, 'decidedUpTo'), proof)],
+      evidence: [chartEvidence(period, nodeSeriesKeys(facts.nodes, 'decidedUpTo'), proof)],
       details: { isDown: true },
     },
   ];
 }
 
-const frozen = ({ name }: NodeFacts) => ({
+const frozen = ({ name }: NodeIncidentFacts) => ({
   text: 'was frozen',
   subject: { name, plural: 'were frozen' },
   symptomOf: SHORTAGES,
   hasJointAdvice: true,
 });
-const busy = (node: NodeFacts) => ({
+const busy = (node: NodeIncidentFacts) => ({
   text: 'was busy with one task',
   subject: { name: node.name, plural: 'were each busy with one task' },
   details: { isBusy: true },

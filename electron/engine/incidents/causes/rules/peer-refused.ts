@@ -1,11 +1,11 @@
 /** Two nodes reached each other, and one refused the other's certificate, identity or data. */
-import { isRefusal, type LinkProblem } from '../../../../../cluster-node/shared/contract/cluster/link-problems.ts';
+import { isLinkRefusal, type LinkProblem } from '../../../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import { asSentence, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { nodesAtFault, refusedLink } from '../../../../../cluster-node/shared/judgement/peer-refusals.ts';
+import { nodesCausingRefusals, refusedLink } from '../../../../../cluster-node/shared/judgement/peer-refusals.ts';
 import { episodesOf, toPeriod } from '../../../../shared/periods.ts';
 import { type CauseRule, journalEvidence } from '../cause.ts';
-import type { NodeFacts } from '../facts.ts';
-import { type LinkProblemPeriod, ifLinksAreKnown, linkRefusalsOf, signOfLinkProblem } from '../links.ts';
+import type { NodeIncidentFacts } from '../facts.ts';
+import { type LinkProblemPeriod, textIfLinksKnown, linkRefusalsOf, signOfLinkProblem } from '../links.ts';
 import { nodeNamesOf } from '../words.ts';
 import { hadWrongClock } from './certificates-expired.ts';
 
@@ -21,7 +21,7 @@ const linkOf = ({ flaw, sender, receiver }: LinkProblemPeriod) =>
   refusedLink(receiver.memberSlot, { memberSlot: sender.memberSlot, flaw });
 
 /** A node whose clock is behind refuses every certificate as not valid yet. */
-function clockBehind(nodes: readonly NodeFacts[]) {
+function clockBehind(nodes: readonly NodeIncidentFacts[]) {
   const hosts = [...new Set(nodes.map(({ hostName }) => hostName))];
   const clock = `clock${hosts.length > 1 ? 's' : ''}`;
   return {
@@ -36,7 +36,7 @@ export const peerRefusedRule: CauseRule = {
     episodesOf(linkRefusalsOf(facts), 0).flatMap((episode) => {
       const flaws = [...new Set(episode.parts.flatMap((part) => part.flaws))];
       const links = flaws.map(linkOf);
-      const atFault = nodesAtFault(links);
+      const atFault = nodesCausingRefusals(links);
       const refused = new Set(
         facts.nodes.filter(({ memberSlot }) => links.some((link) => link.refused === memberSlot)),
       );
@@ -65,6 +65,6 @@ export const peerRefusedRule: CauseRule = {
         ...(behind.length > 0 && clockBehind(behind)),
       };
     }),
-  sign: (facts) => signOfLinkProblem(facts, isRefusal),
-  against: (facts) => ifLinksAreKnown(facts, 'No node refused the certificate, identity or data of a peer.'),
+  sign: (facts) => signOfLinkProblem(facts, isLinkRefusal),
+  against: (facts) => textIfLinksKnown(facts, 'No node refused the certificate, identity or data of a peer.'),
 };

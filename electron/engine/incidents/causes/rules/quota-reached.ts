@@ -1,7 +1,7 @@
 /** Keys, their history or leases had filled the quota: the operator's, or what the host can spare. */
 import { clientKey, isConsoleClient } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
-  findExcessiveUse,
+  findExcessiveResourceUse,
   formatResourceUse,
 } from '../../../../../cluster-node/shared/contract/clients/resource-use.ts';
 import { FULL_QUOTA_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
@@ -16,11 +16,11 @@ import {
   type DetectedCause,
   effectWeights,
   journalEvidence,
-  nodeSeries,
+  nodeSeriesKeys,
 } from '../cause.ts';
 import { describeBusyNeighbour, describeMainClient, joinRemarks, trafficInPeriod } from '../culprits.ts';
 import { alarmsFor } from '../endings.ts';
-import { type IndexedFacts, type NodeFacts, samplesIn, wasNodeDown } from '../facts.ts';
+import { type IndexedIncidentFacts, type NodeIncidentFacts, samplesIn, wasNodeDown } from '../facts.ts';
 import { bytesReceived, mainLoadSource, withUnlistedClients } from '../load-source.ts';
 import { membersDuring } from '../tenure.ts';
 import { nodeNamesOf } from '../words.ts';
@@ -64,7 +64,7 @@ export const quotaReachedRule: CauseRule = {
           : { text: `Puts through ${nodeNamesOf(full)} were refused`, weight: effectWeights.oneNode },
         evidence: [
           ...reported.slice(0, 1),
-          chartEvidence(episode, nodeSeries(full, 'residentBytes'), `Memory usage of ${nodeNamesOf(full)}.`),
+          chartEvidence(episode, nodeSeriesKeys(full, 'residentBytes'), `Memory usage of ${nodeNamesOf(full)}.`),
         ],
         details: { demand: filled.demand },
       };
@@ -73,20 +73,20 @@ export const quotaReachedRule: CauseRule = {
     samples.some(({ isMemoryShort }) => isMemoryShort === 0) ? 'Every node stayed below its quota.' : null,
 };
 
-function quotaBefore({ samples }: NodeFacts, period: Period): number {
+function quotaBefore({ samples }: NodeIncidentFacts, period: Period): number {
   return (
     highest(itemsDuring(samples, periodEndingAt(period.fromUnixMs, FILLING.ms)), ({ quotaBytes }) => quotaBytes) ?? 0
   );
 }
 
 /** The database is full only because the quota fell. */
-function fittedEarlierQuota(node: NodeFacts, period: Period): boolean {
+function fittedEarlierQuota(node: NodeIncidentFacts, period: Period): boolean {
   const full = itemsDuring(node.samples, period).filter(({ isMemoryShort }) => isMemoryShort);
   return (highest(full, ({ storeBytes }) => storeBytes) ?? Infinity) < FULL_QUOTA_RATIO * quotaBefore(node, period);
 }
 
 /** The quota fell because the host had less memory to spare. */
-function lostQuota(node: NodeFacts, period: Period): boolean {
+function lostQuota(node: NodeIncidentFacts, period: Period): boolean {
   const usualBytes = quotaBefore(node, period);
   return itemsDuring(node.samples, period).some(
     ({ quotaBytes, memoryUsedRatio, cgroupMemoryRatio }) =>
@@ -95,19 +95,19 @@ function lostQuota(node: NodeFacts, period: Period): boolean {
   );
 }
 
-function quotaTaker(node: NodeFacts, period: Period): string | undefined {
+function quotaTaker(node: NodeIncidentFacts, period: Period): string | undefined {
   const neighbour = lostQuota(node, period) ? describeBusyNeighbour(node, period, 'memory') : undefined;
   return neighbour && `${neighbour} on ${node.hostName}`;
 }
 
 type Filling = Pick<DetectedCause, 'text' | 'remark'> & { readonly demand: ClientDemand };
 
-const sizeIn = (facts: IndexedFacts, period: Period) =>
+const sizeIn = (facts: IndexedIncidentFacts, period: Period) =>
   highest(samplesIn(facts, period), ({ storeBytes }) => storeBytes) ?? SMALLEST_QUOTA_BYTES;
 
-function filledByLeases(facts: IndexedFacts, period: Period): Filling | null {
+function filledByLeases(facts: IndexedIncidentFacts, period: Period): Filling | null {
   const { holdings = [] } = trafficInPeriod(facts.nodes, { ...period, fromUnixMs: period.fromUnixMs - 10_000 });
-  const holder = findExcessiveUse(holdings).find(({ resource }) => resource === 'leases');
+  const holder = findExcessiveResourceUse(holdings).find(({ resource }) => resource === 'leases');
   const amount = highest(samplesIn(facts, period), ({ leases }) => leases) ?? 0;
   const ratio = (amount * LEASE_BYTES) / sizeIn(facts, period);
   if (holder === undefined && ratio < 0.5) return null;
@@ -119,7 +119,7 @@ function filledByLeases(facts: IndexedFacts, period: Period): Filling | null {
 }
 
 /** The time in which the database filled up. Traffic from when it was still mostly empty did not fill it. */
-function growthBefore(facts: IndexedFacts, period: Period): Period {
+function growthBefore(facts: IndexedIncidentFacts, period: Period): Period {
   const recent = periodEndingAt(period.fromUnixMs, FILLING.ms);
   const smallBytes = MOSTLY_EMPTY_RATIO * sizeIn(facts, period);
   // A node that has just joined or restarted may be the only one with a small database.
@@ -132,7 +132,7 @@ function growthBefore(facts: IndexedFacts, period: Period): Period {
   return { ...recent, fromUnixMs: Math.min(recent.toUnixMs, ...starts) };
 }
 
-function filledByKeys(facts: IndexedFacts, period: Period): Filling {
+function filledByKeys(facts: IndexedIncidentFacts, period: Period): Filling {
   const traffic = withUnlistedClients(trafficInPeriod(facts.nodes, growthBefore(facts, period)));
   const source = mainLoadSource(traffic.clients, bytesReceived, total(traffic.methods, bytesReceived));
   // The traffic lists do not say which client called which method, so assume that all non-write bytes were this client's.

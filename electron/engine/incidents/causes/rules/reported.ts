@@ -2,12 +2,18 @@
 import { periodEndingAt } from '../../../../shared/periods.ts';
 import { type CauseRule, type DetectedCause, journalEvidence } from '../cause.ts';
 import { describeBusyNeighbour } from '../culprits.ts';
-import { findAlarmCauses, findExitCauses, exitsAndAlarms, hasFailedRun, ifExitsAreKnown } from '../endings.ts';
-import { ifCallsCounted, hasCurrentMetrics, type NodeFacts } from '../facts.ts';
-import { ifLinksAreKnown } from '../links.ts';
+import {
+  findAlarmCauses,
+  findExitCauses,
+  findExitAndAlarmCauses,
+  hasFailedNodeRun,
+  textIfExitsKnown,
+} from '../endings.ts';
+import { textIfCallsCounted, hasCurrentReleaseMetrics, type NodeIncidentFacts } from '../facts.ts';
+import { textIfLinksKnown } from '../links.ts';
 import { cannotConnectHarm } from '../refusals.ts';
-import { signOnHost } from '../signs.ts';
-import { memoryInUse, signOfFullMemory } from './memory-pressure.ts';
+import { signOfHostProblem } from '../signs.ts';
+import { describeMemoryUse, signOfFullMemory } from './memory-pressure.ts';
 
 const STOPPING = [
   'nodeStop',
@@ -22,15 +28,15 @@ const STOPPING = [
 const NEIGHBOUR_CHECK_MS = 60_000;
 
 /** Builds the rule for a cause that only the node's own report reveals. `text` rules the cause out, subject to `ifKnown`. */
-function reported(ifKnown: typeof ifExitsAreKnown, text: string): CauseRule {
-  return { find: exitsAndAlarms, against: (facts) => ifKnown(facts, text) };
+function reported(ifKnown: typeof textIfExitsKnown, text: string): CauseRule {
+  return { find: findExitAndAlarmCauses, against: (facts) => ifKnown(facts, text) };
 }
 
-export const exitRules = {
+export const exitCauseRules = {
   hostRestarted: {
     find: (facts) => findExitCauses(facts, 'hostRestarted'),
     // After an exit with an error, the record does not say whether the host also restarted.
-    against: (facts) => (hasFailedRun(facts) ? null : 'No host changed its boot ID.'),
+    against: (facts) => (hasFailedNodeRun(facts) ? null : 'No host changed its boot ID.'),
   },
   outOfMemory: {
     find: (facts) =>
@@ -41,26 +47,28 @@ export const exitRules = {
           describeBusyNeighbour(one.nodes[0], periodEndingAt(one.fromUnixMs, NEIGHBOUR_CHECK_MS), 'memory'),
       })),
     sign: signOfFullMemory,
-    against: memoryInUse,
+    against: describeMemoryUse,
   },
-  accessDenied: reported(ifExitsAreKnown, 'No node reported being denied access to its data.'),
+  accessDenied: reported(textIfExitsKnown, 'No node reported being denied access to its data.'),
   diskFailed: {
-    find: (facts) => [...exitsAndAlarms(facts, 'diskFailed'), ...facts.nodes.flatMap(readOnlyDisk)],
-    sign: (facts) => signOnHost(facts, ['drive', 'array']),
-    against: (facts) => ifExitsAreKnown(facts, 'No node encountered a disk error or a read-only file system.'),
+    find: (facts) => [...findExitAndAlarmCauses(facts, 'diskFailed'), ...facts.nodes.flatMap(readOnlyDisk)],
+    sign: (facts) => signOfHostProblem(facts, ['drive', 'array']),
+    against: (facts) => textIfExitsKnown(facts, 'No node encountered a disk error or a read-only file system.'),
   },
   outOfDescriptors: {
     find: (facts) => [
       ...findExitCauses(facts, 'outOfDescriptors'),
       ...findAlarmCauses(facts, 'outOfDescriptors').map((one) => ({ ...one, harm: cannotConnectHarm(false) })),
     ],
-    against: (facts) => ifExitsAreKnown(facts, 'No node exited or raised an alarm for lack of file descriptors.'),
+    against: (facts) => textIfExitsKnown(facts, 'No node exited or raised an alarm for lack of file descriptors.'),
   },
-  filesUnusable: reported(ifExitsAreKnown, 'No node failed to load its key, certificates or configuration.'),
+  filesUnusable: reported(textIfExitsKnown, 'No node failed to load its key, certificates or configuration.'),
   dataLost: {
-    find: (facts) => exitsAndAlarms(facts, 'dataLost'),
+    find: (facts) => findExitAndAlarmCauses(facts, 'dataLost'),
     against: (facts) =>
-      hasCurrentMetrics(facts) ? ifExitsAreKnown(facts, 'No node reported a missing file or refused its data.') : null,
+      hasCurrentReleaseMetrics(facts)
+        ? textIfExitsKnown(facts, 'No node reported a missing file or refused its data.')
+        : null,
   },
   killed: {
     find: (facts) => findExitCauses(facts, 'killed', ['nodeKill']),
@@ -68,28 +76,28 @@ export const exitRules = {
   },
   failed: {
     find: (facts) => findExitCauses(facts, 'failed'),
-    isFoundAsAnother: hasFailedRun,
-    against: (facts) => ifExitsAreKnown(facts, 'No node exited with an error.'),
+    isFoundAsAnother: hasFailedNodeRun,
+    against: (facts) => textIfExitsKnown(facts, 'No node exited with an error.'),
   },
   stopped: {
     find: (facts) => findExitCauses(facts, 'stopped', STOPPING),
-    isFoundAsAnother: hasFailedRun,
+    isFoundAsAnother: hasFailedNodeRun,
     against: () => 'No node recorded a clean shutdown.',
   },
 } satisfies Record<string, CauseRule>;
 
-export const addressRules = {
-  addressChanged: reported(ifLinksAreKnown, 'No node reported that its host lost its address.'),
-  nameUnresolved: reported(ifLinksAreKnown, "No node reported that a peer's name does not resolve."),
+export const addressCauseRules = {
+  addressChanged: reported(textIfLinksKnown, 'No node reported that its host lost its address.'),
+  nameUnresolved: reported(textIfLinksKnown, "No node reported that a peer's name does not resolve."),
 };
 
 export const alarmRaisedRule: CauseRule = {
-  ...reported(ifCallsCounted, 'No node reported any other alarm.'),
+  ...reported(textIfCallsCounted, 'No node reported any other alarm.'),
   explainsNothing: true,
 };
 
 /** Detects a read-only disk under a node that keeps running because it has no writes. Only its flight record has stopped. */
-function readOnlyDisk(node: NodeFacts): DetectedCause[] {
+function readOnlyDisk(node: NodeIncidentFacts): DetectedCause[] {
   const { present, samples, lastRun, readAtUnixMs, name, hostName } = node;
   if (!present?.isDiskReadOnly || lastRun !== null) return [];
   const period = { fromUnixMs: samples.at(-1)?.toUnixMs ?? readAtUnixMs - 1000, toUnixMs: readAtUnixMs };

@@ -1,8 +1,8 @@
 /** Requests or connections were refused again and again, because they exceed a limit of the node or cannot be met. */
 import { toPeriod } from '../../../../shared/periods.ts';
 import { total } from '../../../../shared/statistics.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
-import { type IndexedFacts, ifCallsCounted } from '../facts.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys, effectWeights } from '../cause.ts';
+import { type IndexedIncidentFacts, textIfCallsCounted } from '../facts.ts';
 import { rateLimitedPeriods } from '../load-source.ts';
 import { signOfRefusals, findRefusedClients } from '../refusals.ts';
 
@@ -13,11 +13,11 @@ export const requestRefusedRule: CauseRule = {
     signOfRefusals(facts, name, 'a request or connection') ??
     (facts.samples.some((one) => one.limitedCalls) ? 'a limit refused a request' : null),
   against: (facts) =>
-    ifCallsCounted(facts, 'No request or connection was repeatedly refused as too large, too many or invalid.'),
+    textIfCallsCounted(facts, 'No request or connection was repeatedly refused as too large, too many or invalid.'),
 };
 
 /** A limit is intended, so it weighs less than the problem that it was set against. */
-function limitEffects(facts: IndexedFacts): DetectedCause[] {
+function limitEffects(facts: IndexedIncidentFacts): DetectedCause[] {
   return rateLimitedPeriods(facts).map(({ count, source, ...episode }) => {
     const refused = total(episode.parts, (one) => one.limitedCalls);
     const effect = `delayed ${count - refused} and refused ${refused} requests`;
@@ -30,7 +30,7 @@ function limitEffects(facts: IndexedFacts): DetectedCause[] {
         text: refused > 0 ? 'Some requests failed' : 'Some requests were delayed',
         weight: effectWeights.oneClient,
       },
-      evidence: [chartEvidence(episode, nodeSeries(facts.nodes, 'callsPerSecond'), `The nodes ${effect}.`)],
+      evidence: [chartEvidence(episode, nodeSeriesKeys(facts.nodes, 'callsPerSecond'), `The nodes ${effect}.`)],
       details: { limit: null },
     };
   });

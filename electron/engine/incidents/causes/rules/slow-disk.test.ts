@@ -3,7 +3,7 @@ import {
   type RecordedSample,
   recordedSampleSchema,
 } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
-import { indexFacts } from '../facts.ts';
+import { indexIncidentFacts } from '../facts.ts';
 import { slowDiskRule } from './slow-disk.ts';
 
 type Figures = Partial<RecordedSample>;
@@ -21,7 +21,10 @@ function factsWith(trouble: readonly Figures[], usually: Figures = {}) {
   const names = { nodeId: 'n-00000001', name: 'node-1', hostId: 'h-00000001', hostName: 'db1', memberSlot: 1 };
   const node = { ...names, samples, events: [], readAtUnixMs: period.toUnixMs, lastRun: null, problem: null };
   const timing = { heartbeatMs: 50, electionTimeoutMs: 300 };
-  return indexFacts({ clusterId: 'c-00000001', ...period, ...timing, nodes: [node], acts: [], faults: [] }, 'UTC');
+  return indexIncidentFacts(
+    { clusterId: 'c-00000001', ...period, ...timing, nodes: [node], acts: [], faults: [] },
+    'UTC',
+  );
 }
 
 const found = (trouble: readonly Figures[], usually?: Figures) =>

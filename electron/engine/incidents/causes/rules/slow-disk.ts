@@ -10,17 +10,17 @@ import { isSyncStalled, pausesExplainSyncs } from '../../../../../cluster-node/s
 import type { Period } from '../../../../contract/period.ts';
 import { type Episode, episodesOf, periodMs, toPeriod, widenPeriod } from '../../../../shared/periods.ts';
 import { highest, anomalyThreshold, lowest, median, total, lowerQuartile } from '../../../../shared/statistics.ts';
-import { type CauseRule, type DetectedCause, hostSeries, chartEvidence, nodeSeries } from '../cause.ts';
+import { type CauseRule, type DetectedCause, hostSeriesKeys, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { describeBusyNeighbour, joinRemarks } from '../culprits.ts';
 import {
   describeWorstValue,
   diskHangOf,
   peerReportsAbout,
-  type IndexedFacts,
+  type IndexedIncidentFacts,
   longestPauseMs,
-  type NodeFacts,
+  type NodeIncidentFacts,
   type TimedSample,
-  isOutlier,
+  isNodeOutlier,
 } from '../facts.ts';
 import { signAboveThreshold } from '../signs.ts';
 import { durationText, percentText } from '../words.ts';
@@ -66,7 +66,7 @@ export const slowDiskRule: CauseRule = {
     ),
 };
 
-function slowEpisodes(node: NodeFacts, limitMs: number): Episode<TimedSample>[] {
+function slowEpisodes(node: NodeIncidentFacts, limitMs: number): Episode<TimedSample>[] {
   // A sync that was interrupted by a pause may end in the next sample.
   const isStalled = (sample: TimedSample) =>
     isSyncStalled(sample.longestSyncMs ?? 0, longestPauseMs(node, widenPeriod(sample, 100)));
@@ -76,7 +76,7 @@ function slowEpisodes(node: NodeFacts, limitMs: number): Episode<TimedSample>[] 
   return episodesOf(slow).filter(({ parts }) => total(parts, periodMs) >= LASTING_MS || parts.some(isStalled));
 }
 
-function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<TimedSample>): DetectedCause {
+function measured(facts: IndexedIncidentFacts, node: NodeIncidentFacts, episode: Episode<TimedSample>): DetectedCause {
   const longestMs = highest(episode.parts, ({ longestSyncMs }) => longestSyncMs) ?? 0;
   const medianMs = median(episode.parts, typicalMs) ?? 0;
   // The median covers only completed syncs, so check the longest sync too.
@@ -96,19 +96,19 @@ function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<TimedSa
     evidence: [
       chartEvidence(
         episode,
-        nodeSeries(facts.nodes, 'fsyncP99Ms'),
+        nodeSeriesKeys(facts.nodes, 'fsyncP99Ms'),
         `Syncs on ${node.name} took up to ${durationText(longestMs)}, and usually ${usually}.`,
       ),
-      chartEvidence(episode, hostSeries(node, 'ioPressureRatio'), device.proof),
+      chartEvidence(episode, hostSeriesKeys(node, 'ioPressureRatio'), device.proof),
     ],
     symptomOf: [
       ...(mayBeStarved ? (['memoryPressure', 'cpuStarved'] as const) : []),
-      ...(isSteady && isOutlier(facts, episode, typicalMs) ? [] : (['snapshot', 'clientsLoad'] as const)),
+      ...(isSteady && isNodeOutlier(facts, episode, typicalMs) ? [] : (['snapshot', 'clientsLoad'] as const)),
     ],
   };
 }
 
-function hangDetails(node: NodeFacts, syncMs: number): DetectedCause['details'] {
+function hangDetails(node: NodeIncidentFacts, syncMs: number): DetectedCause['details'] {
   if (diskHangOf(node)) return { hangs: node.present?.isCommitting ? 'alone' : 'inOutage' };
   return syncMs >= DISK_HANGS_AFTER_MS ? { hangs: 'earlier' } : {};
 }
@@ -128,7 +128,7 @@ function deviceVerdict(samples: readonly TimedSample[], syncMs: number): { remar
  * A hung disk also blocks the node's own flight record, so this uses what the node reported to its peers and the
  * console.
  */
-function unrecorded(node: NodeFacts): DetectedCause[] {
+function unrecorded(node: NodeIncidentFacts): DetectedCause[] {
   const hang = diskHangOf(node);
   const pending =
     hang && !node.samples.some(({ fromUnixMs }) => fromUnixMs > hang.fromUnixMs + STALLED_SYNC_MS)
@@ -147,7 +147,7 @@ function unrecorded(node: NodeFacts): DetectedCause[] {
     evidence: [
       chartEvidence(
         episode,
-        nodeSeries([node], 'fsyncP99Ms'),
+        nodeSeriesKeys([node], 'fsyncP99Ms'),
         `${node.name} reported this at the time. Its flight record for that time is missing.`,
       ),
     ],

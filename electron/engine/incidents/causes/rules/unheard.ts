@@ -1,9 +1,9 @@
 /** No peer heard the node, and its own record cannot be read. Its host may be off, frozen or cut off. */
 import type { Period } from '../../../../contract/period.ts';
 import { episodesOf, periodContains, toPeriod } from '../../../../shared/periods.ts';
-import { type CauseRule, chartEvidence, type DetectedCause, effectWeights, nodeSeries } from '../cause.ts';
-import { hasMajorityRecords } from '../effect.ts';
-import { type IndexedFacts, type NodeFacts, peerReportsAbout } from '../facts.ts';
+import { type CauseRule, chartEvidence, type DetectedCause, effectWeights, nodeSeriesKeys } from '../cause.ts';
+import { hasMajorityFlightRecords } from '../effect.ts';
+import { type IndexedIncidentFacts, type NodeIncidentFacts, peerReportsAbout } from '../facts.ts';
 
 export const unheardNodeRule: CauseRule = {
   explainsNothing: true,
@@ -27,7 +27,7 @@ export const unheardNodeRule: CauseRule = {
             evidence: [
               chartEvidence(
                 episode,
-                nodeSeries(facts.nodes, 'decidedUpTo'),
+                nodeSeriesKeys(facts.nodes, 'decidedUpTo'),
                 `No heartbeat came from ${node.name}, and it provided no flight record for that time.`,
               ),
             ],
@@ -41,12 +41,17 @@ export const unheardNodeRule: CauseRule = {
  * cause. A host that was lost before the period must not hide a new problem.
  */
 function asLostHost(
-  facts: IndexedFacts,
-  node: NodeFacts,
+  facts: IndexedIncidentFacts,
+  node: NodeIncidentFacts,
   silence: Period,
 ): Pick<DetectedCause, 'harm' | 'briefs' | 'remark'> {
   const isCurrent = !node.isRemoved && silence.fromUnixMs >= facts.fromUnixMs && facts.goesOn(silence);
-  if (node.problem === null || node.isHostReachable !== false || !isCurrent || !hasMajorityRecords(facts, silence))
+  if (
+    node.problem === null ||
+    node.isHostReachable !== false ||
+    !isCurrent ||
+    !hasMajorityFlightRecords(facts, silence)
+  )
     return {};
   return {
     harm: { text: `Writes through ${node.name} stopped`, weight: effectWeights.oneClient },

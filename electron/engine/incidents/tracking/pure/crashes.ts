@@ -5,7 +5,7 @@ import type { IncidentFacts, NodeRecording } from '../../../../contract/causes.t
 import { episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { type NodeAbsence, nodeAbsencesOf } from '../../causes/absences.ts';
 import { operatorActionAt } from '../../causes/facts.ts';
-import { timesText } from '../../causes/words.ts';
+import { occurrenceCountText } from '../../causes/words.ts';
 import type { TrackedSymptom } from './tracked-symptom.ts';
 
 const SAME_SERIES_MS = 600_000;
@@ -64,14 +64,14 @@ function mayBePlannedReboot({ samples, memberSlot }: NodeRecording, { fromUnixMs
   );
 }
 
-export function isSameSeries(a: TrackedSymptom, b: TrackedSymptom): boolean {
+export function isSameCrashSeries(a: TrackedSymptom, b: TrackedSymptom): boolean {
   return (
     a.key === b.key && Math.max(a.beganAtUnixMs - b.seenAtUnixMs, b.beganAtUnixMs - a.seenAtUnixMs) <= SAME_SERIES_MS
   );
 }
 
 /** A crash that `known` has already is not counted again. */
-export function joinSeries(known: TrackedSymptom, found: TrackedSymptom): TrackedSymptom {
+export function mergeCrashSeries(known: TrackedSymptom, found: TrackedSymptom): TrackedSymptom {
   const crashes = episodesOf([...(known.crashes ?? []), ...(found.crashes ?? [])], SAME_CRASH_MS)
     .map((same) => ({ ...toPeriod(same), ...(same.parts.some(({ isKill }) => isKill) && { isKill: true }) }))
     .slice(-MAX_CRASHES);
@@ -89,8 +89,8 @@ export function joinSeries(known: TrackedSymptom, found: TrackedSymptom): Tracke
   const [title, text] = [named.title, hasOnlyKills ? named.text : latest];
   const counts =
     kills === 0 || hasOnlyKills
-      ? timesText(crashes.length)
-      : `${timesText(crashes.length - kills)} and was killed ${timesText(kills)}`;
+      ? occurrenceCountText(crashes.length)
+      : `${occurrenceCountText(crashes.length - kills)} and was killed ${occurrenceCountText(kills)}`;
   const count = `${crashes.length === MAX_CRASHES ? 'at least ' : ''}${counts}`;
   return {
     ...known,

@@ -3,7 +3,7 @@
  * ended with it. A symptom that began long before, or lasts long after, is a separate incident.
  */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { conditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
+import { healthConditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type Incident, MAX_SYMPTOMS } from '../../../../contract/incidents.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { periodContains, periodMs, periodsOverlap, widenPeriod } from '../../../../shared/periods.ts';
@@ -21,7 +21,7 @@ const MAX_PAUSE_MS = 20_000;
 const MAX_REPEATS = 20;
 
 const rankOf = ({ condition }: TrackedSymptom) =>
-  condition ? conditionNames.indexOf(condition) : conditionNames.length;
+  condition ? healthConditionNames.indexOf(condition) : healthConditionNames.length;
 const endOf = ({ endedAtUnixMs }: TrackedSymptom) => endedAtUnixMs ?? Number.POSITIVE_INFINITY;
 /** Symptoms stored by an earlier release are not regrouped. Certificate, backup and growth problems are independent. */
 const standsAlone = ({ condition, kind }: TrackedSymptom) =>

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { ConditionName } from '../../../../../cluster-node/shared/judgement/judge.ts';
+import type { HealthConditionName } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type ProblemSubject, healthProblemOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import { IncidentLog } from './incident-log.ts';
 import { trackedSymptomSchema } from './tracked-symptom.ts';
@@ -13,7 +13,7 @@ const [first, second] = [1, 2].map((number) => ({
   hostId: `h-0000000${number}`,
 })) as [ProblemSubject, ProblemSubject];
 
-type Spell = readonly [ConditionName, ProblemSubject, fromSecond: number, toSecond: number];
+type Spell = readonly [HealthConditionName, ProblemSubject, fromSecond: number, toSecond: number];
 
 function watch(log: IncidentLog, spells: readonly Spell[], [from, to]: readonly [number, number]): IncidentLog {
   for (let at = from; at <= to; at += 1) {
@@ -85,7 +85,7 @@ describe('an incident', () => {
   });
 
   it('keeps its times, but only so many repeats of a symptom', () => {
-    const repeated = (condition: ConditionName, subject: ProblemSubject, from: number) =>
+    const repeated = (condition: HealthConditionName, subject: ProblemSubject, from: number) =>
       Array.from({ length: 50 }, (_, at): Spell => [condition, subject, from + 20 * at, from + 20 * at + 9]);
     const spells: Spell[] = [['noQuorum', orders, 0, 1000], ...repeated('alarm', first, 0)];
     const log = watch(new IncidentLog(), spells, [0, 1010]);
@@ -135,7 +135,7 @@ describe('an incident', () => {
 
   it('takes in the troubles of its hosts, but not those of other hosts and clusters, nor certificates', () => {
     const host = ({ hostId }: ProblemSubject) => ({ id: `${hostId}/disk`, name: 'db', clusterId: null, hostId });
-    const beside = (condition: ConditionName, subject: ProblemSubject) =>
+    const beside = (condition: HealthConditionName, subject: ProblemSubject) =>
       after(['nodeDown', first, 10, 30], [condition, subject, 10, 30]).length;
     expect(beside('hostBad', host(first))).toBe(1);
     expect(beside('hostBad', host(second))).toBe(2);

@@ -5,17 +5,20 @@ import type {
   NodeRunEnd,
 } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import {
-  isRefusal,
+  isLinkRefusal,
   LINK_PROBLEM_REPEAT_MS,
-  type PathProblem,
+  type NetworkPathProblem,
   type PeerRefusal,
-  RecentPathProblems,
+  RecentNetworkPathProblems,
 } from '../../../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import type { Alarm } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
-import { FINDING_REPEAT_MS, type HostFinding } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
+import {
+  HOST_FINDING_REPEAT_MS,
+  type HostFinding,
+} from '../../../../../cluster-node/shared/contract/host/host-report.ts';
 import type { NodeRecording } from '../../../../contract/causes.ts';
 
-export const REPLAY_STEP_MS = 1000;
+export const FLIGHT_REPLAY_STEP_MS = 1000;
 
 /** A node at one point in time. Without `sample` and `absence`, nothing is known of it. */
 export interface ReplayedNodeState {
@@ -26,7 +29,7 @@ export interface ReplayedNodeState {
   /** Why the node was not running. */
   readonly absence: { readonly way: NodeRunEnd['way'] | 'paused'; readonly text: string } | null;
   readonly alarms: readonly Alarm[];
-  readonly pathFlaws?: readonly PathProblem[] | undefined;
+  readonly pathFlaws?: readonly NetworkPathProblem[] | undefined;
   readonly refusals?: readonly PeerRefusal[] | undefined;
 }
 
@@ -42,11 +45,11 @@ export function createNodeReplayer(node: NodeRecording): (atUnixMs: number) => R
     while ((node.samples[next]?.atUnixMs ?? atUnixMs) < atUnixMs) next += 1;
     const sample = node.samples[next];
     const without = { node, sample: null, isStill: false, alarms: [] };
-    if (sample === undefined || sample.atUnixMs - sample.spanMs - REPLAY_STEP_MS / 2 > atUnixMs) {
+    if (sample === undefined || sample.atUnixMs - sample.spanMs - FLIGHT_REPLAY_STEP_MS / 2 > atUnixMs) {
       const end = ends.find(({ upToUnixMs, agoMs }) => atUnixMs <= upToUnixMs && atUnixMs >= upToUnixMs - agoMs);
       return { ...without, absence: end ?? null };
     }
-    if (sample.atUnixMs - (sample.longestPauseMs ?? 0) + REPLAY_STEP_MS < atUnixMs)
+    if (sample.atUnixMs - (sample.longestPauseMs ?? 0) + FLIGHT_REPLAY_STEP_MS < atUnixMs)
       return { ...without, absence: { way: 'paused', text: 'was frozen' } };
     const isStill = node.samples[next - 1]?.decidedUpTo === sample.decidedUpTo;
     return {
@@ -70,7 +73,7 @@ export function createFindingReplayer({ events }: NodeRecording): (atUnixMs: num
       // A new run repeats the active findings, but does not report those resolved while the node was down.
       if (kind === 'runBegan')
         for (const one of standing.values())
-          one.untilUnixMs = Math.min(one.untilUnixMs, event.atUnixMs + FINDING_REPEAT_MS.bad);
+          one.untilUnixMs = Math.min(one.untilUnixMs, event.atUnixMs + HOST_FINDING_REPEAT_MS.bad);
       if (finding === undefined) continue;
       if (kind === 'hostMended') standing.delete(finding.subject);
       else standing.set(finding.subject, { ...finding, untilUnixMs: Infinity });
@@ -83,7 +86,7 @@ export function createFindingReplayer({ events }: NodeRecording): (atUnixMs: num
 function flawPlayerOf(
   events: readonly RecordedEvent[],
 ): (atUnixMs: number, sample: RecordedSample) => Pick<ReplayedNodeState, 'refusals' | 'pathFlaws'> {
-  const paths = new RecentPathProblems();
+  const paths = new RecentNetworkPathProblems();
   const latest = new Map<number, PeerRefusal & { atUnixMs: number }>();
   let next = 0;
   return (atUnixMs, { peers }) => {
@@ -91,10 +94,11 @@ function flawPlayerOf(
     for (let event = events[next]; event !== undefined && event.atUnixMs <= atUnixMs; event = events[++next]) {
       const { flaw, memberSlot } = event;
       if (flaw && memberSlot) paths.record(memberSlot, flaw, event.atUnixMs);
-      if (flaw && memberSlot && isRefusal(flaw)) latest.set(memberSlot, { memberSlot, flaw, atUnixMs: event.atUnixMs });
+      if (flaw && memberSlot && isLinkRefusal(flaw))
+        latest.set(memberSlot, { memberSlot, flaw, atUnixMs: event.atUnixMs });
     }
     const refusals = [...latest.values()].filter(
-      (one) => atUnixMs - one.atUnixMs <= LINK_PROBLEM_REPEAT_MS + 2 * REPLAY_STEP_MS,
+      (one) => atUnixMs - one.atUnixMs <= LINK_PROBLEM_REPEAT_MS + 2 * FLIGHT_REPLAY_STEP_MS,
     );
     return { refusals, pathFlaws: paths.at(atUnixMs) };
   };

@@ -18,7 +18,7 @@ const plannedKinds: ReadonlySet<string> = new Set<Operation['kind']>([
   'failover',
 ]);
 
-export function isPlannedKind(kind: string): boolean {
+export function isPlannedOperationKind(kind: string): boolean {
   return plannedKinds.has(kind);
 }
 
@@ -51,7 +51,7 @@ export function isDueToMaintenance(trouble: HealthProblem, hostId: string, missi
   return trouble.hostId === hostId || (trouble.kind === 'noMargin' && missing.every((one) => one === hostId));
 }
 
-export function isPlanned(
+export function isDueToPlannedWork(
   trouble: HealthProblem,
   { atUnixMs, acts, nodes, clientAtUnixMs }: PlannedWorkContext,
 ): boolean {

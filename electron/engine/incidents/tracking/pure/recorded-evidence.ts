@@ -1,15 +1,18 @@
 /** Builds `HealthEvidence` from what the nodes recorded at one point in time. */
 import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
-import { servingReportIn } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
+import { clientServiceReportIn } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
 import { isStoppedByAlarm } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
 import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { legacyServingReport, STALLED_MS } from '../../../../../cluster-node/shared/judgement/client-service.ts';
+import {
+  legacyClientServiceReport,
+  REQUESTS_STALLED_AFTER_MS,
+} from '../../../../../cluster-node/shared/judgement/client-service.ts';
 import {
   type AbsenceReason,
   type HealthEvidence,
   type NodeEvidence,
-  type NodeReport,
-  silenceLimitMs,
+  type NodeHealthReport,
+  peerSilenceLimitMs,
 } from '../../../../../cluster-node/shared/judgement/evidence.ts';
 import { isMemoryFull, waitsForCpu } from '../../../../../cluster-node/shared/judgement/stalls.ts';
 import type { ClusterView } from '../../../../contract/model.ts';
@@ -20,7 +23,7 @@ interface Setting {
   readonly cluster: Pick<ClusterView, 'nodes'>;
 }
 
-export function recordedEvidence(
+export function recordedHealthEvidence(
   states: readonly ReplayedNodeState[],
   { facts, cluster }: Setting,
 ): Pick<HealthEvidence, 'voters' | 'nodes'> {
@@ -91,11 +94,12 @@ function leads({ node, sample }: ReplayedNodeState): boolean {
   return sample?.believedLeader === node.memberSlot && reachesQuorum(sample);
 }
 
-function reportOf(state: ReplayedNodeState, sample: RecordedSample, electionTimeoutMs: number): NodeReport {
+function reportOf(state: ReplayedNodeState, sample: RecordedSample, electionTimeoutMs: number): NodeHealthReport {
   const { node, alarms, isStill } = state;
-  const patienceMs = Math.max(silenceLimitMs(electionTimeoutMs), sample.spanMs / 2);
+  const patienceMs = Math.max(peerSilenceLimitMs(electionTimeoutMs), sample.spanMs / 2);
   const serving =
-    servingReportIn(sample, node.memberSlot) ?? legacyServingReport(sample.isMemoryShort === 1, sample.writes);
+    clientServiceReportIn(sample, node.memberSlot) ??
+    legacyClientServiceReport(sample.isMemoryShort === 1, sample.writes);
   // Nodes of earlier releases do not record a stall.
   const isStalled = sample.stalledMs === null && leads(state) && isStill && (sample.undecidedSlots ?? 0) > 0;
   return {
@@ -111,7 +115,7 @@ function reportOf(state: ReplayedNodeState, sample: RecordedSample, electionTime
     alarms,
     refusals: state.refusals,
     pathFlaws: state.pathFlaws,
-    serving: isStalled ? { ...serving, stalledMs: STALLED_MS } : serving,
+    serving: isStalled ? { ...serving, stalledMs: REQUESTS_STALLED_AFTER_MS } : serving,
   };
 }
 

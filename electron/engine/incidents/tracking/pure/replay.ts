@@ -11,9 +11,14 @@ import type { IncidentThresholds } from '../../../../contract/incidents.ts';
 import type { ClusterView } from '../../../../contract/model.ts';
 import { crashesIn } from './crashes.ts';
 import type { TrackedSymptom } from './tracked-symptom.ts';
-import { createFindingReplayer, type ReplayedNodeState, createNodeReplayer, REPLAY_STEP_MS } from './node-player.ts';
-import { isDueToMaintenance, isPlanned } from './planned.ts';
-import { recordedEvidence } from './recorded-evidence.ts';
+import {
+  createFindingReplayer,
+  type ReplayedNodeState,
+  createNodeReplayer,
+  FLIGHT_REPLAY_STEP_MS,
+} from './node-player.ts';
+import { isDueToMaintenance, isDueToPlannedWork } from './planned.ts';
+import { recordedHealthEvidence } from './recorded-evidence.ts';
 import { SymptomLog } from './symptom-log.ts';
 
 export interface SymptomReplayInput {
@@ -36,7 +41,7 @@ export function replaySymptoms(given: SymptomReplayInput): readonly TrackedSympt
   const hosts = facts.nodes.map(hostPlayerOf);
   // The nodes of a new cluster start one after the other, which is not an incident.
   let hasBegun = facts.fromUnixMs > cluster.createdAtUnixMs;
-  for (let atUnixMs = facts.fromUnixMs; atUnixMs <= facts.toUnixMs; atUnixMs += REPLAY_STEP_MS) {
+  for (let atUnixMs = facts.fromUnixMs; atUnixMs <= facts.toUnixMs; atUnixMs += FLIGHT_REPLAY_STEP_MS) {
     const states = players.map((play) => play(atUnixMs));
     const slowCommits = trend.take(paceOf(states, atUnixMs, given), thresholds);
     const { situation, findings } = judgeAt(states, { atUnixMs, slowCommits });
@@ -53,7 +58,7 @@ export function replaySymptoms(given: SymptomReplayInput): readonly TrackedSympt
       );
       if (holders.some(({ hostId }) => isDueToMaintenance(trouble, hostId, missingIn(situation)))) return true;
       const nodes = situation.nodes.map((node) => ({ ...node, isStopped: node.absence === 'stopped' }));
-      return isPlanned(trouble, { atUnixMs, acts: facts.acts, nodes, clientAtUnixMs: trend.clientAtUnixMs });
+      return isDueToPlannedWork(trouble, { atUnixMs, acts: facts.acts, nodes, clientAtUnixMs: trend.clientAtUnixMs });
     };
     log.take(
       {
@@ -77,7 +82,7 @@ export function replaySymptoms(given: SymptomReplayInput): readonly TrackedSympt
 /** Whether a coarse sample at this time may hold a transition, whose exact time is then unknown. */
 function isBlurred(nodes: readonly NodeRecording[], atUnixMs: number): boolean {
   const holds = (one: RecordedSample) =>
-    Math.abs(one.atUnixMs - one.spanMs / 2 - atUnixMs) <= one.spanMs / 2 + REPLAY_STEP_MS;
+    Math.abs(one.atUnixMs - one.spanMs / 2 - atUnixMs) <= one.spanMs / 2 + FLIGHT_REPLAY_STEP_MS;
   return nodes.some(({ samples }) => samples.some((one) => one.transitions !== 0 && isCoarseSample(one) && holds(one)));
 }
 
@@ -94,7 +99,7 @@ function judgeOf(given: SymptomReplayInput) {
     const isSame = ({ sample, absence, alarms }: ReplayedNodeState, at: number) =>
       sample === calm?.states[at]?.sample && absence === null && alarms.length === 0;
     if (calm !== null && !now.slowCommits && states.every(isSame)) return calm.verdict;
-    const verdict = judgeHealth({ cluster: given.cluster, ...now, ...recordedEvidence(states, given) });
+    const verdict = judgeHealth({ cluster: given.cluster, ...now, ...recordedHealthEvidence(states, given) });
     calm = verdict.findings.length === 0 ? { states, verdict } : null;
     return verdict;
   };

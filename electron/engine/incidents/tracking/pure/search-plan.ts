@@ -1,6 +1,6 @@
 /** Decides from the hosts' surveys which periods to replay, and which periods cannot be searched. */
 import {
-  RECORDED_SLOW_COMMITS,
+  SLOW_COMMIT_THRESHOLDS,
   type FlightRecordSummary,
 } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { IncidentThresholds } from '../../../../contract/incidents.ts';
@@ -29,21 +29,27 @@ export interface IncidentSearch {
 
 const LEAD_MS = 30_000;
 /** The first minutes of a cluster are replayed as a whole, so that the first start of its nodes is recognised. */
-export const CLUSTER_SETUP_MS = 10 * MINUTE_MS;
+export const CLUSTER_SETUP_WINDOW_MS = 10 * MINUTE_MS;
 /** The records of 0.4.0 and earlier hold less than this. */
 const OLD_RECORD_MS = 7 * 24 * HOUR_MS;
 const WINDOWS_PER_BATCH = 24;
 
 /** Oldest first, each at most an hour long. Between these windows, no node saw anything begin or end. */
-export function searchWindowsOf({ period, surveys, createdAtUnixMs, thresholds, deadlines }: IncidentSearch): Period[] {
+export function incidentSearchWindows({
+  period,
+  surveys,
+  createdAtUnixMs,
+  thresholds,
+  deadlines,
+}: IncidentSearch): Period[] {
   const isMoreSensitive =
-    thresholds.slowFactor < RECORDED_SLOW_COMMITS.slowFactor ||
-    thresholds.slowFloorMs < RECORDED_SLOW_COMMITS.slowFloorMs;
+    thresholds.slowFactor < SLOW_COMMIT_THRESHOLDS.slowFactor ||
+    thresholds.slowFloorMs < SLOW_COMMIT_THRESHOLDS.slowFloorMs;
   const tailMs = MINUTE_MS + 2 * thresholds.lastsSeconds * 1000;
   const wanted = [
     ...[period.fromUnixMs, ...deadlines].map((atUnixMs) => periodEndingAt(atUnixMs, 0)),
     periodEndingAt(period.toUnixMs, isMoreSensitive ? 24 * HOUR_MS : 5 * MINUTE_MS),
-    periodEndingAt(createdAtUnixMs + CLUSTER_SETUP_MS, CLUSTER_SETUP_MS),
+    periodEndingAt(createdAtUnixMs + CLUSTER_SETUP_WINDOW_MS, CLUSTER_SETUP_WINDOW_MS),
     ...surveys.flatMap(({ isOldAgent, recorded, transitions, summarized }) =>
       isOldAgent
         ? clipPeriods(recorded, periodEndingAt(period.toUnixMs, OLD_RECORD_MS))
@@ -58,7 +64,7 @@ export function searchWindowsOf({ period, surveys, createdAtUnixMs, thresholds, 
  * Newest first; the windows of a batch are oldest first. A batch reaches `overlapMs` into the next newer batch, so that
  * both see a problem that spans their boundary.
  */
-export function searchBatchesOf(windows: readonly Period[], overlapMs: number): Period[][] {
+export function incidentSearchBatches(windows: readonly Period[], overlapMs: number): Period[][] {
   const batches: Period[][] = [];
   for (let end = windows.length; end > 0; end -= WINDOWS_PER_BATCH) {
     const overlap = windows.slice(end, end + 1).flatMap((next) => splitPeriod(next, overlapMs).slice(0, 1));
@@ -71,6 +77,6 @@ export function searchBatchesOf(windows: readonly Period[], overlapMs: number): 
 export function unrecordedPeriods({ period, surveys, createdAtUnixMs }: IncidentSearch, quorum: number): Period[] {
   const recorded = surveys.flatMap(({ problem, recorded: own }) => (problem === null ? mergePeriods(own) : [period]));
   return uncoveredPeriods(period, periodsWithOverlap(quorum, recorded)).filter(
-    (gap) => periodMs(gap) > MINUTE_MS && gap.toUnixMs > createdAtUnixMs + CLUSTER_SETUP_MS,
+    (gap) => periodMs(gap) > MINUTE_MS && gap.toUnixMs > createdAtUnixMs + CLUSTER_SETUP_WINDOW_MS,
   );
 }

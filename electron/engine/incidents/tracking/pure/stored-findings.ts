@@ -12,15 +12,15 @@ import {
   periodsOverlap,
   widenPeriod,
 } from '../../../../shared/periods.ts';
-import { describeIncidentDuration, findingsIn, reportIn } from '../../../../shared/post-mortem.ts';
+import { describeIncidentDuration, incidentFindingsByRole, incidentReportIn } from '../../../../shared/post-mortem.ts';
 import { total } from '../../../../shared/statistics.ts';
 import { effectWeights } from '../../causes/cause.ts';
-import { WEIGHED_MS } from '../../causes/effect.ts';
+import { MAX_WEIGHTED_EFFECT_MS } from '../../causes/effect.ts';
 import type { PeriodAnalysis } from '../../causes/explain.ts';
 import { type IncidentOverview, incidentOverviewOf, totalDurationFigure } from '../../causes/overview.ts';
 import { fittingTitle } from '../../causes/report.ts';
 import { SAMPLE_SKEW_MS } from '../../causes/sentence.ts';
-import { MAX_TIMELINE_LINES } from '../../causes/timeline.ts';
+import { MAX_INCIDENT_TIMELINE_LINES } from '../../causes/timeline.ts';
 
 /** The timing error of an event in the coarsest samples. */
 const COARSE_MS = 60_000;
@@ -67,7 +67,7 @@ export function withStoredFindings(
   const timeline = timelineWith(lead, others, isWorse ? [] : linesOutside(ranked, fresh));
   return {
     ...base,
-    report: { ...reportIn(base), timeline },
+    report: { ...incidentReportIn(base), timeline },
     causes,
     ruledOut: fresh.ruledOut.filter(({ cause }) => !causes.some((one) => one.cause === cause)),
   };
@@ -75,7 +75,7 @@ export function withStoredFindings(
 
 /** The time of the effect, or else those of the causes. */
 const mainPeriodsOf = (explanation: IncidentExplanation): Period[] =>
-  explanation.effect ? [explanation.effect] : findingsIn(explanation).reasons;
+  explanation.effect ? [explanation.effect] : incidentFindingsByRole(explanation).reasons;
 
 function isSameProblem(fresh: IncidentExplanation, stored: IncidentExplanation): boolean {
   const [main] = mainPeriodsOf(fresh);
@@ -89,7 +89,7 @@ function severityOf({ effect }: IncidentExplanation, incidents: readonly Inciden
   if (effect === null) return 0;
   const outages = incidents.filter(isOutage).map(periodOfIncident);
   const stoppedMs = total(outages, (one) => (periodsOverlap(one, effect) ? overlapMs(one, asked) : 0));
-  return effectWeights.stopped * stoppedMs + Math.min(WEIGHED_MS, periodMs(effect));
+  return effectWeights.stopped * stoppedMs + Math.min(MAX_WEIGHTED_EFFECT_MS, periodMs(effect));
 }
 
 /** Sums up the period around the first of `known`. A problem that has ended counts with its stored times. */
@@ -107,7 +107,7 @@ function ledBy(
   overview: IncidentOverview | null,
 ): IncidentExplanation {
   const { verdict, sentence, effect } = explanation;
-  const report = reportIn(explanation);
+  const report = incidentReportIn(explanation);
   const duration = {
     label: `Incident ${incident.incidentId} lasted`,
     value: describeIncidentDuration(incident, fresh.toUnixMs),
@@ -155,18 +155,18 @@ const accountsFor = (known: CauseFinding, one: CauseFinding) =>
 function timelineWith(lead: IncidentExplanation, others: readonly IncidentExplanation[], added: Timeline): Timeline {
   const titles = others.map((one) => {
     const [{ fromUnixMs: atUnixMs } = one] = mainPeriodsOf(one);
-    return { kind: 'effect', atUnixMs, text: `${reportIn(one).title}.` } as const;
+    return { kind: 'effect', atUnixMs, text: `${incidentReportIn(one).title}.` } as const;
   });
   const replaced = others
     .flatMap(({ effect }) => (effect ? widenPeriod(effect, SAMPLE_SKEW_MS) : []))
     .filter((period) => !mainPeriodsOf(lead).some((main) => periodsOverlap(main, period)));
   const isKept = (line: Timeline[number]) => line.kind !== 'effect' || !isWithin(replaced, line);
-  const own = reportIn(lead).timeline.filter(isKept);
+  const own = incidentReportIn(lead).timeline.filter(isKept);
   const rest = [...titles, ...keyLinesFirst(added.filter(isKept))];
-  const room = MAX_TIMELINE_LINES - Math.min(rest.length, RESERVED_LINES);
+  const room = MAX_INCIDENT_TIMELINE_LINES - Math.min(rest.length, RESERVED_LINES);
   const kept = keyLinesFirst(own).slice(0, room);
   return [...own.filter((line) => kept.includes(line)), ...rest]
-    .slice(0, MAX_TIMELINE_LINES)
+    .slice(0, MAX_INCIDENT_TIMELINE_LINES)
     .sort((a, b) => a.atUnixMs - b.atUnixMs);
 }
 
@@ -179,10 +179,10 @@ const isWithin = (periods: readonly Period[], { atUnixMs }: Timeline[number]) =>
 /** The lines of `fresh` about other times than those of the stored post-mortems. */
 function linesOutside(stored: readonly StoredExplanation[], fresh: IncidentExplanation): Timeline {
   const told = stored.flatMap(({ incident, explanation }) => {
-    const lines = reportIn(explanation).timeline.map(({ atUnixMs }) => periodEndingAt(atUnixMs, 0));
+    const lines = incidentReportIn(explanation).timeline.map(({ atUnixMs }) => periodEndingAt(atUnixMs, 0));
     const coarse = isSameProblem(fresh, explanation) ? mainPeriodsOf(fresh) : [];
     const whole = episodesOf([periodOfIncident(incident), ...lines, ...coarse], Infinity);
     return whole.map((one) => widenPeriod(one, SAMPLE_SKEW_MS));
   });
-  return reportIn(fresh).timeline.filter((line) => !isWithin(told, line));
+  return incidentReportIn(fresh).timeline.filter((line) => !isWithin(told, line));
 }

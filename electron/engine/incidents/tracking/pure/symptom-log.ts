@@ -1,9 +1,9 @@
 /** Turns health problems into symptoms with a beginning and an end. Very brief problems are ignored. */
-import { conditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
+import { healthConditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type ProblemRecurrence, RecurrenceTracker } from '../../../../../cluster-node/shared/judgement/recurrence.ts';
 import type { HealthProblem } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import type { Symptom } from '../../../../contract/incidents.ts';
-import { isSameSeries, joinSeries } from './crashes.ts';
+import { isSameCrashSeries, mergeCrashSeries } from './crashes.ts';
 import { type TrackedSymptom, incidentNumberOf } from './tracked-symptom.ts';
 
 /** The problems at one point in time. */
@@ -147,10 +147,10 @@ export class SymptomLog {
 
   /** Crashes that are found later may connect two series. */
   #addCrashes(found: TrackedSymptom): void {
-    const same = this.symptoms.filter((one) => isSameSeries(one, found));
+    const same = this.symptoms.filter((one) => isSameCrashSeries(one, found));
     if (same.length === 0) return this.#add(found);
     this.symptoms = this.symptoms.filter((one) => !same.includes(one));
-    this.put([...same.reverse(), found].reduce(joinSeries));
+    this.put([...same.reverse(), found].reduce(mergeCrashSeries));
   }
 
   /** Joins two parts of one long symptom. Recordings are searched newest first, so its end may be found before its middle. */
@@ -199,7 +199,8 @@ export class SymptomLog {
 
 /** Keeps the worst condition so far, so that an outage that ends with an election is still named after its lost quorum. */
 function worstOf({ condition, past }: TrackedSymptom, now: HealthProblem): Pick<TrackedSymptom, 'condition' | 'past'> {
-  const wasWorse = condition !== undefined && conditionNames.indexOf(condition) < conditionNames.indexOf(now.condition);
+  const wasWorse =
+    condition !== undefined && healthConditionNames.indexOf(condition) < healthConditionNames.indexOf(now.condition);
   return wasWorse ? { condition, past } : { condition: now.condition, past: now.past };
 }
 

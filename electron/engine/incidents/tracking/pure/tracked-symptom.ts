@@ -1,6 +1,6 @@
 /** A symptom as the fleet file holds it. Earlier releases kept each as an incident, without the optional fields. */
 import * as z from 'zod';
-import { conditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
+import { healthConditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { incidentSchema } from '../../../../contract/incidents.ts';
 
 /** `incidentId` numbers the symptoms here. */
@@ -8,7 +8,7 @@ export const trackedSymptomSchema = incidentSchema.omit({ symptoms: true }).exte
   /** The number of the symptom's incident. */
   partOf: z.number().int().optional(),
   /** The symptom's worst condition so far, which `past` describes. */
-  condition: z.enum(conditionNames).optional().catch(undefined),
+  condition: z.enum(healthConditionNames).optional().catch(undefined),
   past: incidentSchema.pick({ title: true, text: true }).optional(),
 });
 export type TrackedSymptom = z.infer<typeof trackedSymptomSchema>;

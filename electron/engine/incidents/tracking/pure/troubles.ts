@@ -10,13 +10,13 @@ import type { FleetSnapshot } from '../../../../contract/fleet.ts';
 import type { HostHealthSummary } from '../../../../contract/host-health.ts';
 import type { IncidentThresholds } from '../../../../contract/incidents.ts';
 import type { ClusterView, HostView, NodeView } from '../../../../contract/model.ts';
-import { type DeduplicatedReasons, deduplicateHostReasons } from '../../../../shared/one-computer.ts';
+import { type DeduplicatedHostReasons, deduplicateHostReasons } from '../../../../shared/one-computer.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { isSilentPeer } from '../../../monitoring/status/member-status.ts';
 import { possiblyActiveFaults, type ObservedCluster } from '../../../monitoring/status/observed-cluster.ts';
 import { healthVerdictOf } from '../../../monitoring/status/verdict.ts';
 import { operationEndTime } from '../../../state/audit/pure/cluster-log.ts';
-import { type PlannedWorkContext, isDueToMaintenance, isPlanned } from './planned.ts';
+import { type PlannedWorkContext, isDueToMaintenance, isDueToPlannedWork } from './planned.ts';
 import type { ProblemSnapshot } from './symptom-log.ts';
 
 type Fleet = Pick<FleetSnapshot, 'clusters' | 'hosts' | 'atUnixMs'>;
@@ -31,7 +31,7 @@ interface Sources {
 export function currentProblems(fleet: Fleet, health: readonly HostHealthSummary[], sources: Sources): ProblemSnapshot {
   const { observedOf, trendOf, thresholds } = sources;
   const { clusters, hosts, atUnixMs } = fleet;
-  const judged = judgedClusters(fleet);
+  const judged = clustersToCheckForIncidents(fleet);
   const reported = deduplicateHostReasons(hosts, health);
   const isUnknown: ProblemSnapshot['isUnknown'] = ({ kind, clusterId, hostId }) => {
     if (kind === 'host') {
@@ -61,7 +61,7 @@ export function currentProblems(fleet: Fleet, health: readonly HostHealthSummary
   const isAccountedFor = (trouble: HealthProblem) => {
     if (clusters.some((one) => isInMaintenance(trouble, one))) return true;
     const cluster = judged.find(({ clusterId }) => clusterId === trouble.clusterId);
-    return cluster !== undefined && isPlanned(trouble, circumstancesOf(cluster, atUnixMs, sources));
+    return cluster !== undefined && isDueToPlannedWork(trouble, circumstancesOf(cluster, atUnixMs, sources));
   };
   const isInjected = ({ clusterId }: HealthProblem) =>
     clusters.some((one) => one.clusterId === clusterId && possiblyActiveFaults(one.faults).length > 0);
@@ -79,7 +79,7 @@ function isOnlyLate({ condition, clusterId, hostId }: HealthProblem, cluster: Cl
 }
 
 /** Leaves out clusters that are being removed, and those to whose hosts the engine is still connecting. */
-export function judgedClusters({ clusters, hosts }: Pick<Fleet, 'clusters' | 'hosts'>): ClusterView[] {
+export function clustersToCheckForIncidents({ clusters, hosts }: Pick<Fleet, 'clusters' | 'hosts'>): ClusterView[] {
   const isAwaited = ({ observedAtUnixMs, hostId }: NodeView) => {
     const host = hosts.find((one) => one.hostId === hostId);
     return observedAtUnixMs === null && host?.reachability.failure === null && !host.sample && !host.lastKnown;
@@ -137,7 +137,7 @@ function troublesOfCluster(observed: ObservedCluster, slowCommits: SlowCommits |
     );
 }
 
-function troublesOfHost({ hostId, name }: HostView, reported: DeduplicatedReasons | undefined): HealthProblem[] {
+function troublesOfHost({ hostId, name }: HostView, reported: DeduplicatedHostReasons | undefined): HealthProblem[] {
   const { reasons = [], alsoOf = [] } = reported ?? {};
   return hostHealthProblems({ id: hostId, name: formatList([name, ...alsoOf]), clusterId: null, hostId }, reasons);
 }

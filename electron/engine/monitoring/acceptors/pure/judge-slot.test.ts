@@ -1,9 +1,6 @@
 import { expect, test } from 'vitest';
 import { ballotOf } from '../../../../../cluster-node/shared/contract/cluster/ballot.ts';
-import type {
-  AcceptorFrontiers,
-  StoredSlot,
-} from '../../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
+import type { AcceptorProgress, StoredSlot } from '../../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import type { SlotVerdict } from '../../../../contract/slots.ts';
 import { type AcceptorAnswer, slotRows } from './slot-rows.ts';
 
@@ -11,16 +8,16 @@ const SLOT = 10;
 const first = ballotOf(1, 1);
 const second = ballotOf(2, 2);
 
-type Configuration = AcceptorFrontiers['configuration'];
+type Configuration = AcceptorProgress['configuration'];
 const threeVoters: Configuration = { configId: 1, fromSlot: 1, voters: [1, 2, 3], quorumSizes: null };
 
 /** A member and what it holds in the slot: [ballot, digest], nothing, "faulty", or no answer. */
 function member(
   memberSlot: number,
   has: readonly [number, number] | 'nothing' | 'faulty' | 'silent',
-  reported: Partial<AcceptorFrontiers> = {},
+  reported: Partial<AcceptorProgress> = {},
 ): AcceptorAnswer {
-  const frontiers: AcceptorFrontiers = {
+  const frontiers: AcceptorProgress = {
     promised: second,
     acceptedUpTo: SLOT,
     decidedUpTo: SLOT - 1,
@@ -130,7 +127,7 @@ test('a slot of an earlier configuration is judged by that one, where a node sti
 });
 
 test('what holds no value says why: a hole, not written yet, above everything, trimmed, or no answer', () => {
-  const cellOf = (reported: Partial<AcceptorFrontiers>) =>
+  const cellOf = (reported: Partial<AcceptorProgress>) =>
     slotRows({ fromSlot: SLOT, upToSlot: SLOT }, [member(1, 'nothing', reported)])[0]?.cells[0]?.state;
   expect(cellOf({ acceptedUpTo: 20 })).toBe('hole');
   expect(cellOf({ decidedUpTo: 20 })).toBe('unwritten');

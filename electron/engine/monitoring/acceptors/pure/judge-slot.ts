@@ -9,12 +9,12 @@
  */
 import { type Ballot, formatBallot } from '../../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { majorityOf } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { AcceptorFrontiers } from '../../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
+import type { AcceptorProgress } from '../../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AcceptorView, SlotVerdict, SlotCell } from '../../../../contract/slots.ts';
 
 type Value = Extract<SlotCell, { state: 'value' }>;
-type Configuration = AcceptorFrontiers['configuration'];
+type Configuration = AcceptorProgress['configuration'];
 
 export interface SlotCopy {
   readonly acceptor: AcceptorView;
@@ -89,7 +89,7 @@ function undecided(among: {
 function governing(slot: number, copies: readonly SlotCopy[]): Configuration | null {
   const known = copies.flatMap(({ acceptor: { frontiers } }) => frontiers ?? []);
   const newestId = Math.max(0, ...known.map(({ configuration }) => configuration.configId));
-  const governs = ({ configuration: { configId, fromSlot }, decidedUpTo }: AcceptorFrontiers) =>
+  const governs = ({ configuration: { configId, fromSlot }, decidedUpTo }: AcceptorProgress) =>
     slot >= fromSlot && (configId === newestId || slot <= decidedUpTo + 1);
   return known.find(governs)?.configuration ?? null;
 }

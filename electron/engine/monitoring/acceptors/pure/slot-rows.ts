@@ -1,8 +1,5 @@
 /** Combines the answers of several acceptors into one row per slot. */
-import type {
-  AcceptorFrontiers,
-  StoredSlot,
-} from '../../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
+import type { AcceptorProgress, StoredSlot } from '../../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import type { AcceptorView, SlotCell, SlotRow } from '../../../../contract/slots.ts';
 import { judgeSlot } from './judge-slot.ts';
 
@@ -31,7 +28,7 @@ export function slotRows(
   });
 }
 
-function withoutValue(slot: number, frontiers: AcceptorFrontiers | null): SlotCell {
+function withoutValue(slot: number, frontiers: AcceptorProgress | null): SlotCell {
   if (frontiers === null) return { slot, state: 'unknown' };
   if (slot < frontiers.firstSlot) return { slot, state: 'trimmed' };
   if (slot <= frontiers.decidedUpTo) return { slot, state: 'unwritten' };

@@ -3,7 +3,7 @@ import type { ActiveFault } from '../../../../../cluster-node/shared/contract/fa
 import { isolateMember, cutOutgoingLinks } from '../../../../shared/partitions.ts';
 import {
   type KnownFault,
-  nodesExpectedToDrop,
+  nodesExpectedToDropMessages,
   newFault,
   markNotInjected,
   restoredFault,
@@ -125,6 +125,6 @@ describe('who must bite', () => {
     ['the mute one cannot hold it: its receivers', cutOutgoingLinks(1, [1, 2, 3]), [2, 3], [1, 2, 3], [2, 3]],
     ['a dead peer sends nothing', isolateMember(1, [1, 2, 3]), [2, 3], [2, 3], []],
   ])('%s', (...[, cut, holders, alive, expected]) => {
-    expect(nodesExpectedToDrop(cut, { holders, alive })).toEqual(expected);
+    expect(nodesExpectedToDropMessages(cut, { holders, alive })).toEqual(expected);
   });
 });

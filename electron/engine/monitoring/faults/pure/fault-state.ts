@@ -132,7 +132,7 @@ export interface NodeFaultEvent {
  * Takes the start time from the first node and the end time from the last node, once all nodes have reported. Neither
  * may be later than the console's own observation, because a newly connected host's clock offset is imprecise.
  */
-export function withNodeTimes(
+export function withFaultEventTimes(
   { view, heldSinceUnixMs = Number.POSITIVE_INFINITY }: KnownFault,
   times: readonly NodeFaultEvent[],
 ): FaultView {
@@ -200,7 +200,7 @@ export function markNotInjected(fault: KnownFault, nowUnixMs: number): KnownFaul
  * Nodes that must drop messages if the fault is active. The sender drops messages before sending. So a receiver only
  * drops them if the sender does not hold the fault.
  */
-export function nodesExpectedToDrop(
+export function nodesExpectedToDropMessages(
   links: readonly Link[],
   at: { holders: readonly number[]; alive: readonly number[] },
 ): number[] {

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import {
-  linksBetween,
+  linksBetweenGroups,
   bridgePartition,
-  splitInHalves,
+  halvesPartition,
   isolateMember,
-  leaderInMinority,
+  leaderMinorityPartition,
   cutOutgoingLinks,
 } from '../../../../shared/partitions.ts';
 import { partitionTitle } from './fault-title.ts';
@@ -15,11 +15,15 @@ const members = five.map((memberSlot) => ({ memberSlot, name: `node-${memberSlot
 describe('a partition', () => {
   it.each([
     ['isolate one', isolateMember(4, five), 'node-4 cut off from node-1, node-2, node-3 and node-5'],
-    ['halves', splitInHalves(five), 'node-4 and node-5 cut off from node-1, node-2 and node-3'],
-    ['leader in the minority', leaderInMinority(4, five), 'node-1 and node-4 cut off from node-2, node-3 and node-5'],
+    ['halves', halvesPartition(five), 'node-4 and node-5 cut off from node-1, node-2 and node-3'],
+    [
+      'leader in the minority',
+      leaderMinorityPartition(4, five),
+      'node-1 and node-4 cut off from node-2, node-3 and node-5',
+    ],
     [
       'three groups',
-      linksBetween([[1, 2], [3, 4], [5]]),
+      linksBetweenGroups([[1, 2], [3, 4], [5]]),
       '3 groups cut off from each other (node-1 and node-2; node-3 and node-4; node-5)',
     ],
     ['one-way', cutOutgoingLinks(1, [1, 2, 3]), 'node-1 → node-2, node-1 → node-3'],

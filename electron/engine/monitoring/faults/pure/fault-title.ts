@@ -1,6 +1,6 @@
 /** Describes a partition by its groups, or link by link if there are none. */
 import type { Link } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
-import { linksBetween, groupsTitle } from '../../../../shared/partitions.ts';
+import { linksBetweenGroups, partitionGroupsTitle } from '../../../../shared/partitions.ts';
 
 const MAX_LISTED_LINKS = 6;
 
@@ -14,8 +14,8 @@ export function partitionTitle(
   const slots = members.map((member) => member.memberSlot);
   const cut = new Set(links.map(({ from, to }) => `${from}>${to}`));
   const groups = connectedGroups(slots, cut);
-  if (groups.length > 1 && linksBetween(groups).length === cut.size)
-    return groupsTitle(
+  if (groups.length > 1 && linksBetweenGroups(groups).length === cut.size)
+    return partitionGroupsTitle(
       groups.map((group) => group.map(nameOf)),
       isCut,
     );

@@ -20,7 +20,7 @@ const HORIZON = 10;
 /** Quantile of the normal distribution for 95 % confidence. */
 const Z = 1.96;
 
-export function forecastFull(points: readonly UsagePoint[]): DiskForecast {
+export function forecastDiskFull(points: readonly UsagePoint[]): DiskForecast {
   const known = points.flatMap(({ atUnixMs, value }) => (value === null ? [] : [{ atUnixMs, value }]));
   const [first, last] = [known[0], known.at(-1)];
   if (!first || !last || known.length < MIN_POINTS) return none('this console has not monitored it for long enough');

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../../../cluster-node/shared/basics/random.ts';
 import type { DiskSample, HostSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
-import { forecastFull } from './forecast.ts';
+import { forecastDiskFull } from './forecast.ts';
 import { type HostFindings, judgeHost } from './host-verdict.ts';
-import { judgeSync } from './sync-verdict.ts';
+import { judgeDiskSync } from './sync-verdict.ts';
 
 const T = 1_700_000_000_000;
 const HOUR = 3_600_000;
@@ -13,7 +13,7 @@ describe('when a disk will be full', () => {
     Array.from({ length: count }, (_, at) => ({ atUnixMs: T + at * stepMs, value: value(at) }));
 
   it('of one that fills evenly, with the moment between the bounds', () => {
-    const forecast = forecastFull(points(600, (at) => 0.5 + at * 0.0004));
+    const forecast = forecastDiskFull(points(600, (at) => 0.5 + at * 0.0004));
     if (forecast.kind !== 'fills') throw new Error(forecast.why);
     const exact = T + (0.5 / 0.0004) * 60_000;
     expect(Math.abs(forecast.fullAtUnixMs - exact)).toBeLessThan(HOUR / 2);
@@ -25,7 +25,7 @@ describe('when a disk will be full', () => {
     const random = new Random(seed);
     const next = () => random.next();
     const slope = 0.0002 + next() * 0.0003;
-    const forecast = forecastFull(points(600, (at) => 0.4 + at * slope + (next() - 0.5) * 0.02));
+    const forecast = forecastDiskFull(points(600, (at) => 0.4 + at * slope + (next() - 0.5) * 0.02));
     if (forecast.kind !== 'fills') throw new Error(forecast.why);
     const exact = T + (0.6 / slope) * 60_000;
     const slack = 0.1 * (exact - T);
@@ -50,11 +50,11 @@ describe('when a disk will be full', () => {
       /^this console has not monitored it for long enough$/,
     ],
   ])('is not foretold of one %s', (_, value, why) => {
-    expect(forecastFull(points(600, value))).toEqual({ kind: 'none', why: expect.stringMatching(why) as string });
+    expect(forecastDiskFull(points(600, value))).toEqual({ kind: 'none', why: expect.stringMatching(why) as string });
   });
 
   it('is not moved by a snapshot that comes and goes', () => {
-    const forecast = forecastFull(points(600, (at) => 0.5 + at * 0.0004 + (at % 100 < 10 ? 0.1 : 0)));
+    const forecast = forecastDiskFull(points(600, (at) => 0.5 + at * 0.0004 + (at % 100 < 10 ? 0.1 : 0)));
     if (forecast.kind !== 'fills') throw new Error(forecast.why);
     expect(Math.abs(forecast.fullAtUnixMs - (T + 1250 * 60_000))).toBeLessThan(3 * HOUR);
   });
@@ -76,7 +76,7 @@ describe('syncs of a node beside its device', () => {
     [80, disk, 'warn', 'the latency of the device is unknown'],
     [5, null, 'unknown', 'is unknown'],
   ])('%s ms', (nodeP99Ms, figures, level, text) => {
-    expect(judgeSync({ nodeP99Ms, nodeP50Ms: nodeP99Ms, disk: figures })).toEqual({
+    expect(judgeDiskSync({ nodeP99Ms, nodeP50Ms: nodeP99Ms, disk: figures })).toEqual({
       level,
       text: expect.stringContaining(text) as string,
     });

@@ -13,10 +13,13 @@ import {
   roundDuration,
   upperFirst,
 } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { type Devices, layerName } from '../../../../../cluster-node/shared/contract/host/devices.ts';
-import type { Drives, Hardware } from '../../../../../cluster-node/shared/contract/host/hardware.ts';
+import { type HostDevices, storageLayerName } from '../../../../../cluster-node/shared/contract/host/devices.ts';
+import type { Drives, HardwareReadings } from '../../../../../cluster-node/shared/contract/host/hardware.ts';
 import type { HostFinding } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
-import { networkProblems, storageProblems } from '../../../../../cluster-node/shared/judgement/device-problems.ts';
+import {
+  networkCardProblems,
+  storageLayerProblems,
+} from '../../../../../cluster-node/shared/judgement/device-problems.ts';
 import type { DriveVerdict } from '../../../../../cluster-node/shared/judgement/drive-verdict.ts';
 import {
   cpuProblems,
@@ -25,12 +28,12 @@ import {
   memoryErrorProblems,
   raidProblems,
   BUSIEST_PROGRAMS_ADVICE,
-  usedShare,
+  usedRatioOf,
   diskSpaceProblems,
 } from '../../../../../cluster-node/shared/judgement/host-problems.ts';
 import type { DiskForecast, HealthReason, HostHealthSummary } from '../../../../contract/host-health.ts';
 import { DAY_MS } from '../../../../contract/period.ts';
-import type { SyncVerdict } from './sync-verdict.ts';
+import type { DiskSyncVerdict } from './sync-verdict.ts';
 
 export interface HostFindings {
   readonly hostId: string;
@@ -40,16 +43,16 @@ export interface HostFindings {
   readonly sampledAtUnixMs: number | null;
   readonly clock: { readonly offsetMs: number | null; readonly doubtMs: number | null };
   /** null: not read, or too old. */
-  readonly hardware: Hardware | null;
+  readonly hardware: HardwareReadings | null;
   readonly drives: Drives | null;
-  readonly devices?: readonly Devices[] | undefined;
+  readonly devices?: readonly HostDevices[] | undefined;
   readonly verdicts: readonly DriveVerdict[];
   readonly foundByNodes?: readonly HostFinding[];
   /** The nodes that expect their data disk to fill up. */
   readonly filling?: readonly { readonly node: string; readonly disk: GrowthForecast }[];
   /** Keyed by mount point. Empty if forecasts were not computed. */
   readonly forecasts: ReadonlyMap<string, DiskForecast>;
-  readonly syncs: readonly { readonly node: string; readonly verdict: SyncVerdict }[];
+  readonly syncs: readonly { readonly node: string; readonly verdict: DiskSyncVerdict }[];
 }
 
 /** Warn from this clock offset on. Logs and certificates need the right time, heartbeats and leases do not. */
@@ -101,7 +104,7 @@ function driveReasons({ verdicts, foundByNodes = [] }: HostFindings): HealthReas
 /** Uses both sources: the nodes' findings arrive with the first sample, and the agent reports while nodes are down. */
 function deviceReasons({ hardware, devices = [], foundByNodes = [] }: HostFindings): HealthReason[] {
   const sources = [
-    ...devices.map(({ layers, cards }) => [...storageProblems(layers), ...networkProblems(cards)]),
+    ...devices.map(({ layers, cards }) => [...storageLayerProblems(layers), ...networkCardProblems(cards)]),
     ...foundByNodes.map(({ part, ...found }) => (part === 'array' || part === 'network' ? [found] : [])),
     raidProblems(hardware),
   ];
@@ -133,7 +136,7 @@ function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): 
   if (forecast?.kind === 'fills') {
     const inMs = forecast.earliestUnixMs - nowUnixMs;
     if (inMs < 7 * DAY_MS)
-      say(inMs < DAY_MS ? 'bad' : 'warn', `${describeForecast(forecast, nowUnixMs)}.`, FREE_SPACE_ADVICE);
+      say(inMs < DAY_MS ? 'bad' : 'warn', `${describeDiskForecast(forecast, nowUnixMs)}.`, FREE_SPACE_ADVICE);
   }
   const waits = Math.max(disk.flushLatencyMs ?? 0, disk.writeLatencyMs ?? 0);
   if (waits >= 100)
@@ -146,15 +149,15 @@ function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): 
 }
 
 /** "At the current rate it will be full in about 3 d (between 2 d and 5 d)". */
-export function describeForecast(forecast: Extract<DiskForecast, { kind: 'fills' }>, nowUnixMs: number): string {
+export function describeDiskForecast(forecast: Extract<DiskForecast, { kind: 'fills' }>, nowUnixMs: number): string {
   const period = (atUnixMs: number) => formatDuration(roundDuration(Math.max(3_600_000, atUnixMs - nowUnixMs)));
   const { fullAtUnixMs, earliestUnixMs, latestUnixMs } = forecast;
   return `At the current rate it will be full in about ${period(fullAtUnixMs)} (between ${period(earliestUnixMs)} and ${period(latestUnixMs)})`;
 }
 
-function memoryReasons(sample: HostSample, hardware: Hardware | null): HealthReason[] {
+function memoryReasons(sample: HostSample, hardware: HardwareReadings | null): HealthReason[] {
   const found: HealthReason[] = memoryErrorProblems(hardware);
-  const used = usedShare(sample.memoryTotalBytes, sample.memoryAvailableBytes);
+  const used = usedRatioOf(sample.memoryTotalBytes, sample.memoryAvailableBytes);
   if (used !== null && used > FULL_MEMORY_RATIO)
     found.push({
       level: 'warn',
@@ -203,7 +206,7 @@ function clockReasons({ clock }: HostFindings): HealthReason[] {
   ];
 }
 
-function syncReason(node: string, { level, text }: SyncVerdict): HealthReason[] {
+function syncReason(node: string, { level, text }: DiskSyncVerdict): HealthReason[] {
   return level === 'warn'
     ? [
         {
@@ -242,15 +245,15 @@ function unknownDrives(verdicts: HostFindings['verdicts']) {
   }));
 }
 
-function unknownLayers(devices: readonly Devices[]) {
+function unknownLayers(devices: readonly HostDevices[]) {
   const layers = devices.flatMap((one) => one.layers).filter(({ state }) => state === 'unknown');
   return [...Map.groupBy(layers, ({ why }) => why ?? null)].map(([why, same]) => ({
-    subject: [...new Set(same.map(layerName))].join(', '),
+    subject: [...new Set(same.map(storageLayerName))].join(', '),
     why,
   }));
 }
 
-export function maxTemperature(hardware: Hardware | null): number | null {
+export function maxTemperature(hardware: HardwareReadings | null): number | null {
   const all = (hardware?.temperatures.found ?? []).map(({ celsius }) => celsius);
   return all.length === 0 ? null : Math.max(...all);
 }

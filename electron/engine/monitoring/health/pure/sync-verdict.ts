@@ -5,21 +5,21 @@ import { formatDuration } from '../../../../../cluster-node/shared/contract/comm
 
 const SLOW_DEVICE_MS = 10;
 
-export interface SyncLatencies {
+export interface DiskSyncLatencies {
   /** 99th percentile of the node's group commits. null: it made none. */
   readonly nodeP99Ms: number | null;
   readonly nodeP50Ms: number | null;
   readonly disk: Pick<DiskSample, 'flushLatencyMs' | 'writeLatencyMs' | 'queueDepth' | 'busyRatio'> | null;
 }
 
-export interface SyncVerdict {
+export interface DiskSyncVerdict {
   readonly text: string;
   readonly level: 'ok' | 'warn' | 'unknown';
 }
 
-export const unknownSyncVerdict: SyncVerdict = { level: 'unknown', text: 'the node is not reporting' };
+export const unknownDiskSyncVerdict: DiskSyncVerdict = { level: 'unknown', text: 'the node is not reporting' };
 
-export function judgeSync({ nodeP99Ms, nodeP50Ms, disk }: SyncLatencies): SyncVerdict {
+export function judgeDiskSync({ nodeP99Ms, nodeP50Ms, disk }: DiskSyncLatencies): DiskSyncVerdict {
   if (nodeP99Ms === null) return { level: 'unknown', text: 'the node did not sync during this second' };
   const isSlow = (nodeP50Ms ?? 0) >= SLOW_SYNC_MS;
   const device = Math.max(disk?.flushLatencyMs ?? -1, disk?.writeLatencyMs ?? -1);

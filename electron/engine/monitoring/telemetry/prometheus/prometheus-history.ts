@@ -3,7 +3,7 @@
  * not have.
  */
 import type { HistoryBatch, HistoryQuery } from '../../../../contract/history.ts';
-import { splitSeriesKey, subjectKindOf } from '../../../../contract/metrics.ts';
+import { splitSeriesKey, metricSubjectKindOf } from '../../../../contract/metrics.ts';
 import { diskMetricSources, hostMetricSources, nodeMetricSources } from '../rings/sources.ts';
 import type { PrometheusServer } from './server.ts';
 
@@ -68,7 +68,7 @@ interface ExpressionContext {
 export function promQlOf(key: string, { windowSeconds, peakSeconds, addressOf }: ExpressionContext): string | null {
   const { subject, metric } = splitSeriesKey(key);
   const window = `${windowSeconds}s`;
-  switch (subjectKindOf(subject)) {
+  switch (metricSubjectKindOf(subject)) {
     case 'node': {
       const node = `and on (job, instance) synod_node_info{node_id=${quoted(subject)}}`;
       const peakOf = (gauge: string) => (peakSeconds ? `max_over_time(${gauge}[${peakSeconds}s])` : gauge);

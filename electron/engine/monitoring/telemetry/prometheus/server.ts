@@ -21,7 +21,7 @@ const instantSchema = z.object({
 });
 const errorSchema = z.object({ status: z.literal('error'), error: z.string() });
 
-export interface RangeQuery {
+export interface PrometheusRangeQuery {
   readonly expression: string;
   /** Unix seconds. Both ends are inclusive. */
   readonly from: number;
@@ -48,7 +48,7 @@ export class PrometheusServer {
    * Values of the first series in the answer, by Unix seconds. Empty: no data. Throws FailureError
    * `prometheusFailed`.
    */
-  async range({ expression, from, to, stepSeconds }: RangeQuery): Promise<Map<number, number>> {
+  async range({ expression, from, to, stepSeconds }: PrometheusRangeQuery): Promise<Map<number, number>> {
     const words = { query: expression, start: String(from), end: String(to), step: String(stepSeconds) };
     const { data } = await this.#get('/api/v1/query_range', words, rangeSchema);
     return new Map((data.result[0]?.values ?? []).map(([at, text]) => [at, Number(text)]));

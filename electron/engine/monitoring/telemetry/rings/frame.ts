@@ -1,8 +1,8 @@
 /** All figures of one second: a row of values for each observed host, disk, node and cluster. */
-import { type MetricSubjectKind, subjectKindOf } from '../../../../contract/metrics.ts';
-import { rowLayoutOf } from './row-layout.ts';
+import { type MetricSubjectKind, metricSubjectKindOf } from '../../../../contract/metrics.ts';
+import { metricRowLayoutOf } from './row-layout.ts';
 
-export interface FrameRow {
+export interface MetricFrameRow {
   readonly subject: string;
   readonly kind: MetricSubjectKind;
   /** One value per metric, in the contract's order. NaN: unknown. */
@@ -12,7 +12,7 @@ export interface FrameRow {
 export class MetricFrame {
   /** Milliseconds since 1970, a whole second on the engine's clock. */
   readonly atUnixMs: number;
-  readonly rows: FrameRow[] = [];
+  readonly rows: MetricFrameRow[] = [];
 
   constructor(atUnixMs: number) {
     this.atUnixMs = Math.floor(atUnixMs / 1000) * 1000;
@@ -23,9 +23,9 @@ export class MetricFrame {
    * exist.
    */
   put(subject: string, figures: Readonly<Record<string, number | null | undefined>>): void {
-    const kind = subjectKindOf(subject);
+    const kind = metricSubjectKindOf(subject);
     if (kind === null) throw new Error(`there are no series of "${subject}"`);
-    const layout = rowLayoutOf(kind);
+    const layout = metricRowLayoutOf(kind);
     const values = new Float64Array(layout.fields.length).fill(Number.NaN);
     for (const [metric, value] of Object.entries(figures)) {
       const index = layout.indexOf(metric);

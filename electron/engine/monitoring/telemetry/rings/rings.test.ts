@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../../../cluster-node/shared/basics/random.ts';
-import { downsample, type RawColumns } from '../../../../contract/downsample.ts';
+import { downsample, type RawSeriesColumns } from '../../../../contract/downsample.ts';
 import { ratePerSecond } from '../observations.ts';
 import { MetricFrame } from './frame.ts';
 import { MetricRings } from './rings.ts';
@@ -95,7 +95,7 @@ describe('rings', () => {
 
 describe('downsampling', () => {
   const length = 3600;
-  const columns = (values: (at: number) => number | null): RawColumns => ({
+  const columns = (values: (at: number) => number | null): RawSeriesColumns => ({
     atUnixMs: Float64Array.from({ length }, (_, at) => T + at * 1000),
     series: new Map([['a', Float64Array.from({ length }, (_, at) => values(at) ?? Number.NaN)]]),
   });

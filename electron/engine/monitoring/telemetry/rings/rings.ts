@@ -6,7 +6,7 @@
  */
 import { splitSeriesKey } from '../../../../contract/metrics.ts';
 import type { MetricFrame } from './frame.ts';
-import { rowLayoutOf, type RowLayout } from './row-layout.ts';
+import { metricRowLayoutOf, type MetricRowLayout } from './row-layout.ts';
 
 export interface SeriesColumns {
   readonly atUnixMs: number[];
@@ -16,7 +16,7 @@ export interface SeriesColumns {
 const SET_BACK_SECONDS = 10;
 
 interface Ring {
-  readonly layout: RowLayout;
+  readonly layout: MetricRowLayout;
   readonly bytes: Uint8Array;
   readonly view: DataView;
   /** Unix seconds of the last observation. */
@@ -76,7 +76,7 @@ export class MetricRings {
       if (second - ring.lastHeard >= this.capacity) this.#rings.delete(subject);
     }
     for (const { subject, kind, values } of frame.rows) {
-      const ring = this.#ringOf(subject, rowLayoutOf(kind));
+      const ring = this.#ringOf(subject, metricRowLayoutOf(kind));
       ring.lastHeard = second;
       ring.layout.write(values, ring.view, this.#index(second) * ring.layout.rowBytes);
     }
@@ -91,7 +91,7 @@ export class MetricRings {
     if (this.#head === null || second > this.#head || second <= this.#head - this.capacity) return false;
     let isFilled = false;
     for (const { subject, kind, values } of frame.rows) {
-      const ring = this.#ringOf(subject, rowLayoutOf(kind));
+      const ring = this.#ringOf(subject, metricRowLayoutOf(kind));
       const { rowBytes } = ring.layout;
       const at = this.#index(second) * rowBytes;
       const filled = ring.layout.filled(ring.view, { at, rowBytes }, values);
@@ -103,7 +103,7 @@ export class MetricRings {
     return isFilled;
   }
 
-  #ringOf(subject: string, layout: RowLayout): Ring {
+  #ringOf(subject: string, layout: MetricRowLayout): Ring {
     const known = this.#rings.get(subject);
     if (known) return known;
     const bytes = new Uint8Array(this.capacity * layout.rowBytes);

@@ -4,21 +4,21 @@
  * allocated for single figures.
  */
 import {
-  type MergeRule,
-  mergeRuleOf,
+  type SampleMergeRule,
+  sampleMergeRuleOf,
   metricsOf,
   type MetricSubjectKind,
-  subjectKinds,
+  metricSubjectKinds,
 } from '../../../../contract/metrics.ts';
 
 interface Field {
   readonly name: string;
   readonly offset: number;
   readonly bytes: 4 | 8;
-  readonly merge: MergeRule;
+  readonly merge: SampleMergeRule;
 }
 
-export class RowLayout {
+export class MetricRowLayout {
   readonly fields: readonly Field[];
   readonly rowBytes: number;
   readonly #kind: MetricSubjectKind;
@@ -28,7 +28,7 @@ export class RowLayout {
     this.#kind = kind;
     let offset = 0;
     this.fields = metricsOf(kind).map(([name, metric]) => {
-      const field = { name, offset, bytes: metric.exact ? 8 : 4, merge: mergeRuleOf(name) } as const;
+      const field = { name, offset, bytes: metric.exact ? 8 : 4, merge: sampleMergeRuleOf(name) } as const;
       offset += field.bytes;
       return field;
     });
@@ -103,11 +103,11 @@ function shortened(value: number): number {
   return Math.round(value * scale) / scale;
 }
 
-const layouts = Object.fromEntries(subjectKinds.map((kind) => [kind, new RowLayout(kind)])) as Record<
+const layouts = Object.fromEntries(metricSubjectKinds.map((kind) => [kind, new MetricRowLayout(kind)])) as Record<
   MetricSubjectKind,
-  RowLayout
+  MetricRowLayout
 >;
 
-export function rowLayoutOf(kind: MetricSubjectKind): RowLayout {
+export function metricRowLayoutOf(kind: MetricSubjectKind): MetricRowLayout {
   return layouts[kind];
 }

@@ -1,8 +1,8 @@
 /** Where each metric comes from: a live sample, a flight record, or Prometheus. Pure. */
 import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { DiskSample, HostSample, NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
-import { callOutcomes, outcomeNames } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { usedShare } from '../../../../../cluster-node/shared/judgement/host-problems.ts';
+import { callOutcomes, callOutcomeNames } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { usedRatioOf } from '../../../../../cluster-node/shared/judgement/host-problems.ts';
 import type { MetricName } from '../../../../contract/metrics.ts';
 
 type Value = number | null | undefined;
@@ -16,7 +16,7 @@ interface Source<Sample, Query> {
 }
 
 /** The values of all metrics that a sample has. */
-export function readSample<Origin extends 'live' | 'recorded', Sample>(
+export function readSampleMetrics<Origin extends 'live' | 'recorded', Sample>(
   sources: Record<string, Partial<Record<NoInfer<Origin>, Reader<NoInfer<Sample>>>>>,
   origin: Origin,
   sample: Sample,
@@ -51,7 +51,7 @@ const perSecond =
   (metric: string): NodeQuery =>
   ({ node, window }) =>
     `sum(rate(${metric}[${window}]) ${node})`;
-const failures = outcomeNames.filter((name) => callOutcomes[name].isFailure).join('|');
+const failures = callOutcomeNames.filter((name) => callOutcomes[name].isFailure).join('|');
 
 /** Rates need two samples, so client-rates.ts and rates.ts compute them. */
 export const nodeMetricSources: Record<MetricName<'node'>, Source<NodeSample, NodeQuery>> = {
@@ -166,7 +166,7 @@ export const hostMetricSources: Record<MetricName<'host'>, Source<HostSample, Ho
       `1 - avg(sum without (mode) (rate(node_cpu_seconds_total{mode=~"idle|iowait",${labels}}[${window}])))`,
   },
   memoryUsedRatio: {
-    live: (sample) => usedShare(sample.memoryTotalBytes, sample.memoryAvailableBytes),
+    live: (sample) => usedRatioOf(sample.memoryTotalBytes, sample.memoryAvailableBytes),
     recorded: 'memoryUsedRatio',
     prometheus: ({ labels }) =>
       `1 - max(node_memory_MemAvailable_bytes{${labels}}) / max(node_memory_MemTotal_bytes{${labels}})`,
@@ -205,12 +205,12 @@ export const hostMetricSources: Record<MetricName<'host'>, Source<HostSample, Ho
 /** Flight records have no figures of single disks. */
 export const diskMetricSources: Record<MetricName<'disk'>, Source<DiskSample, HostQuery>> = {
   usedRatio: {
-    live: (disk) => usedShare(disk.totalBytes, disk.freeBytes),
+    live: (disk) => usedRatioOf(disk.totalBytes, disk.freeBytes),
     prometheus: ({ labels }) =>
       `1 - max(node_filesystem_avail_bytes{${labels}}) / max(node_filesystem_size_bytes{${labels}})`,
   },
   inodesUsedRatio: {
-    live: (disk) => usedShare(disk.inodesTotal, disk.inodesFree),
+    live: (disk) => usedRatioOf(disk.inodesTotal, disk.inodesFree),
     prometheus: ({ labels }) =>
       `1 - max(node_filesystem_files_free{${labels}}) / max(node_filesystem_files{${labels}})`,
   },
@@ -230,7 +230,7 @@ function slowestOf(peers: readonly { readonly roundTripMs: Value }[]): Value {
 
 function dataDiskRatio({ disks }: HostSample): Value {
   const data = disks.find((disk) => disk.holdsData) ?? disks[0];
-  return data && usedShare(data.totalBytes, data.freeBytes);
+  return data && usedRatioOf(data.totalBytes, data.freeBytes);
 }
 
 /** The kernel reports percent. */

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { MetricFrame } from '../rings/frame.ts';
 import { MetricRings } from '../rings/rings.ts';
 import { HistoryFile } from './history-file.ts';
-import { packFrame } from './packed-second.ts';
+import { packMetricFrame } from './packed-second.ts';
 import { ROLLUP_TIERS } from './tiers.ts';
 
 const NOW = 1_800_000_000;
@@ -15,7 +15,7 @@ const KEY = `${HOST}/load1`;
 function second(at: number, load1: number | null) {
   const frame = new MetricFrame(at * 1000);
   frame.put(HOST, { load1 });
-  return { frame, at, atUnixMs: frame.atUnixMs, rows: packFrame(frame, () => 1), news: [{ id: 1, key: HOST }] };
+  return { frame, at, atUnixMs: frame.atUnixMs, rows: packMetricFrame(frame, () => 1), news: [{ id: 1, key: HOST }] };
 }
 
 const seen = [second(NOW, 1), second(NOW + 1, null), second(NOW + 3, 1)];

@@ -1,9 +1,9 @@
 /** Adds past seconds to the history file. Known values are kept, but an outage in an added second is merged into its interval. */
 import type { DatabaseSync } from 'node:sqlite';
 import type { MetricSubjectKind } from '../../../../contract/metrics.ts';
-import { rowLayoutOf, type RowLayout } from '../rings/row-layout.ts';
-import { type PackedRow, packRows, unpackRows } from './packed-second.ts';
-import { Rollup } from './rollup.ts';
+import { metricRowLayoutOf, type MetricRowLayout } from '../rings/row-layout.ts';
+import { type PackedMetricRow, packMetricRows, unpackMetricRows } from './packed-second.ts';
+import { MetricRollup } from './rollup.ts';
 import {
   oldestRetainedMinute,
   HOURS_TIER,
@@ -25,7 +25,7 @@ interface File {
 }
 
 /** Call it in a transaction, with all seconds of a minute at once. */
-export function fillGaps(file: File, seconds: readonly BackfillSecond[]): void {
+export function fillHistoryGaps(file: File, seconds: readonly BackfillSecond[]): void {
   const newest = Number(file.database.prepare('SELECT max(at) AS at FROM seconds').get()?.['at'] ?? 0);
   fillSeconds(
     file,
@@ -44,12 +44,12 @@ function fillSeconds({ database, kinds }: File, seconds: readonly BackfillSecond
   const put = database.prepare('INSERT OR REPLACE INTO seconds (at, rows) VALUES (?, ?)');
   for (const { at, rows } of seconds) {
     const stored = get.get(at)?.['rows'] as Uint8Array | undefined;
-    const merged = new Map([...(stored ? unpackRows(stored) : [])].map((row) => [row.subjectId, bytesOf(row)]));
-    for (const row of unpackRows(rows)) {
+    const merged = new Map([...(stored ? unpackMetricRows(stored) : [])].map((row) => [row.subjectId, bytesOf(row)]));
+    for (const row of unpackMetricRows(rows)) {
       const kind = kinds.get(row.subjectId);
-      if (kind) merged.set(row.subjectId, filledRow(rowLayoutOf(kind), merged.get(row.subjectId), row));
+      if (kind) merged.set(row.subjectId, filledRow(metricRowLayoutOf(kind), merged.get(row.subjectId), row));
     }
-    put.run(at, packRows(merged));
+    put.run(at, packMetricRows(merged));
   }
 }
 
@@ -62,7 +62,7 @@ function fillTier(
   const put = database.prepare(`INSERT OR REPLACE INTO ${name} (subject_id, at, row) VALUES (?, ?, ?)`);
   for (const [begin, within] of Map.groupBy(seconds, ({ at }) => at - (at % stepSeconds)))
     for (const [subjectId, rows] of Map.groupBy(
-      within.flatMap((second) => [...unpackRows(second.rows)]),
+      within.flatMap((second) => [...unpackMetricRows(second.rows)]),
       (row) => row.subjectId,
     )) {
       const kind = kinds.get(subjectId);
@@ -70,7 +70,7 @@ function fillTier(
       // A console may have observed only a small part of an hour, so hourly rows merge the peaks of both sources.
       const isKept = known !== undefined && name !== 'hours';
       if (!kind || (isKept && kind !== 'cluster')) continue;
-      const rollup = new Rollup(rowLayoutOf(kind));
+      const rollup = new MetricRollup(metricRowLayoutOf(kind));
       if (known) rollup.addCombined(known);
       for (const row of rows) {
         if (isKept) rollup.addOutage(row.view, row);
@@ -80,11 +80,11 @@ function fillTier(
     }
 }
 
-function bytesOf({ view, at, rowBytes }: PackedRow): Uint8Array {
+function bytesOf({ view, at, rowBytes }: PackedMetricRow): Uint8Array {
   return new Uint8Array(view.buffer, view.byteOffset + at, rowBytes);
 }
 
-function filledRow(layout: RowLayout, known: Uint8Array | undefined, more: PackedRow): Uint8Array {
+function filledRow(layout: MetricRowLayout, known: Uint8Array | undefined, more: PackedMetricRow): Uint8Array {
   if (known === undefined) return bytesOf(more);
   const place = { at: known.byteOffset, rowBytes: known.length };
   const values = layout.filled(new DataView(known.buffer), place, layout.readAll(more.view, more));

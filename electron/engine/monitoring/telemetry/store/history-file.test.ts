@@ -5,8 +5,8 @@ import { DatabaseSync } from 'node:sqlite';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { MetricFrame } from '../rings/frame.ts';
 import { HistoryFile } from './history-file.ts';
-import { packFrame } from './packed-second.ts';
-import { ROLLUP_TIERS, tierFor } from './tiers.ts';
+import { packMetricFrame } from './packed-second.ts';
+import { ROLLUP_TIERS, historyTierForAge } from './tiers.ts';
 
 /** The beginning of a minute. */
 const T = 1_699_999_980_000;
@@ -30,7 +30,7 @@ afterEach(() => {
 function put(second: number, figures: { fsyncP99Ms?: number | null; believedLeader?: number }, isNew = second === 0) {
   const frame = new MetricFrame(T + second * 1000);
   frame.put(node, figures);
-  const rows = packFrame(frame, () => 1);
+  const rows = packMetricFrame(frame, () => 1);
   file.append({ atUnixMs: frame.atUnixMs, rows, news: isNew ? [{ id: 1, key: node }] : [] });
 }
 
@@ -65,7 +65,7 @@ describe('the history file', () => {
 
   it('keeps one second without a leader in every tier, also in means', () => {
     for (let second = 0; second < 65; second++) put(second, { believedLeader: second === 3 ? 0 : 2 });
-    for (const tier of [tens, minutes, tierFor(Infinity)])
+    for (const tier of [tens, minutes, historyTierForAge(Infinity)])
       for (const mean of [false, true]) expect(steps(tier, 'believedLeader', 0, mean)).toEqual([0, 2]);
   });
 
@@ -74,7 +74,12 @@ describe('the history file', () => {
     const second = (at: number, leader: number) => {
       const frame = new MetricFrame(T + at * 1000);
       frame.put(key, { leader });
-      return { atUnixMs: frame.atUnixMs, at: T / 1000 + at, rows: packFrame(frame, () => 1), news: [{ id: 1, key }] };
+      return {
+        atUnixMs: frame.atUnixMs,
+        at: T / 1000 + at,
+        rows: packMetricFrame(frame, () => 1),
+        news: [{ id: 1, key }],
+      };
     };
     for (let at = 10; at < 80; at++) {
       file.append(second(at, 2));
@@ -182,6 +187,6 @@ describe('tiers', () => {
     [14 * 86_400, 'minutes'],
     [30 * 86_400, 'hours'],
   ])('%i seconds back: %s', (ageSeconds, name) => {
-    expect(tierFor(ageSeconds).name).toBe(name);
+    expect(historyTierForAge(ageSeconds).name).toBe(name);
   });
 });

@@ -4,15 +4,15 @@
  * killed, the next one combines the remaining seconds. They are kept longer than any unfinished interval.
  */
 import type { DatabaseSync } from 'node:sqlite';
-import { type MetricSubjectKind, subjectKindOf } from '../../../../contract/metrics.ts';
-import { rowLayoutOf } from '../rings/row-layout.ts';
-import { fillGaps, type BackfillSecond } from './fill-gaps.ts';
+import { type MetricSubjectKind, metricSubjectKindOf } from '../../../../contract/metrics.ts';
+import { metricRowLayoutOf } from '../rings/row-layout.ts';
+import { fillHistoryGaps, type BackfillSecond } from './fill-gaps.ts';
 import { HistoryReader } from './history-reader.ts';
-import { openHistory, setAsideHistoryFile } from './history-schema.ts';
+import { openHistoryDatabase, setAsideHistoryFile } from './history-schema.ts';
 import { rollUpOldMinutes } from './hours.ts';
-import { type MetricSubject, type ThreadOptions } from './messages.ts';
-import { unpackRows } from './packed-second.ts';
-import { Rollup } from './rollup.ts';
+import { type MetricSubject, type HistoryThreadOptions } from './messages.ts';
+import { unpackMetricRows } from './packed-second.ts';
+import { MetricRollup } from './rollup.ts';
 import {
   intervalStart,
   HOURS_TIER,
@@ -30,7 +30,7 @@ interface OpenInterval {
   readonly tier: HistoryTier;
   /** Start of the interval in Unix seconds. null: no data yet. */
   begin: number | null;
-  readonly rollups: Map<number, Rollup>;
+  readonly rollups: Map<number, MetricRollup>;
 }
 
 export class HistoryFile {
@@ -49,10 +49,10 @@ export class HistoryFile {
   }));
   #pruneFrom = 0;
 
-  /** Throws if `openHistory` does. */
-  constructor({ path, nowUnixMs }: ThreadOptions) {
+  /** Throws if `openHistoryDatabase` does. */
+  constructor({ path, nowUnixMs }: HistoryThreadOptions) {
     this.#path = path;
-    const { database, setAside: why } = openHistory(path, nowUnixMs);
+    const { database, setAside: why } = openHistoryDatabase(path, nowUnixMs);
     this.#database = database;
     this.notice = why;
     this.#resume();
@@ -91,11 +91,11 @@ export class HistoryFile {
 
   /** Adds past seconds where nothing is known. Throws SQLite's error. */
   addPast({ seconds, news }: { seconds: readonly BackfillSecond[]; news: readonly MetricSubject[] }): void {
-    this.#writeWith(news, () => fillGaps({ database: this.#database, kinds: this.#kinds }, seconds));
+    this.#writeWith(news, () => fillHistoryGaps({ database: this.#database, kinds: this.#kinds }, seconds));
     // Also add the outages to the unfinished intervals, which overwrite their rows in the file when they end.
     for (const { tier, begin, rollups } of this.#intervals)
       for (const { rows } of seconds.filter(({ at }) => intervalStart(tier, at) === begin))
-        for (const row of unpackRows(rows)) rollups.get(row.subjectId)?.addOutage(row.view, row);
+        for (const row of unpackMetricRows(rows)) rollups.get(row.subjectId)?.addOutage(row.view, row);
   }
 
   /** One transaction for the new subjects and the work. */
@@ -104,7 +104,7 @@ export class HistoryFile {
     this.#news.push(...news);
     this.#transaction(() => {
       const add = this.#database.prepare('INSERT OR REPLACE INTO subjects (subject_id, key, kind) VALUES (?, ?, ?)');
-      for (const { id, key } of this.#news) add.run(id, key, subjectKindOf(key));
+      for (const { id, key } of this.#news) add.run(id, key, metricSubjectKindOf(key));
       work();
     });
     this.#news = [];
@@ -118,7 +118,7 @@ export class HistoryFile {
       // The file is being replaced anyway.
     }
     const aside = setAsideHistoryFile(this.#path, nowUnixMs);
-    this.#database = openHistory(this.#path, nowUnixMs).database;
+    this.#database = openHistoryDatabase(this.#path, nowUnixMs).database;
     this.notice = `The history file was damaged (${why instanceof Error ? why.message : String(why)}); it is kept as ${aside}.`;
     this.#news = [...this.#keys].map(([id, key]) => ({ id, key }));
     for (const interval of this.#intervals) {
@@ -148,7 +148,7 @@ export class HistoryFile {
   }
 
   #learn({ id, key }: MetricSubject): void {
-    const kind = subjectKindOf(key);
+    const kind = metricSubjectKindOf(key);
     if (kind === null) return;
     this.#kinds.set(id, kind);
     this.#keys.set(id, key);
@@ -172,10 +172,10 @@ export class HistoryFile {
       }
       interval.begin = begin;
     }
-    for (const row of unpackRows(rows)) {
+    for (const row of unpackMetricRows(rows)) {
       const kind = this.#kinds.get(row.subjectId);
       if (!kind) continue;
-      const rollup = interval.rollups.get(row.subjectId) ?? new Rollup(rowLayoutOf(kind));
+      const rollup = interval.rollups.get(row.subjectId) ?? new MetricRollup(metricRowLayoutOf(kind));
       interval.rollups.set(row.subjectId, rollup);
       rollup.add(row.view, row);
     }
@@ -186,7 +186,8 @@ export class HistoryFile {
     if (this.#pruneFrom >= subjects.length) this.#pruneFrom = 0;
     const due = subjects.slice(this.#pruneFrom, this.#pruneFrom + PRUNED_AT_ONCE);
     this.#pruneFrom += PRUNED_AT_ONCE;
-    for (const [subjectId, kind] of due) rollUpOldMinutes(this.#database, { subjectId, layout: rowLayoutOf(kind) }, at);
+    for (const [subjectId, kind] of due)
+      rollUpOldMinutes(this.#database, { subjectId, layout: metricRowLayoutOf(kind) }, at);
     for (const { name, keptSeconds } of [TEN_SECONDS_TIER, HOURS_TIER]) {
       const drop = this.#database.prepare(`DELETE FROM ${name} WHERE subject_id = ? AND at < ?`);
       for (const [subjectId] of due) drop.run(subjectId, at - keptSeconds);

@@ -1,9 +1,9 @@
 /** Reads columns from the history file. */
 import type { DatabaseSync } from 'node:sqlite';
-import { splitSeriesKey, subjectKindOf } from '../../../../contract/metrics.ts';
-import { rowLayoutOf, type RowLayout } from '../rings/row-layout.ts';
-import { rollUpHours, storedRows } from './hours.ts';
-import { findPackedRow } from './packed-second.ts';
+import { splitSeriesKey, metricSubjectKindOf } from '../../../../contract/metrics.ts';
+import { metricRowLayoutOf, type MetricRowLayout } from '../rings/row-layout.ts';
+import { rollUpHours, readRollupRows } from './hours.ts';
+import { findPackedMetricRow } from './packed-second.ts';
 import { rollupStatsOf } from './rollup.ts';
 import { HOURS_TIER, MINUTES_TIER, type HistoryTier } from './tiers.ts';
 
@@ -16,7 +16,7 @@ export interface PeriodInSeconds {
 interface Located {
   readonly key: string;
   readonly subjectId: number;
-  readonly layout: RowLayout;
+  readonly layout: MetricRowLayout;
   readonly index: number;
 }
 
@@ -34,7 +34,7 @@ export class HistoryReader {
     const rows = this.#database.prepare('SELECT at, rows FROM seconds WHERE at BETWEEN ? AND ?').iterate(from, to);
     for (const row of rows)
       for (const { key, subjectId, layout, index } of located) {
-        const packed = findPackedRow(row['rows'] as Uint8Array, subjectId);
+        const packed = findPackedMetricRow(row['rows'] as Uint8Array, subjectId);
         const column = columns.get(key);
         if (packed && column) column[Number(row['at']) - from] = layout.read(packed.view, packed, index);
       }
@@ -72,7 +72,7 @@ export class HistoryReader {
       };
       const period = { subjectId, from: first, to: first + length * tier.stepSeconds - 1 };
       const stored = (tier.name === 'hours' ? [HOURS_TIER, MINUTES_TIER] : [tier]).flatMap((one) =>
-        storedRows(this.#database, one, period),
+        readRollupRows(this.#database, one, period),
       );
       const all = stored.concat(open(subjectId) ?? []);
       const rows =
@@ -115,7 +115,7 @@ export class HistoryReader {
     return keys.flatMap((key) => {
       const { subject, metric } = splitSeriesKey(key);
       const id = find.get(subject)?.['subject_id'];
-      const layout = rowLayoutOf(subjectKindOf(subject) ?? 'host');
+      const layout = metricRowLayoutOf(metricSubjectKindOf(subject) ?? 'host');
       const index = layout.indexOf(metric);
       return id === undefined || index === -1 ? [] : [{ key, subjectId: Number(id), layout, index }];
     });

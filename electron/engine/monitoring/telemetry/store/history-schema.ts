@@ -4,7 +4,7 @@
  */
 import { existsSync, renameSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
-import { metricsOf, subjectKinds } from '../../../../contract/metrics.ts';
+import { metricsOf, metricSubjectKinds } from '../../../../contract/metrics.ts';
 import { makePrivateFile } from '../../../state/computer/private-files.ts';
 
 const VERSION = 2;
@@ -26,14 +26,14 @@ const hoursSchema = `
   CREATE TABLE hours (subject_id INTEGER NOT NULL, at INTEGER NOT NULL, row BLOB NOT NULL,
     PRIMARY KEY (subject_id, at)) WITHOUT ROWID;`;
 
-export interface OpenedHistory {
+export interface OpenedHistoryDatabase {
   readonly database: DatabaseSync;
   /** Why the existing file is not used. null: it is used, or there was none. */
   readonly setAside: string | null;
 }
 
 /** Throws if the file is locked, the disk is full, or not even a new file can be created. */
-export function openHistory(path: string, nowUnixMs: number): OpenedHistory {
+export function openHistoryDatabase(path: string, nowUnixMs: number): OpenedHistoryDatabase {
   try {
     return { database: openFile(path), setAside: null };
   } catch (error) {
@@ -77,7 +77,7 @@ function prepareSchema(database: DatabaseSync): void {
   const missing = [schema, hoursSchema].slice(version).join('');
   if (missing !== '') database.exec(`BEGIN IMMEDIATE; ${missing} PRAGMA user_version = ${VERSION}; COMMIT`);
   const put = database.prepare('INSERT OR REPLACE INTO layout (kind, fields) VALUES (?, ?)');
-  for (const kind of subjectKinds) {
+  for (const kind of metricSubjectKinds) {
     const fields = metricsOf(kind).map(([name, metric]) => `${name}:${'exact' in metric ? 8 : 4}`);
     const stored = database.prepare('SELECT fields FROM layout WHERE kind = ?').get(kind)?.['fields'];
     const before = stored === undefined ? [] : (JSON.parse(String(stored)) as string[]);

@@ -11,12 +11,12 @@ import {
   type FromHistoryThread,
   type HistoryThreadQuery,
   type SeriesSelection,
-  type TierQuery,
+  type HistoryTierQuery,
   type MetricSubject,
-  type ThreadOptions,
+  type HistoryThreadOptions,
   type ToHistoryThread,
 } from './messages.ts';
-import { packFrame } from './packed-second.ts';
+import { packMetricFrame } from './packed-second.ts';
 
 /** Maximum number of seconds that wait for the disk. */
 const MAX_WAITING = 30;
@@ -38,7 +38,7 @@ export interface HistoryStoreState {
   readonly lastFailure: string | null;
 }
 
-export interface HistoryStoreOptions extends ThreadOptions {
+export interface HistoryStoreOptions extends HistoryThreadOptions {
   /** Path of the thread's program. */
   readonly program: string;
   readonly onNotice: (notice: string) => void;
@@ -69,7 +69,7 @@ export class HistoryStore {
 
   constructor({ program, onNotice, path, nowUnixMs }: HistoryStoreOptions) {
     this.#onNotice = onNotice;
-    const workerData: ThreadOptions = { path, nowUnixMs };
+    const workerData: HistoryThreadOptions = { path, nowUnixMs };
     this.#worker = new Worker(program, { workerData, name: 'synod-history' });
     this.#worker.on('message', (message: FromHistoryThread) => this.#hear(message));
     this.#worker.on('error', (error) => this.#give(error.message));
@@ -95,7 +95,7 @@ export class HistoryStore {
     if (this.#state === 'opening' && this.#early.length < MAX_WAITING) return void this.#early.push(frame);
     if (this.#state !== 'ready') return this.#drop(this.#lastFailure ?? 'there is no history file');
     if (this.#waiting >= MAX_WAITING) return this.#drop('the disk of the history file is too slow');
-    const rows = packFrame(frame, ({ subject }) => this.#idOf(subject));
+    const rows = packMetricFrame(frame, ({ subject }) => this.#idOf(subject));
     const news = this.#news;
     this.#news = [];
     this.#waiting += 1;
@@ -108,7 +108,7 @@ export class HistoryStore {
   }
 
   /** At most `maxPoints` rows with longer intervals. Rejects with HistoryUnavailableError. */
-  steps(question: TierQuery): Promise<SeriesColumns> {
+  steps(question: HistoryTierQuery): Promise<SeriesColumns> {
     return this.#ask({ about: 'steps', ...question }) as Promise<SeriesColumns>;
   }
 
@@ -119,7 +119,7 @@ export class HistoryStore {
     if (this.#state !== 'ready') return;
     const seconds = frames.map((frame) => ({
       at: frame.atUnixMs / 1000,
-      rows: packFrame(frame, ({ subject }) => this.#idOf(subject)),
+      rows: packMetricFrame(frame, ({ subject }) => this.#idOf(subject)),
     }));
     // Keep the new subjects in `#news`, because this request may be refused.
     await this.#ask({ about: 'gaps', seconds, news: this.#news });

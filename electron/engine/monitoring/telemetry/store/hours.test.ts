@@ -5,7 +5,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { MetricFrame } from '../rings/frame.ts';
 import { HistoryFile } from './history-file.ts';
-import { packFrame } from './packed-second.ts';
+import { packMetricFrame } from './packed-second.ts';
 import { HOURS_TIER, MINUTES_TIER, TEN_SECONDS_TIER } from './tiers.ts';
 
 /** The beginning of an hour. */
@@ -32,7 +32,7 @@ function second(offset: number, watchers: number, clientService = 2) {
   const frame = new MetricFrame((START + offset) * 1000);
   frame.put(NODE, { watchers, keys: watchers });
   frame.put(CLUSTER, { clientService });
-  const rows = packFrame(frame, ({ subject }) => (subject === NODE ? 1 : 2));
+  const rows = packMetricFrame(frame, ({ subject }) => (subject === NODE ? 1 : 2));
   return { at: START + offset, atUnixMs: frame.atUnixMs, rows, news };
 }
 

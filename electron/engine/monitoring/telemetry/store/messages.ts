@@ -5,7 +5,7 @@
 import type { BackfillSecond } from './fill-gaps.ts';
 import type { HistoryTier } from './tiers.ts';
 
-export interface ThreadOptions {
+export interface HistoryThreadOptions {
   readonly path: string;
   readonly nowUnixMs: number;
 }
@@ -33,7 +33,7 @@ export interface SeriesSelection {
   readonly to: number;
 }
 
-export interface TierQuery extends SeriesSelection {
+export interface HistoryTierQuery extends SeriesSelection {
   readonly tier: HistoryTier;
   /** Return the mean instead of the lowest and highest value. */
   readonly mean: boolean;
@@ -42,7 +42,7 @@ export interface TierQuery extends SeriesSelection {
 
 export type HistoryThreadQuery =
   | ({ readonly about: 'seconds' } & SeriesSelection)
-  | ({ readonly about: 'steps' } & TierQuery)
+  | ({ readonly about: 'steps' } & HistoryTierQuery)
   | { readonly about: 'gaps'; readonly seconds: readonly BackfillSecond[]; readonly news: readonly MetricSubject[] }
   | { readonly about: 'file' };
 

@@ -4,12 +4,12 @@
  * per subject.
  */
 import type { MetricFrame } from '../rings/frame.ts';
-import { rowLayoutOf } from '../rings/row-layout.ts';
+import { metricRowLayoutOf } from '../rings/row-layout.ts';
 
 const COUNT_BYTES = 4;
 const HEAD_BYTES = 6;
 
-export interface PackedRow {
+export interface PackedMetricRow {
   readonly subjectId: number;
   readonly view: DataView;
   /** Start of the row in `view`. */
@@ -18,14 +18,14 @@ export interface PackedRow {
 }
 
 /** `idOf` returns the number of a subject. */
-export function packFrame(frame: MetricFrame, idOf: (row: MetricFrame['rows'][number]) => number): Uint8Array {
-  const sizes = frame.rows.map(({ kind }) => HEAD_BYTES + rowLayoutOf(kind).rowBytes);
+export function packMetricFrame(frame: MetricFrame, idOf: (row: MetricFrame['rows'][number]) => number): Uint8Array {
+  const sizes = frame.rows.map(({ kind }) => HEAD_BYTES + metricRowLayoutOf(kind).rowBytes);
   const bytes = new Uint8Array(COUNT_BYTES + sizes.reduce((sum, size) => sum + size, 0));
   const view = new DataView(bytes.buffer);
   view.setUint32(0, frame.rows.length, true);
   let at = COUNT_BYTES;
   for (const row of frame.rows) {
-    const layout = rowLayoutOf(row.kind);
+    const layout = metricRowLayoutOf(row.kind);
     view.setUint32(at, idOf(row), true);
     view.setUint16(at + 4, layout.rowBytes, true);
     layout.write(row.values, view, at + HEAD_BYTES);
@@ -35,7 +35,7 @@ export function packFrame(frame: MetricFrame, idOf: (row: MetricFrame['rows'][nu
 }
 
 /** Packs rows that are bytes already, by the number of their subject. */
-export function packRows(rows: ReadonlyMap<number, Uint8Array>): Uint8Array {
+export function packMetricRows(rows: ReadonlyMap<number, Uint8Array>): Uint8Array {
   const bytes = new Uint8Array([...rows.values()].reduce((sum, row) => sum + HEAD_BYTES + row.length, COUNT_BYTES));
   const view = new DataView(bytes.buffer);
   view.setUint32(0, rows.size, true);
@@ -49,7 +49,7 @@ export function packRows(rows: ReadonlyMap<number, Uint8Array>): Uint8Array {
   return bytes;
 }
 
-export function* unpackRows(bytes: Uint8Array): Generator<PackedRow, void, void> {
+export function* unpackMetricRows(bytes: Uint8Array): Generator<PackedMetricRow, void, void> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const count = view.getUint32(0, true);
   let at = COUNT_BYTES;
@@ -61,7 +61,7 @@ export function* unpackRows(bytes: Uint8Array): Generator<PackedRow, void, void>
 }
 
 /** The row of one subject. null: it has no data in this second. */
-export function findPackedRow(bytes: Uint8Array, subjectId: number): PackedRow | null {
-  for (const row of unpackRows(bytes)) if (row.subjectId === subjectId) return row;
+export function findPackedMetricRow(bytes: Uint8Array, subjectId: number): PackedMetricRow | null {
+  for (const row of unpackMetricRows(bytes)) if (row.subjectId === subjectId) return row;
   return null;
 }

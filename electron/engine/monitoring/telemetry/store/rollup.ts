@@ -2,19 +2,19 @@
  * Combines several seconds into one row: the lowest, highest and mean value of each metric. A state, such as the
  * leader, follows its merge rule. If a metric has no values, it stays unknown.
  */
-import type { RowLayout } from '../rings/row-layout.ts';
+import type { MetricRowLayout } from '../rings/row-layout.ts';
 
 /** Lowest, highest and mean, in this order. Each has a row. */
 export const ROLLUP_STAT_COUNT = 3;
 
-export class Rollup {
-  readonly #layout: RowLayout;
+export class MetricRollup {
+  readonly #layout: MetricRowLayout;
   readonly #lowest: Float64Array;
   readonly #highest: Float64Array;
   readonly #sum: Float64Array;
   readonly #count: Uint32Array;
 
-  constructor(layout: RowLayout) {
+  constructor(layout: MetricRowLayout) {
     const length = layout.fields.length;
     this.#layout = layout;
     this.#lowest = new Float64Array(length).fill(Number.NaN);

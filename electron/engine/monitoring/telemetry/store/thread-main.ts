@@ -6,14 +6,14 @@ import type {
   HistoryFileFacts,
   FromHistoryThread,
   HistoryThreadQuery,
-  ThreadOptions,
+  HistoryThreadOptions,
   ToHistoryThread,
 } from './messages.ts';
 
 /** SQLITE_CORRUPT and SQLITE_NOTADB, the primary codes for a damaged file. */
 const DAMAGED = new Set([11, 26]);
 
-const options = workerData as ThreadOptions;
+const options = workerData as HistoryThreadOptions;
 const tell = (message: FromHistoryThread) => parentPort?.postMessage(message);
 let file = openOrGiveUp();
 

@@ -1,6 +1,12 @@
 import { expect, it } from 'vitest';
-import { operationEndTime, MAX_LOG_BYTES, operationsIn, retainedAuditEntries, entrySupersedes } from './cluster-log.ts';
-import { OPERATION_ACTIVE_FOR_MS, type LocalAuditEntry } from './shared-entry.ts';
+import {
+  operationEndTime,
+  MAX_AUDIT_LOG_BYTES,
+  operationsIn,
+  retainedAuditEntries,
+  supersedesAuditEntry,
+} from './cluster-log.ts';
+import { OPERATION_LIVENESS_TIMEOUT_MS, type LocalAuditEntry } from './shared-entry.ts';
 
 type Signature = NonNullable<LocalAuditEntry['sealed']>['signature'];
 const line = 'x'.repeat(1023);
@@ -16,7 +22,7 @@ it('retains the newest entries within the bound, and the stop of a member howeve
   const [ofMember, newer] = [stop('member'), many('signed', 1)];
   const retained = retainedAuditEntries([ofMember, stop('removed'), ...newer], ['member']);
   expect(retained).toEqual([ofMember, ...newer.slice(-767)]);
-  expect(retained.length * 1024).toBeLessThan(MAX_LOG_BYTES);
+  expect(retained.length * 1024).toBeLessThan(MAX_AUDIT_LOG_BYTES);
 });
 
 it('keeps half of the space for signed entries', () => {
@@ -34,11 +40,11 @@ it.each<[Signature, number, Signature, boolean]>([
   ['unsigned', 3, 'unsigned', true],
   ['unsigned', 2, 'unsigned', false],
 ])('%s version %i replaces %s version 2: %s', (found, version, known, replaces) => {
-  expect(entrySupersedes(kept(found, { version }), kept(known, { version: 2 }))).toBe(replaces);
+  expect(supersedesAuditEntry(kept(found, { version }), kept(known, { version: 2 }))).toBe(replaces);
 });
 
 it("lets no unsigned line replace this console's own entry", () => {
-  expect(entrySupersedes(kept('unsigned', { version: 3 }), kept('unsigned', { version: 2 }, null))).toBe(false);
+  expect(supersedesAuditEntry(kept('unsigned', { version: 3 }), kept('unsigned', { version: 2 }, null))).toBe(false);
 });
 
 it('lets no entry excuse the future', () => {
@@ -46,5 +52,5 @@ it('lets no entry excuse the future', () => {
   const log = [null, 1e13].map((endedAtUnixMs) =>
     kept('unsigned', { startedAtUnixMs: 0, endedAtUnixMs, operation }, 50),
   );
-  expect(operationsIn(log).map((one) => operationEndTime(one, 1e6))).toEqual([50 + OPERATION_ACTIVE_FOR_MS, 50]);
+  expect(operationsIn(log).map((one) => operationEndTime(one, 1e6))).toEqual([50 + OPERATION_LIVENESS_TIMEOUT_MS, 50]);
 });

@@ -1,21 +1,21 @@
 /** What follows from the entries of a cluster's audit log: its operations, its stopped nodes, and what the hosts keep. */
 import type { NodeStop } from '../../../../contract/authors.ts';
 import {
-  OPERATION_ACTIVE_FOR_MS,
+  OPERATION_LIVENESS_TIMEOUT_MS,
   type LocalAuditEntry,
-  type SharedAuditEntry,
-  type SharedOperation,
+  type ClusterAuditEntry,
+  type AuditedOperation,
 } from './shared-entry.ts';
 
 /** The largest log on a host. */
-export const MAX_LOG_BYTES = 1024 * 1024;
+export const MAX_AUDIT_LOG_BYTES = 1024 * 1024;
 /** A full log is cut back to this, so that it is rarely written as a whole. */
-const RETAINED_BYTES = (MAX_LOG_BYTES * 3) / 4;
+const RETAINED_BYTES = (MAX_AUDIT_LOG_BYTES * 3) / 4;
 
 /** An operation of any console. */
 export interface LoggedOperation
-  extends Omit<SharedOperation, 'nodes'>,
-    Pick<SharedAuditEntry, 'operationId' | 'who' | 'why' | 'result' | 'startedAtUnixMs' | 'endedAtUnixMs'> {
+  extends Omit<AuditedOperation, 'nodes'>,
+    Pick<ClusterAuditEntry, 'operationId' | 'who' | 'why' | 'result' | 'startedAtUnixMs' | 'endedAtUnixMs'> {
   readonly isOfOtherConsole: boolean;
   readonly signature: NodeStop['signature'];
 }
@@ -34,7 +34,7 @@ export function operationsIn(log: readonly LocalAuditEntry[]): LoggedOperation[]
       result,
       startedAtUnixMs: Math.min(startedAtUnixMs, latestUnixMs),
       endedAtUnixMs: endedAtUnixMs === null ? null : Math.min(endedAtUnixMs, latestUnixMs),
-      activeUntilUnixMs: Math.min(operation.activeUntilUnixMs, latestUnixMs + OPERATION_ACTIVE_FOR_MS),
+      activeUntilUnixMs: Math.min(operation.activeUntilUnixMs, latestUnixMs + OPERATION_LIVENESS_TIMEOUT_MS),
       isOfOtherConsole: receivedAtUnixMs !== null,
       signature: sealed?.signature,
     };
@@ -50,7 +50,7 @@ export function operationEndTime(
   return endedAtUnixMs ?? (nowUnixMs < activeUntilUnixMs ? null : activeUntilUnixMs);
 }
 
-type Order = SharedOperation['nodes'][number] & { readonly kept: LocalAuditEntry };
+type Order = AuditedOperation['nodes'][number] & { readonly kept: LocalAuditEntry };
 
 /** The last stop or start of each node, by node id. A start wins over a stop with the same timestamp. */
 export function lastStopOrStartByNode(log: readonly LocalAuditEntry[]): Map<string, Order> {
@@ -101,7 +101,7 @@ export function retainedAuditEntries(log: readonly LocalAuditEntry[], nodeIds: r
 }
 
 /** Whether `found`, from a host, replaces what is known of its entry. Only a signed version replaces a signed one. */
-export function entrySupersedes(found: LocalAuditEntry, known: LocalAuditEntry): boolean {
+export function supersedesAuditEntry(found: LocalAuditEntry, known: LocalAuditEntry): boolean {
   const isNewer = found.entry.version > known.entry.version;
   const isSigned = found.sealed?.signature === 'signed';
   if (known.receivedAtUnixMs === null || known.sealed?.signature === 'signed') return isSigned && isNewer;

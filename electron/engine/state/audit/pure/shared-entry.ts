@@ -11,7 +11,7 @@ import { clusterIdSchema, nodeIdSchema, type Operation, type OperationStep } fro
 import { withoutSecrets } from './secrets.ts';
 
 /** An operation whose console says nothing for this long no longer counts as running. */
-export const OPERATION_ACTIVE_FOR_MS = 150_000;
+export const OPERATION_LIVENESS_TIMEOUT_MS = 150_000;
 
 const MAX_NAME = 300;
 const MAX_TEXT = 1000;
@@ -46,9 +46,9 @@ const sharedOperationSchema = z.object({
   /** The operation's console keeps extending this deadline. It applies only to an entry without an end. */
   activeUntilUnixMs: unixMsSchema,
 });
-export type SharedOperation = z.infer<typeof sharedOperationSchema>;
+export type AuditedOperation = z.infer<typeof sharedOperationSchema>;
 
-export const sharedAuditEntrySchema = z.object({
+export const clusterAuditEntrySchema = z.object({
   clusterId: clusterIdSchema,
   operationId: z.string().regex(/^[a-z]-[a-z0-9]{8}$/),
   /** Increases each time that its console changes the entry. */
@@ -68,11 +68,11 @@ export const sharedAuditEntrySchema = z.object({
   /** Missing: the change was made without an operation. */
   operation: sharedOperationSchema.optional(),
 });
-export type SharedAuditEntry = z.infer<typeof sharedAuditEntrySchema>;
+export type ClusterAuditEntry = z.infer<typeof clusterAuditEntrySchema>;
 
 /** An entry in this console's copy of the log. */
 export const localAuditEntrySchema = z.object({
-  entry: sharedAuditEntrySchema,
+  entry: clusterAuditEntrySchema,
   /** The entry's text on the hosts. null: this console wrote the entry, and has not tried to send it yet. */
   sealed: z.object({ line: z.string(), signature: auditSignatureSchema }).nullable(),
   /** null: this console wrote the entry. */
@@ -83,7 +83,9 @@ export type LocalAuditEntry = z.infer<typeof localAuditEntrySchema>;
 /** The outcome of these changes contains the digest of the value, from which a short value can be guessed. */
 const WRITES_VALUE = new Set(['keyPut', 'keyRestore']);
 
-export function sharedPartOf(entry: AuditEntry): Omit<SharedAuditEntry, 'clusterId' | 'version' | 'operation'> {
+export function clusterAuditFieldsOf(
+  entry: AuditEntry,
+): Omit<ClusterAuditEntry, 'clusterId' | 'version' | 'operation'> {
   const { operationId, kind, title, cluster, host, who, why, plan, startedAtUnixMs, endedAtUnixMs, outcome } = entry;
   return {
     operationId,
@@ -106,7 +108,7 @@ function cleaned(text: string, maxLength: number): string {
   return clean.length <= maxLength ? clean : `${clean.slice(0, maxLength - 1)}…`;
 }
 
-export interface AuditProgress {
+export interface AuditedOperationProgress {
   readonly operation: Operation;
   /** The operation is about to change a host, or has done so. */
   readonly hasBegun: boolean;
@@ -116,7 +118,7 @@ export interface AuditProgress {
 type Member = { readonly nodeId: string; readonly hostId: string };
 
 /** `members`: the members of the cluster whose log gets the entry. */
-export function sharedOperationOf(progress: AuditProgress, members: readonly Member[]): SharedOperation {
+export function auditedOperationOf(progress: AuditedOperationProgress, members: readonly Member[]): AuditedOperation {
   const { operation, hasBegun, activeUntilUnixMs } = progress;
   const { kind, title, nodeId, clusterId, steps, state } = operation;
   // The console may be killed before it can report that the operation's first step has run.
@@ -135,7 +137,7 @@ export function sharedOperationOf(progress: AuditProgress, members: readonly Mem
   };
 }
 
-function orderFor({ nodeId, hostId }: Member, operation: Operation): SharedOperation['nodes'] {
+function orderFor({ nodeId, hostId }: Member, operation: Operation): AuditedOperation['nodes'] {
   const { kind, startedAtUnixMs } = operation;
   if (operation.nodeId === nodeId && ['nodeStop', 'nodeStart', 'nodeRestart', 'nodeKill'].includes(kind))
     return [{ nodeId, isStopped: kind === 'nodeStop', atUnixMs: startedAtUnixMs }];
@@ -146,7 +148,7 @@ function orderFor({ nodeId, hostId }: Member, operation: Operation): SharedOpera
   return start ? [{ nodeId, isStopped: false, atUnixMs: start.endedAtUnixMs ?? 0 }] : [];
 }
 
-function moveOf(row: OperationStep): SharedOperation['moves'] {
+function moveOf(row: OperationStep): AuditedOperation['moves'] {
   const { step, verb = parseStepVerb(step), startedAtUnixMs, endedAtUnixMs } = row;
   const isMove = (verb === 'failover' || verb === 'restart') && startedAtUnixMs !== null;
   return isMove ? [{ verb, startedAtUnixMs, endedAtUnixMs }] : [];

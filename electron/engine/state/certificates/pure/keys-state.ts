@@ -1,13 +1,13 @@
 /** What is unfinished about a cluster's certificates, with advice on finishing it. Pure. */
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { type ClusterKeysView, renewalRemedy } from '../../../../contract/certificates.ts';
+import { type ClusterKeysView, certificateRenewalRemedy } from '../../../../contract/certificates.ts';
 import { type Advice, advice } from '../../failures/pure/advice.ts';
 
 /** The authority that the cluster has after a replacement is abandoned. */
 export type AuthorityAfterAbandon = 'sameAuthority' | 'oldAuthority' | 'newAuthority';
 
-export interface KeysState extends ClusterKeysView {
+export interface ClusterTlsKeysState extends ClusterKeysView {
   /** Ids of the nodes that the last replacement had to leave out. */
   readonly leftOut: readonly string[];
   /** When the newest authority that this console knows became valid. */
@@ -22,7 +22,7 @@ export interface KeysState extends ClusterKeysView {
 
 interface Observed {
   readonly cluster: { readonly name: string };
-  readonly keys?: KeysState | null;
+  readonly keys?: ClusterTlsKeysState | null;
   readonly members: readonly { readonly nodeId: string; readonly name: string; readonly fresh: boolean }[];
 }
 
@@ -48,13 +48,13 @@ export function supersededCaAdvice(cluster: string): Advice {
  */
 export function memberWithNewerCa<Member extends { readonly sample: Pick<NodeSample, 'certificates'> | null }>(
   members: readonly Member[],
-  keys: KeysState | null | undefined,
+  keys: ClusterTlsKeysState | null | undefined,
 ): Member | undefined {
   const known = keys?.ifAbandoned === undefined ? keys?.newestSinceUnixMs : undefined;
   return members.find(({ sample }) => known !== undefined && (sample?.certificates?.trustsSinceUnixMs ?? 0) > known);
 }
 
-export function describeLaterAuthority(cluster: string, host: string | undefined): Advice {
+export function describeNewerCa(cluster: string, host: string | undefined): Advice {
   return advice(
     `Another console has replaced the CA of ${cluster}. The nodes refuse the key and the clients' files on this computer. Adopt the cluster again.`,
     { kind: 'adoptCluster', host },
@@ -73,7 +73,7 @@ export function unfinishedRotationAdvice({ cluster: { name: cluster }, keys, mem
     unfinished.push(
       advice(
         `The last certificate replacement skipped ${formatList(missing.map(({ name }) => name))}. Replace the certificates again once every host responds.${orElse}`,
-        renewalRemedy(cluster, keys),
+        certificateRenewalRemedy(cluster, keys),
         ...silent.map(({ name: node }) => ({ kind: 'removeNode', cluster, node }) as const),
       ),
     );
@@ -87,5 +87,5 @@ export function unfinishedRotationAdvice({ cluster: { name: cluster }, keys, mem
 export function describeDamagedKeys({ cluster, keys }: Observed): Advice[] {
   if (!keys?.damaged) return [];
   const text = `Damaged files on this computer: ${formatList(keys.damaged)}. Replace the certificates to create new files.`;
-  return [advice(text, renewalRemedy(cluster.name, keys))];
+  return [advice(text, certificateRenewalRemedy(cluster.name, keys))];
 }

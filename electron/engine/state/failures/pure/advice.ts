@@ -51,7 +51,7 @@ export function failureAsAdvice(failure: NextStep & Pick<Failure, 'message'>): A
 }
 
 /** The fields `refusals`, `warnings`, `losses` and `remedies` of a plan or preview. */
-export function objectionFields(refusals: readonly Advice[], warnings: readonly Advice[]) {
+export function refusalAndWarningFields(refusals: readonly Advice[], warnings: readonly Advice[]) {
   const losses = warnings.filter((one) => typeof one !== 'string' && one.isLoss).map(adviceText);
   const texts = {
     refusals: refusals.map(adviceText),

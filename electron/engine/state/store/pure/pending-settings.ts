@@ -37,12 +37,12 @@ export function withPendingSettings(cluster: StoredCluster, wanted: Applied): St
  * The settings for the cluster's record. Other consoles see saved settings only once a change has begun to send them to
  * the nodes.
  */
-export function withSharedSettings(cluster: StoredCluster): StoredCluster {
+export function withoutPendingSettings(cluster: StoredCluster): StoredCluster {
   return cluster.lifecycle === 'provisioned' ? { ...cluster, ...cluster.lastApplied, lastApplied: undefined } : cluster;
 }
 
 /** The settings of a newer record, with the values that were saved on this console and are not applied yet. */
-export function withOwnSettings(recorded: WithSettings, here: WithSettings | null): WithSettings {
+export function withLocalPendingSettings(recorded: WithSettings, here: WithSettings | null): WithSettings {
   const applied = recorded.lastApplied ?? configuredOf(recorded);
   const before = here?.lastApplied ?? here ?? recorded;
   const notes = notesOf(here ?? recorded);

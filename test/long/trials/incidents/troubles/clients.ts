@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '../../../../../electron/engine/hosts/etcd/client.ts';
 import {
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   userLeafRequest,
 } from '../../../../../electron/engine/state/certificates/certificates.ts';
@@ -127,7 +127,7 @@ export const clientTroubles = {
     isEverywhere: true,
     make: async ({ node, testbed }) => {
       const { certificate, key } = await issueCertificate(
-        await createAuthority('c-foreign0', Date.now()),
+        await createCertificateAuthority('c-foreign0', Date.now()),
         userLeafRequest('stray'),
         Date.now(),
       );

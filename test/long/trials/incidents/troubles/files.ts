@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   clientApiLeafRequest,
-  createAuthority,
+  createCertificateAuthority,
   issueCertificate,
   type KeyPair,
   peerLeafRequest,
@@ -49,7 +49,7 @@ export const fileTroubles = {
     cause: 'peerRefused',
     failsClient: true,
     make: async ({ node }) => {
-      const foreign = await createAuthority('c-foreign0', Date.now());
+      const foreign = await createCertificateAuthority('c-foreign0', Date.now());
       await install(
         node,
         'peer',

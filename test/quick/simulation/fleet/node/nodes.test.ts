@@ -7,12 +7,12 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { SnapshotResponse } from '../../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { Generation } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
-  STOP_LOCK_TTL_MS,
-  LOCK_CALL_TIMEOUT_MS,
+  NODE_STOP_LOCK_TTL_MS,
+  MAINTENANCE_CALL_TIMEOUT_MS,
 } from '../../../../../cluster-node/shared/contract/services/maintenance.ts';
-import { diskSurveySchema } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { salvageSurveySchema } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { snapshotRevisionIn } from '../../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
-import { Scheduler } from '../../../../../cluster-node/programs/simulator/scheduler.ts';
+import { VirtualTimeScheduler } from '../../../../../cluster-node/programs/simulator/scheduler.ts';
 import { EtcdClient } from '../../../../../electron/engine/hosts/etcd/client.ts';
 import { healthOf } from '../../../../../electron/engine/monitoring/status/cluster-health.ts';
 import { nodeIdOf } from '../../../../../electron/engine/monitoring/status/observed-under-test.ts';
@@ -32,7 +32,7 @@ const SETTLE_MS = 6000;
 const CONSOLE = { isReachable: true, isAlive: () => true };
 
 async function startThree(seed: number) {
-  const fleet = new NodesUnderTest(new VirtualTime(new Scheduler(seed)));
+  const fleet = new NodesUnderTest(new VirtualTime(new VirtualTimeScheduler(seed)));
   for (const slot of SLOTS) await fleet.install(slot);
   for (const slot of SLOTS) await fleet.call(slot, 'start', {});
   await fleet.wait(SETTLE_MS);
@@ -55,7 +55,7 @@ async function recoverOnFirst({ fleet }: Started, more: Partial<Generation>): Pr
   await fleet.call(1, 'stop', {});
   const { files } = fleet.machine(1);
   const source = placeOf(1);
-  const found = diskSurveySchema.parse(survey(files, source));
+  const found = salvageSurveySchema.parse(survey(files, source));
   const folder = mkdtempSync(join(tmpdir(), 'synod-salvage-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const [values, to] = [join(folder, 'entries'), join(folder, 'seed')];
@@ -123,8 +123,8 @@ test('a leader hands over on request and when it stops, and a second stop is an 
 test('the nodes grant one turn at a time', async () => {
   const { fleet } = await threeNodes();
   const wish = {
-    timeoutMs: LOCK_CALL_TIMEOUT_MS,
-    forMs: STOP_LOCK_TTL_MS,
+    timeoutMs: MAINTENANCE_CALL_TIMEOUT_MS,
+    forMs: NODE_STOP_LOCK_TTL_MS,
     allowsDegraded: true,
     isStop: true,
   } as const;

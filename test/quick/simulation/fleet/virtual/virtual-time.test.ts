@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { Scheduler } from '../../../../../cluster-node/programs/simulator/scheduler.ts';
+import { VirtualTimeScheduler } from '../../../../../cluster-node/programs/simulator/scheduler.ts';
 import { newId } from '../../../../../electron/engine/state/store/ids.ts';
 import { VirtualProcess, VirtualTime } from '../../../../simulation/fleet/virtual/virtual-time.ts';
 
 async function inVirtualTime<T>(seed: number, work: (time: VirtualTime) => Promise<T>): Promise<T> {
-  const time = new VirtualTime(new Scheduler(seed));
+  const time = new VirtualTime(new VirtualTimeScheduler(seed));
   try {
     return await work(time);
   } finally {

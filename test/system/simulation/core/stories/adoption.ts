@@ -4,10 +4,10 @@ import { describe, expect } from 'vitest';
 import type { Operation } from '../../../../../electron/contract/model.ts';
 import {
   type ClusterRecord,
-  signRecord,
-  verifyRecord,
+  signClusterRecord,
+  verifyClusterRecord,
 } from '../../../../../electron/engine/changes/cluster-record/cluster-record.ts';
-import { LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/cluster-record/lock-file.ts';
+import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/cluster-record/lock-file.ts';
 import { printed } from '../../../../fixtures/engine/printed.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
@@ -23,7 +23,7 @@ const textsOf = ({ clusterId }: Desk, stage: Stage) =>
   HOSTS.map((host) => stage.host(host).files.text(stage.place.clusterRecord(clusterId)) ?? '');
 /** As they are, signed by the authority that this console knows. */
 const recordsOf = (desk: Desk, stage: Stage) =>
-  textsOf(desk, stage).map((text) => verifyRecord(text, [readFileSync(keyFile(desk, 'ca.pem'), 'utf8')]).record);
+  textsOf(desk, stage).map((text) => verifyClusterRecord(text, [readFileSync(keyFile(desk, 'ca.pem'), 'utf8')]).record);
 const look = (desk: Desk, { hosts = [1], authority = null as string | null } = {}) =>
   desk.calls.clusters.lookToAdopt({ hostIds: hosts.map((host) => desk.hostId(host)), cluster: null, authority });
 const exportKeys = ({ calls, clusterId }: Desk) => calls.clusters.exportKeys({ clusterId, passphrase });
@@ -32,7 +32,7 @@ const lockOf = ({ steps }: Operation) => steps.find(({ step }) => step === 'Lock
 /** As if another console with the key had written it on the third host. */
 function plant(desk: Desk, stage: Stage, record: ClusterRecord): void {
   const read = (name: string) => readFileSync(keyFile(desk, name), 'utf8');
-  const text = signRecord(record, { certificate: read('ca.pem'), key: read('ca.key') });
+  const text = signClusterRecord(record, { certificate: read('ca.pem'), key: read('ca.key') });
   stage.host(3).files.write(stage.place.clusterRecord(desk.clusterId), text);
 }
 
@@ -232,7 +232,7 @@ describe('the operation lock of a killed console', () => {
       steps: [],
       failure: { kind: 'lockedByOther' },
     });
-    await new Promise<void>((resolve) => stage.scheduler.after((LOCK_TTL_SECONDS + 1) * 1000, resolve));
+    await new Promise<void>((resolve) => stage.scheduler.after((OPERATION_LOCK_TTL_SECONDS + 1) * 1000, resolve));
     expect(lockOf(await bob.done(bob.restart()))).toMatch(
       /taken over on b-\d from .* \("Restart main"\), whose lock had expired/,
     );

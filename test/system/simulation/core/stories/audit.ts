@@ -5,7 +5,7 @@ import { ClusterTrend } from '../../../../../cluster-node/shared/judgement/clust
 import { auditLogPathOf } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { incidentThresholdsSchema } from '../../../../../electron/contract/incidents.ts';
 import { currentProblems } from '../../../../../electron/engine/incidents/tracking/pure/troubles.ts';
-import { MAX_LOG_BYTES } from '../../../../../electron/engine/state/audit/pure/cluster-log.ts';
+import { MAX_AUDIT_LOG_BYTES } from '../../../../../electron/engine/state/audit/pure/cluster-log.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { story } from '../../../../simulation/fleet/stories/story.ts';
@@ -127,7 +127,7 @@ describe('the audit log of a cluster', () => {
       { ...real, operationId: 'o-nodate01', kind: 'noDate', startedAtUnixMs: 1e300, signature: undefined },
       { ...real, operationId: 'o-cluster1', kind: 'elsewhere', clusterId: 'c-00000000', signature: undefined },
     ].map((one) => JSON.stringify(one));
-    log.write([...forged, 'null', '{"torn', 'x'.repeat(MAX_LOG_BYTES)].join('\n'));
+    log.write([...forged, 'null', '{"torn', 'x'.repeat(MAX_AUDIT_LOG_BYTES)].join('\n'));
     const bob = await adopted(stage);
     const shown = [CREATED, 'otherCa succeeded unverified', 'stripped succeeded unsigned'];
     expect((await othersAt(bob)).toSorted()).toEqual(shown);

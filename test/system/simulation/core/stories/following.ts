@@ -7,9 +7,9 @@ import type { AlertChange } from '../../../../../electron/contract/alerts.ts';
 import type { SettingsChange } from '../../../../../electron/contract/settings.ts';
 import {
   type ClusterRecord,
-  signRecord,
+  signClusterRecord,
 } from '../../../../../electron/engine/changes/cluster-record/cluster-record.ts';
-import { LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/cluster-record/lock-file.ts';
+import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/cluster-record/lock-file.ts';
 import { printed } from '../../../../fixtures/engine/printed.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
@@ -83,7 +83,7 @@ describe('a console follows', () => {
       ann.close();
       const running = await bob.view(({ change }) => change?.state === 'running');
       expect(running.unfinished).toEqual([]);
-      await sleep(LOCK_TTL_SECONDS * 1000);
+      await sleep(OPERATION_LOCK_TTL_SECONDS * 1000);
       const { remedies } = await bob.view(({ unfinished }) => unfinished.length > 0);
       expect(remedies?.[0]).toMatchObject({ kind: 'replaceNode', node: 'node-3', host: 'b-4' });
       await bob.done(replace(bob, 3, 4));
@@ -316,7 +316,7 @@ describe('a console stays behind, and changes nothing', () => {
     };
     const [certificate = '', key = ''] = ['ca.pem', 'ca.key'].map((name) => readFileSync(keyFile(ann, name), 'utf8'));
     const later = { ...record, formatVersion: 99 as 3, sequence: record.sequence + 1 };
-    stage.host(1).files.write(path, signRecord(later, { certificate, key }));
+    stage.host(1).files.write(path, signClusterRecord(later, { certificate, key }));
     expect((await current(ann)).unfinished).toEqual([
       expect.stringMatching(/behind: a later release .* Upgrade Synod/),
     ]);

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
-import type { MembersChange } from '../../../../../electron/contract/members.ts';
+import type { MembershipChange } from '../../../../../electron/contract/members.ts';
 import { printed } from '../../../../fixtures/engine/printed.ts';
 import { until } from '../../../../fixtures/until.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
@@ -11,7 +11,8 @@ const usual = { peerPort: null, clientPort: null, dataFolder: null };
 const add = (ann: Desk, host: number) =>
   ({ kind: 'add', clusterId: ann.clusterId, hostId: ann.hostId(host), ...usual }) as const;
 const remove = ({ clusterId }: Desk, nodeId: string) => ({ kind: 'remove', clusterId, nodeId }) as const;
-const refusals = async (ann: Desk, change: MembersChange) => (await ann.calls.clusters.previewMembers(change)).refusals;
+const refusals = async (ann: Desk, change: MembershipChange) =>
+  (await ann.calls.clusters.previewMembers(change)).refusals;
 const nodesOn = (stage: Stage, host: number) => stage.host(host).files.list(stage.place.nodesDir);
 
 describe('the members of a cluster', () => {

@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { describe, expect } from 'vitest';
-import { type ReplayRequest, awaitReplayResult } from '../../../../../electron/contract/restore.ts';
+import { type ArchiveReplayRequest, awaitReplayResult } from '../../../../../electron/contract/restore.ts';
 import { RecordedLog } from '../../../../fixtures/recorded-log.ts';
 import { LogStore } from '../../../../simulation/fleet/log-store.ts';
 import { CLUSTER } from '../../../../simulation/fleet/world.ts';
@@ -28,9 +28,9 @@ async function record(stage: Stage) {
     await sleep(1000);
     store.send({ withBackup: value === '3' });
   }
-  const replay = (desk: Desk, request: ReplayRequest) =>
+  const replay = (desk: Desk, request: ArchiveReplayRequest) =>
     desk.use((calls) => awaitReplayResult(calls.restores.replay({ from: store.location, into: CLUSTER, ...request })));
-  const restore = async (desk: Desk, request: ReplayRequest) => {
+  const restore = async (desk: Desk, request: ArchiveReplayRequest) => {
     const { path, name } = await replay(desk, request);
     return desk.restore({ kind: 'backup', path, name });
   };

@@ -1,8 +1,8 @@
 /** One console is interrupted while it replaces the data. A recovery at another console must still find that data. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
-import { setAsideFolder } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/cluster-record/lock-file.ts';
+import { oldGenerationFolder } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { OPERATION_LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/cluster-record/lock-file.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import { backupPathOf, followAdvice } from '../../../../simulation/fleet/stories/follow-advice.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
@@ -38,7 +38,7 @@ async function interruptRecovery(ann: Desk, stage: Stage, step: string): Promise
 /** The first console is gone for good, and its lock expires. */
 async function changeOver(ann: Desk, bob: Desk): Promise<void> {
   ann.close();
-  await sleep(LOCK_TTL_SECONDS * 1000);
+  await sleep(OPERATION_LOCK_TTL_SECONDS * 1000);
   await bob.reopen();
 }
 
@@ -97,7 +97,7 @@ describe('a second console keeps the data', () => {
       stage.empty(2, 3);
       await ann.reopen();
       await ann.reaches('Begin the generation', ann.recover());
-      while (!stage.host(1).files.exists(`${setAsideFolder(dataDir, generation)}.part/log`)) await sleep(1);
+      while (!stage.host(1).files.exists(`${oldGenerationFolder(dataDir, generation)}.part/log`)) await sleep(1);
       stage.powerOff(1);
       ann.close();
       stage.powerOn(1);

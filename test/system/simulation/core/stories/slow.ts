@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, onTestFinished } from 'vitest';
-import { ProgressMonitor } from '../../../../../electron/engine/changes/runner/progress-monitor.ts';
+import { NodeProgressMonitor } from '../../../../../electron/engine/changes/runner/progress-monitor.ts';
 import { swapProperty } from '../../../../simulation/fleet/virtual/swap.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
@@ -27,7 +27,7 @@ describe('nodes that load for minutes', () => {
   });
 
   story('fail it if their progress is not seen, and no firewall is blamed', async (ann, stage) => {
-    onTestFinished(swapProperty(ProgressMonitor.prototype, 'hasProgressed', () => false));
+    onTestFinished(swapProperty(NodeProgressMonitor.prototype, 'hasProgressed', () => false));
     const failure = await ann.failure(restore(ann, stage));
     expect(failure).toMatchObject({ kind: 'noQuorum', message: saying('node-1 is loading a snapshot') });
     expect(failure?.nextStep).not.toContain('firewall');

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withSharedFiles } from '../../../../../../cluster-node/shared/contract/services/histories.ts';
+import { withPreForkFiles } from '../../../../../../cluster-node/shared/contract/services/histories.ts';
 import type { ArchivedSegment } from '../../../../../../cluster-node/shared/contract/services/segments.ts';
 import type { RestoreTarget } from '../../../../../../cluster-node/shared/contract/services/replay.ts';
 import { type ArchiveContents, planReplayTo } from './replay-plan.ts';
@@ -83,7 +83,7 @@ function forkedStore({ isShared }: { isShared: boolean }): ArchiveContents {
     historyId: FIRST,
   });
   const fork = { generationId: FIRST, shared: isShared ? point(2, 20) : null, discarded: point(4, 40) };
-  return withSharedFiles({
+  return withPreForkFiles({
     backups: [backup(1, 10), backup(2.5, 25), { ...backup(6, 28), generationId, fork }],
     pieces: [...store.pieces.slice(0, 3), { ...segment(7, [21, 33]), generationId }],
   });

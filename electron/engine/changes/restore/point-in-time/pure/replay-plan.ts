@@ -3,20 +3,20 @@
 import { parseGenerationId } from '../../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { BackupMetadata } from '../../../../../../cluster-node/shared/contract/services/backups.ts';
 import {
-  currentHistoryOf,
+  currentHistoryIdOf,
   discardedHistories,
-  forksIn,
+  historyForksIn,
   generationOfHistory,
 } from '../../../../../../cluster-node/shared/contract/services/histories.ts';
-import { segmentsAfter } from '../../../../../../cluster-node/shared/contract/services/periods.ts';
+import { segmentChainAfter } from '../../../../../../cluster-node/shared/contract/services/periods.ts';
 import type { ArchivedSegment } from '../../../../../../cluster-node/shared/contract/services/segments.ts';
 import {
-  CLOCK_SKEW_LIMIT_MS,
+  MAX_REPLAY_CLOCK_SKEW_MS,
   type RestoreTarget,
 } from '../../../../../../cluster-node/shared/contract/services/replay.ts';
 
 /** A write is timestamped on arrival, and may be chosen up to this much later. */
-export const IN_FLIGHT_MS = 10_000;
+export const MAX_WRITE_IN_FLIGHT_MS = 10_000;
 
 type Note = Pick<
   BackupMetadata,
@@ -91,11 +91,11 @@ function includes(marks: readonly ArchivePosition[], target: RestoreTarget): boo
 function otherHistories(target: RestoreTarget, holdings: ArchiveContents): Set<string> {
   const { backups } = holdings;
   if (target.kind === 'time') {
-    const later = [...forksIn(backups)].filter(([, { discarded }]) => target.atUnixMs <= discarded.untilUnixMs);
+    const later = [...historyForksIn(backups)].filter(([, { discarded }]) => target.atUnixMs <= discarded.untilUnixMs);
     return new Set(later.map(([historyId]) => historyId));
   }
   const isReplaced = (historyId: string) => {
-    const current = currentHistoryOf(generationOfHistory(historyId, backups), backups);
+    const current = currentHistoryIdOf(generationOfHistory(historyId, backups), backups);
     const reaches = (file: Note | ArchivedSegment) =>
       file.generationId === current && (target.kind === 'latest' || file.revision >= target.revision);
     return backups.some(reaches) || holdings.pieces.some(reaches);
@@ -112,7 +112,7 @@ function without<B extends Note, P extends ArchivedSegment>(
 }
 
 /** The positions of the generation that served at the target, in log order. Empty: no such generation is known. */
-export function generationAt(target: RestoreTarget, holdings: ArchiveContents): ArchivePosition[] {
+export function generationPositionsAt(target: RestoreTarget, holdings: ArchiveContents): ArchivePosition[] {
   const marks = archivePositionsOf(without(otherHistories(target, holdings), holdings));
   const lastUnixMs = marks.reduce((last, { atUnixMs }) => Math.max(last, atUnixMs), 0);
   // An abandoned generation has a higher number but accepted no writes, and its predecessor continued.
@@ -133,7 +133,7 @@ export function planReplayTo<B extends Note, P extends ArchivedSegment>(
   target: RestoreTarget,
   { all, usable }: { readonly all: ArchiveContents; readonly usable: ArchiveContents<B, P> },
 ): ReplayPlan<B, P> | NoReplayPlan {
-  const marks = generationAt(target, all);
+  const marks = generationPositionsAt(target, all);
   const end =
     target.kind === 'latest' ? marks.at(-1) : possibleEnds(target, marks).find((mark) => compared(mark, target) >= 0);
   if (end === undefined) return noRoute(target, { all, usable });
@@ -153,7 +153,7 @@ export function planReplayTo<B extends Note, P extends ArchivedSegment>(
 function possibleEnds(target: RestoreTarget, marks: readonly ArchivePosition[]): ArchivePosition[] {
   let earliestUnixMs = Infinity;
   const isDatedRight = ({ atUnixMs }: ArchivePosition) =>
-    atUnixMs <= (earliestUnixMs = Math.min(earliestUnixMs, atUnixMs)) + CLOCK_SKEW_LIMIT_MS;
+    atUnixMs <= (earliestUnixMs = Math.min(earliestUnixMs, atUnixMs)) + MAX_REPLAY_CLOCK_SKEW_MS;
   return marks
     .toReversed()
     .filter((mark) => target.kind !== 'time' || isDatedRight(mark))
@@ -166,14 +166,14 @@ function segmentsTo<P extends ArchivedSegment>(
   backup: Note,
   segments: readonly P[],
 ): P[] | null {
-  const row = segmentsAfter(backup, segments);
+  const row = segmentChainAfter(backup, segments);
   const start = positionOfBackup(backup);
   const isEnough = (mark: ArchivePosition) =>
     target.kind === 'revision' ? compared(mark, target) >= 0 : mark.slot >= end.slot;
   const steps = [start, ...row.map(positionOfSegment)];
   const needed = steps.findIndex(isEnough);
   if (needed === -1) return null;
-  const settledAt = target.kind === 'time' ? target.atUnixMs + IN_FLIGHT_MS : 0;
+  const settledAt = target.kind === 'time' ? target.atUnixMs + MAX_WRITE_IN_FLIGHT_MS : 0;
   const settled = steps.findIndex((mark, at) => at >= needed && mark.atUnixMs >= settledAt);
   // An idle cluster archives many segments without new entries.
   const hasNews = (segment: ArchivedSegment, at: number) => segment.lastSlot > (steps[at]?.slot ?? 0);
@@ -199,7 +199,7 @@ function noRoute(target: RestoreTarget, holdings: Record<'all' | 'usable', Archi
   const starts = usable.backups.map(positionOfBackup);
   const ends = [...new Set(starts.map(({ generationId }) => generationId))].flatMap((generationId) => {
     const base = baseOf(target, generationId, usable);
-    const last = base && segmentsAfter(base, usable.pieces).at(-1);
+    const last = base && segmentChainAfter(base, usable.pieces).at(-1);
     return last ? positionOfSegment(last) : base ? positionOfBackup(base) : [];
   });
   const inOrder = (a: ArchivePosition, b: ArchivePosition) =>
@@ -210,7 +210,9 @@ function noRoute(target: RestoreTarget, holdings: Record<'all' | 'usable', Archi
       .sort(inOrder)
       .at(-1) ?? null;
   const after = starts.filter((mark) => compared(mark, target) > 0).sort(inOrder)[0] ?? null;
-  const isInGeneration = generationAt(target, all).some(({ generationId }) => generationId === before?.generationId);
+  const isInGeneration = generationPositionsAt(target, all).some(
+    ({ generationId }) => generationId === before?.generationId,
+  );
   const hasLater =
     target.kind === 'latest' ||
     after !== null ||

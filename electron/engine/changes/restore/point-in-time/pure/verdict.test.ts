@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type ClusterFacts, type RehearsalEvidence, rehearsalVerdictOf } from './verdict.ts';
+import { type RehearsalClusterFacts, type RehearsalEvidence, rehearsalVerdictOf } from './verdict.ts';
 
 const HOUR_MS = 3_600_000;
 const cluster = { generationId: 'c-1', revision: 12, archived: [], intervalMs: 0, hasTrouble: false };
@@ -17,7 +17,7 @@ const usual: RehearsalEvidence = {
 const old = { nowUnixMs: HOUR_MS };
 const archived = [{ destination: '/mnt', revision: 11 }];
 
-it.each<[string, Partial<RehearsalEvidence>, Partial<ClusterFacts>, string[]]>([
+it.each<[string, Partial<RehearsalEvidence>, Partial<RehearsalClusterFacts>, string[]]>([
   ['writes of the last seconds', {}, {}, []],
   ['writes that the nodes fail to archive', {}, { hasTrouble: true }, ['behind']],
   ['an old recovery point', old, {}, ['behind']],

@@ -7,7 +7,7 @@ import type { ArchivePosition } from './replay-plan.ts';
 const MAX_LAG_MS = 900_000;
 const BACK_UP = 'Run a backup test, which takes a new backup, and rehearse again.';
 
-export interface ClusterFacts {
+export interface RehearsalClusterFacts {
   readonly generationId: string;
   /** null: no leader answers. */
   readonly revision: number | null;
@@ -35,7 +35,7 @@ export interface RehearsalEvidence {
   readonly seen: readonly Record<'backups' | 'segments', readonly string[]>[];
   readonly hasOtherKey: boolean;
   /** null: this console does not know the cluster. */
-  readonly cluster: ClusterFacts | null;
+  readonly cluster: RehearsalClusterFacts | null;
 }
 
 type Problem = RestoreRehearsal['problems'][number];
@@ -77,7 +77,7 @@ function lagOf({ cluster, point, destination, nowUnixMs }: RehearsalEvidence): P
     const message = 'The recovery point is from another generation: the cluster has been restored or recovered.';
     return { kind: 'otherGeneration', message, nextStep: BACK_UP };
   }
-  const missing = missingFiles(cluster, { destination, point });
+  const missing = missingArchiveFilesProblem(cluster, { destination, point });
   if (missing !== null) return missing;
   if (cluster.revision !== null && cluster.revision <= point.revision) return null;
   const ageMs = nowUnixMs - point.atUnixMs;
@@ -107,8 +107,8 @@ function notesOf({ cluster, point, isDirectory, seen }: RehearsalEvidence): stri
 }
 
 /** null: the destination has all that the nodes have reported as archived there. */
-export function missingFiles(
-  cluster: ClusterFacts,
+export function missingArchiveFilesProblem(
+  cluster: RehearsalClusterFacts,
   { destination, point }: Pick<RehearsalEvidence, 'destination' | 'point'>,
 ): Problem | null {
   const claims = cluster.archived.filter(
