@@ -70,8 +70,9 @@ export class EssentialDataFiles {
   }
 
   /**
-   * Writes everything again except log and snapshot. The sync mark is written before the superblock, so that a start in
-   * between is refused. Throws DataMismatchError while the folder is elsewhere, DataLockedError, or the system's error.
+   * Rewrites all files except the log and the snapshot. The sync mark is written before the superblock, so that a start
+   * in between is refused. Throws DataMismatchError if the folder has been moved, DataLockedError, or the system's
+   * error.
    */
   async rewriteSmallFiles(): Promise<void> {
     const { dataDir, firstStartPath, superblock, driver } = this.#deps;

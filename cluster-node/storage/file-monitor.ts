@@ -7,7 +7,7 @@ import { open, stat } from 'node:fs/promises';
 import { isNotFoundError } from './errors.ts';
 import { readFully } from './files.ts';
 
-/** A record's header, which has a checksum and so is never all zeros. */
+/** How many bytes of a write are read back: a record's header, which has a checksum and so is never all zeros. */
 const WITNESS_BYTES = 64;
 
 export interface WatchedFile {
@@ -68,8 +68,8 @@ export class LostFileMonitor {
   }
 
   /**
-   * An older copy that is written over a file in use keeps its inode and size. So this reads back the newest write,
-   * and the write that was newest at the previous call. Throws the system's error.
+   * Detects an older copy written over a file in use, which leaves the inode and size unchanged. It reads back the
+   * newest write, and the write that was newest at the previous call. Throws the system's error.
    */
   async overwritten(newest: WriteLocation): Promise<LostFile[]> {
     const before = this.#witness;

@@ -90,8 +90,7 @@ export class LogDriver {
   /** If `isAwaited` is false and the disk is idle, `onDurable` is called only after `attend`. */
   flush(isAwaited = true): void {
     this.planner.flush();
-    // This applies only to the write that begins now: for a later write it is not known whether the event loop wakes
-    // afterwards.
+    // `isAwaited` applies only to the write that begins now. After a later write, the event loop might not wake by itself.
     this.#isAwaited = isAwaited;
     this.#pump('log');
     this.#isAwaited = true;
@@ -217,8 +216,8 @@ export class LogDriver {
   }
 
   /**
-   * Recreates a missing segment file, or its batch would block the new log that is queued behind it. data-files.ts
-   * recreates the folders and the sync mark.
+   * Recreates a missing segment file, because its batch would otherwise block the new log that is queued behind it.
+   * data-files.ts recreates the folders and the sync mark.
    */
   async #onMissing(command: DiskCommand): Promise<void> {
     if (command.kind !== 'write' || command.lane === 'side') return;

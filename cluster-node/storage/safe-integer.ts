@@ -16,7 +16,7 @@ export function readSafeInteger(buffer: Buffer, offset: number): number {
   checkBounds(buffer, offset);
   const low = readHalf(buffer, offset);
   const high = readHalf(buffer, offset + 4);
-  // Floating-point arithmetic would make V8 allocate every slot and ballot on the heap.
+  // Return small values directly: floating-point arithmetic would make V8 allocate every slot and ballot on the heap.
   if (high === 0 && low >= 0) return low;
   return high >>> 0 >= 0x20_0000 ? Number.NaN : high * HALF + (low >>> 0);
 }

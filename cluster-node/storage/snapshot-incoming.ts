@@ -143,7 +143,8 @@ export class IncomingSnapshot {
     } catch (cause) {
       await this.#end().catch(() => undefined);
       const isGivenUp = this.#givenUpBecause !== null;
-      // After a failed sync the next one succeeds, and the page cache would pass the check for bytes that the disk lacks.
+      // Also delete the file after a failed sync: the next sync would succeed, and the check would read from the page cache
+      // bytes that the disk lacks.
       if (!isGivenUp && (!isSynced || cause instanceof DataDamagedError || isNoSpaceError(cause)))
         await rm(this.#partial, { force: true });
       if (!isGivenUp && cause instanceof DataDamagedError) throw cause;

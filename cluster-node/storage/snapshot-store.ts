@@ -388,7 +388,7 @@ export class SnapshotStore {
 /** The slot of a file in `snapshots/`; null if it is not a complete snapshot. */
 export function snapshotSlotOf(fileName: string): Slot | null {
   const digits = /^(\d{16})\.snapshot$/.exec(fileName)?.[1];
-  // A node never writes a name beyond the safe integers, and its number would not map back to the name.
+  // Reject a number beyond the safe integers: a node never writes one, and it would not convert back to the same name.
   return Number.isSafeInteger(Number(digits)) ? Number(digits) : null;
 }
 

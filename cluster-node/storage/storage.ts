@@ -105,7 +105,7 @@ export class NodeStorage {
   readonly #index: RecoveredLog['index'];
   #baseSlot: Slot;
   #votedUpTo: number;
-  /** The core's sequence numbers of its last vote, and of the last durable record when `votedUpTo` last grew. */
+  /** The core's sequence numbers. `#lastVote`: its last vote. `#counted`: the last durable record when `votedUpTo` last grew. */
   #lastVote = 0;
   #counted = 0;
 
@@ -237,8 +237,8 @@ export class NodeStorage {
   }
 
   /**
-   * A snapshot of everything up to `snapshotSlot` is durable: removes whole segments that hold no entry of the last
-   * `retainedSlots` before it or after it. Resolves when the log says so on disk; the files are deleted soon
+   * Removes whole segments whose entries all precede the last `retainedSlots` slots of the snapshot. The snapshot of
+   * `snapshotSlot` must be durable. Resolves when the log on disk records the trim; the files are deleted soon
    * afterwards. Throws LogClosedError if the log is closed first.
    */
   async trimBelow(snapshotSlot: Slot, retainedSlots: number): Promise<void> {
@@ -261,13 +261,16 @@ export class NodeStorage {
   beginAnew(entries: readonly PaxosEntry[]): number {
     const segment = this.#driver.planner.beginAnew();
     this.files.forget();
-    // The core has numbered these records when it first made them.
+    // Sequence 0 marks these records as copies: the core numbered them when it first made them.
     this.append(entries.map((entry) => ({ sequence: 0, record: { kind: 'accepted', entry } })));
     this.flush();
     return segment;
   }
 
-  /** The snapshot of `slot` is durable, and `beginAnew` was given everything above it. Resolves when the old log is gone. */
+  /**
+   * Resolves when the old log is gone. The snapshot of `slot` must be durable, and `beginAnew` must have been given all
+   * later entries.
+   */
   async dropOldLog({ segment, slot }: { readonly segment: number; readonly slot: Slot }): Promise<void> {
     const { planner } = this.#driver;
     planner.dropBefore(segment, slot);

@@ -48,8 +48,8 @@ export async function addNodeJsRuntimes(
 }
 
 /**
- * electron-builder says nothing if these files are missing. For a Mac it leaves them behind if `electronDist` is a folder,
- * of which it copies only Electron.app.
+ * Ensures that Electron's licence files are packed, because electron-builder does not report missing ones. For macOS it
+ * omits them if `electronDist` is a folder, from which it copies only Electron.app.
  */
 export function keepElectronLicences(folder: string, electronDist: string | null): void {
   const names = { LICENSE: 'LICENSE.electron.txt', 'LICENSES.chromium.html': 'LICENSES.chromium.html' };
@@ -67,7 +67,10 @@ function copyProgram(from: string, to: string): void {
   chmodSync(to, 0o755);
 }
 
-/** For macOS and Windows the command line gets the Node that runs the build, which must therefore run there too. */
+/**
+ * For macOS and Windows, the command line ships with the Node binary that runs the build, so the build must run on the
+ * target platform.
+ */
 function nodeOfThisBuild(target: string): string {
   if (target !== currentPlatformArch)
     throw new Error(`Build the package for ${target} on such a computer, not on ${currentPlatformArch}.`);

@@ -29,7 +29,10 @@ import { lowerPrivateFieldsPlugin } from './plain-fields.ts';
 import { refuseTestCodePlugin } from './refuse-test-code.ts';
 import { freshnessFile, sourcesDigest } from './sources.js';
 
-/** Stands for the end of a comment within the program. test/fixtures/warm-start.cjs undoes the wrapping too. */
+/**
+ * Escapes a comment's end within the program, which is wrapped in a comment. test/fixtures/warm-start.cjs also undoes
+ * the wrapping.
+ */
 const ESCAPED_END = '*@/';
 
 const LOADER = `
@@ -202,7 +205,7 @@ writeHelp();
 if (hasRenderer) await buildRenderer();
 writeNotices();
 recordBuild();
-// Otherwise an earlier renderer could be packed with notices that leave it out.
+// Only a build with the renderer counts as fresh. Otherwise an earlier renderer could be packed with notices that omit it.
 if (hasRenderer) writeFileSync(freshnessFile(root), sources);
 
 /**

@@ -10,7 +10,7 @@ import { findProgram } from '../engine/state/computer/programs.ts';
 const root = join(import.meta.dirname, '../..');
 const given = process.argv.slice(2);
 
-/** The folder in which Electron's npm package finds the program, if the user has named one. */
+/** Passes on the Electron folder that the user has set for Electron's npm package, if any. */
 function electronOptions(): string[] {
   const folder = process.env['ELECTRON_OVERRIDE_DIST_PATH'];
   if (!folder || given.some((word) => word.includes('.electronDist'))) return [];

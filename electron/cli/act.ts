@@ -5,7 +5,7 @@ import { requireConsent, throwIfRefused, type ConsentOptions, printStepsBeforeCo
 import { printNote } from './context.ts';
 import { followOperation } from './follow.ts';
 
-/** Released scripts run these without `--yes`, even if writes stop. */
+/** Existing scripts rely on running these actions without `--yes`, even if they stop writes. */
 const SCRIPTS_MAY = new Set<Action['kind']>([
   'nodeStart',
   'nodesStart',
@@ -21,9 +21,9 @@ const SCRIPTS_MAY = new Set<Action['kind']>([
 ]);
 
 /**
- * Previews an action, prints its warnings on stderr, runs it, and follows it to its end. If it would stop writes, asks
- * for confirmation first. `shown`: the facts from before a question that the command has asked itself. Throws
- * CommandFailure, or UsageError if nobody confirms.
+ * Previews an action, prints its warnings on stderr, runs it, and follows it to its end. Asks for confirmation first if
+ * the action would stop writes. `shown`: the preview's `consent`, if the command has already asked for confirmation
+ * itself. Throws CommandFailure, or UsageError if nobody confirms.
  */
 export async function runAction(
   client: EngineClient,
@@ -61,7 +61,7 @@ export async function runActions(
   let consent = given;
   if (first && second) {
     for (const pause of pauses) throwIfRefused(await client.actions.preview(pause));
-    // A pause takes one node. A kill takes several, and leaves the same quorum.
+    // A pause takes only one node, so preview a kill of all these nodes, which leaves the same quorum.
     const { clusterId, ttlMs } = first;
     const nodeIds = pauses.map(({ nodeId }) => nodeId);
     const together = await client.actions.preview({ kind: 'kill', clusterId, nodeIds, ttlMs });

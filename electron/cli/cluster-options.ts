@@ -47,7 +47,7 @@ export function settingsChangeOf(given: SettingOptions): SettingsChange {
   return Object.assign({}, ...keys.map((key) => given[key]));
 }
 
-/** The settings that the options would change, as options: with their present values, and with the given ones. */
+/** The settings that the options would change, written as options. `now` has the current values, `wanted` the given values. */
 function otherSettings(settings: ClusterSettings = {}, given: SettingOptions): Record<'now' | 'wanted', string[]> {
   const wanted = applySettingsChange(settings, settingsChangeOf(given));
   const names = settingNames.filter((one) => !isDeepStrictEqual(wanted[one], settings[one]));
@@ -145,7 +145,7 @@ export function checkOptionsMatchCluster(fleet: Fleet, cluster: Existing, given:
     const folder = wanted.dataFolders?.[node.hostId] ?? dataFolder;
     const dataDir = folder === null ? [] : ['--data-dir', folder];
     const ports = ['--peer-port', String(peer), '--client-port', String(client)];
-    // The only node cannot be replaced on its own host.
+    // A cluster's only node cannot be replaced on its own host.
     const replace = run('replace-node', node.name, nodes.length > 1 ? host : 'OTHER-HOST', ...ports, ...dataDir);
     if (!wanted.hostIds.includes(node.hostId))
       differences.push(

@@ -74,7 +74,7 @@ interface Clients {
   existing: EngineClient;
   /** The folder is created, for what may be the first command of a fleet. */
   anew: EngineClient;
-  /** An empty folder is read and thrown away. */
+  /** An empty temporary folder is read instead, and then deleted. */
   reading: ReadOnlyClient;
   /** The command needs no engine, or opens it itself. */
   none: undefined;

@@ -16,7 +16,7 @@ export interface ProbeSocket {
   destroy(): unknown;
 }
 
-/** For the context of a probe's TLS. The default adds a post-quantum key exchange, which costs half as much again. */
+/** The curve for a probe's TLS context. The default adds a post-quantum key exchange, which costs 50 % more. */
 export const PROBE_TLS_CURVE = 'X25519';
 
 const [DATA, HEADERS, RESET, SETTINGS] = [0, 1, 3, 4];
@@ -83,7 +83,7 @@ function frameOf(type: number, flags: number, payload: Buffer): Buffer {
   return Buffer.concat([Buffer.of(0, payload.length >> 8, payload.length, type, flags, 0, 0, 0, stream), payload]);
 }
 
-/** A call that fails ends without a message. null: more bytes are needed. */
+/** A response message means success, because a failed call ends without a message. null: more bytes are needed. */
 function resultIn(bytes: Buffer): 'ok' | 'unanswered' | null {
   for (let at = 0; at + FRAME_HEADER_BYTES <= bytes.length; at += FRAME_HEADER_BYTES + bytes.readUIntBE(at, 3)) {
     if (bytes.readUInt32BE(at + 5) !== 1) continue;

@@ -33,7 +33,10 @@ export function parseSegmentReceiptName(path: string): SegmentReceipt | null {
   return { name: `${folder}${file}`, sentBy: Number(sentBy), keyId, bytes: Number(bytes), crc: Number(crc), link };
 }
 
-/** Gives each segment the link in its receipts. A segment that was sent twice may have a complete link and another. */
+/**
+ * Adds each segment's `link` from its receipts. A segment that was sent twice may have two links; the complete link is
+ * preferred.
+ */
 export function withSegmentChecksums<T extends { readonly name: string }>(
   segments: readonly T[],
   receipts: readonly SegmentReceipt[],

@@ -106,7 +106,10 @@ export class ArchivedSegmentReader {
     return this.#head;
   }
 
-  /** The entries that these bytes complete. Their values may share the memory of any chunk, so do not reuse that. */
+  /**
+   * Returns the entries that this chunk completes. Their values may share memory with any chunk, so do not reuse a
+   * chunk's memory.
+   */
   add(chunk: Uint8Array): Pick<PaxosEntry, 'slot' | 'value'>[] {
     const queue = this.#queue;
     queue.push(chunk);

@@ -32,7 +32,10 @@ const SCARCE: Partial<Record<ClientFinding['kind'], readonly ClientResource[]>> 
   closed: ['connections'],
 };
 
-/** The other kinds have several possible causes, which a single observation cannot distinguish. */
+/**
+ * The refusal that each kind of finding proves. Other kinds have several possible causes, which a single observation
+ * cannot distinguish.
+ */
 const ERRORS: Partial<Record<ClientFinding['kind'], RequestRefusalKind>> = {
   unauthenticated: 'unauthenticated',
   denied: 'denied',
@@ -67,7 +70,10 @@ export const clientDemandConditions = {
   },
 } as const satisfies Record<string, HealthCondition>;
 
-/** A block is meant to make requests fail, but hardly those of a whole Kubernetes cluster. */
+/**
+ * A limit is harmful if it makes requests fail. A block is meant to do that, so it is harmful only if it applies to a
+ * Kubernetes API server.
+ */
 function limitsAt({ nodes }: ClusterSituation, { isHarmful }: { readonly isHarmful: boolean }): ConditionOccurrence[] {
   const reports = nodes.map(({ report }) => report?.serving);
   const older = nodes.filter(({ report }) => report?.serving && !report.serving.limits).map(({ name }) => name);

@@ -15,18 +15,21 @@ import {
   type ConsoleProbePath,
 } from '../contract/clients/client-service.ts';
 
-/** A node that runs and has a leader. What goes wrong at other nodes is a matter of the quorum. */
+/** A node that runs and has a leader. Problems at other nodes are judged as part of the quorum. */
 export interface ServingNode {
   readonly memberSlot: number;
   /** null: the node does not report, and is known only through its peers. */
   readonly report: ClientServiceReport | null;
 }
 
-/** While a client was served within this time, the cluster has not stopped. */
+/** The cluster does not count as stopped if it has served a client within this time. */
 const JUST_SERVED_MS = 5000;
 /** While one client is refused, another client counts as working for this long after its last call. */
 const STILL_WORKING_MS = 60_000;
-/** Calls that were under way, and nodes that apply a change later, succeed for this long after refusals have begun. */
+/**
+ * Calls may still succeed for this long after refusals have begun: they were under way, or their node applies the
+ * change later.
+ */
 const OVERLAP_MS = 2000;
 /** Refusals that begin within this time after the last success have interrupted working clients. */
 const INTERRUPTED_MS = 10_000;
@@ -111,7 +114,10 @@ function failsAlone(path: Path, paths: readonly Path[]): boolean {
   );
 }
 
-/** The nodes whose own network is at fault: they time out at an open port, as do their paths with a second host. */
+/**
+ * The nodes whose own network is at fault: their probe of an open port times out, and so does a path to or from a
+ * second host.
+ */
 export function poorlyConnectedNodes(paths: readonly Path[]): number[] {
   const suspects = paths.filter((path) => path.from !== CONSOLE_MEMBER_SLOT && failsAlone(path, paths));
   const isConfirmed = ({ from, to }: Path) =>
@@ -129,7 +135,7 @@ function brokenPaths(nodes: readonly ServingNode[], paths: ClientServiceView['pa
   const ports = nodes.map(({ memberSlot }) => {
     const inward = paths.filter((path) => path.to === memberSlot && !(poor.includes(path.from) && timesOut(path)));
     const broken = inward.flatMap(({ from, state }) => (isProbeFailure(state) ? { from, state } : []));
-    // A call from the node's own host passes no firewall.
+    // A successful probe from the node's own host does not prove the port open, because it passes no firewall.
     const isOpen = inward.some(
       ({ from, state, isThroughSsh }) => state === 'ok' && from !== memberSlot && !isThroughSsh,
     );
@@ -144,7 +150,7 @@ function brokenPaths(nodes: readonly ServingNode[], paths: ClientServiceView['pa
   return { findings, isStopped: ports.every(({ isShut }) => isShut) && servedMsAgo > JUST_SERVED_MS };
 }
 
-/** The nodes that report speak for those that do not, if they are the majority. */
+/** If a majority reports refusing puts, nodes without a report are assumed to refuse them too. */
 function refusedPuts(nodes: readonly ServingNode[]): Judged {
   const refusing = nodes.filter(({ report }) => report?.refusesPuts);
   const isAnyTaking = nodes.some(({ report }) => report?.refusesPuts === false);
@@ -197,7 +203,8 @@ function refusedClients(nodes: readonly ServingNode[], servedMsAgo: number): Jud
     (servedMsAgo > forMs - OVERLAP_MS && servedMsAgo <= forMs + INTERRUPTED_MS);
   const hasInterrupted = (refusal: ClientRefusal) =>
     servedMsAgo > JUST_SERVED_MS && !isOtherServed(refusal) && wouldBeServed(refusal);
-  // Nodes that have served nobody since their start cannot tell which clients are new.
+  // A refusal counts as a new client's only if some client has been served since the nodes started. Before that, the nodes
+  // cannot tell which clients are new.
   const isOfStranger = (refusal: ClientRefusal) =>
     mayBeClientMisconfiguration(refusal) && !wouldBeServed(refusal) && servedMsAgo < Infinity;
   const refusing = nodes.flatMap((node) => {

@@ -375,7 +375,7 @@ function countIn(now: ClusterSituation, verb = workingIn(now) > 1 ? 'are working
   return `${working === 0 ? 'No node' : voters === 1 ? 'Its only node' : `${working} of ${voters} nodes`} ${verb}`;
 }
 
-/** Why a cluster with a leader serves nobody. A leader that commits nothing is certain, however little else is known. */
+/** Why a cluster with a leader serves no client. A leader that commits nothing is reported even if the quorum is unknown. */
 function stoppedBy({
   quorum: { hasQuorum },
   clients: { state, findings },

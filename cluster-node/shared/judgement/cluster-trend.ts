@@ -53,7 +53,7 @@ export class ClusterTrend {
     const { atUnixMs, servedMsAgo } = pace;
     if (servedMsAgo !== null) this.#clientAtUnixMs = Math.max(this.#clientAtUnixMs ?? 0, atUnixMs - servedMsAgo);
     const before = this.#spell !== null && atUnixMs - this.#spell.seenAtUnixMs <= SPELL_ENDS_MS ? this.#spell : null;
-    // Commits that take several seconds leave samples in which none has ended.
+    // If commits take several seconds, some samples contain no finished commit. Use the period's worst latency for those.
     const commitP99Ms = pace.commitP99Ms ?? (pace.isWaiting && before !== null ? before.worstMs : null);
     if (commitP99Ms === null) return null;
     const usualMs = commitP99Ms < slowFloorMs ? null : this.usualMs;

@@ -47,9 +47,12 @@ export interface HealthCondition {
   readonly rule: (situation: ClusterSituation) => readonly ConditionOccurrence[];
   /** The condition's effect on the cluster's health and the exit code. Only outages are `bad`, and only they page. */
   readonly health: 'bad' | 'unknown' | 'warn' | 'note';
-  /** What follows the subject's name while the condition holds, and afterwards. */
+  /** The phrases that follow the subject's name, while the condition holds and after it has ended. */
   readonly says: PresentAndPastText;
-  /** How the headline begins if this is the worst finding. Missing: writes work, and it is named as a cause. */
+  /**
+   * How the headline begins if this is the worst finding. Missing: writes work, and the headline names the condition as
+   * a cause.
+   */
   readonly headline?: string;
   /** The client failures of which this condition is the main cause while a quorum works. */
   readonly explains?: readonly ClientFinding['kind'][];
@@ -58,7 +61,10 @@ export interface HealthCondition {
   /** The cause that the condition proves. Missing: it is a symptom, unless an occurrence has a `sign`. */
   readonly cause?: CauseName;
   readonly symptomOf?: readonly CauseName[];
-  /** What to do while no cause is known, so it must not guess one. The first remedy does what the first sentence says. */
+  /**
+   * What to do while no cause is known; the text must not guess a cause. The first of `remedies` must carry out its
+   * first sentence.
+   */
   readonly advice?: (places: AdviceTargets) => string;
   /** Replaces `advice` in an alert, whose sender knows less than a console. */
   readonly alertAdvice?: string;

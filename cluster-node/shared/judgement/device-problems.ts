@@ -12,7 +12,7 @@ import {
 import { formatList } from '../contract/common/wording.ts';
 import type { HostProblem } from './host-problems.ts';
 
-/** Plugging in a cable causes a few errors. */
+/** Fewer errors than this are ignored, because plugging in a cable causes a few. */
 const MANY_ERRORS = 10;
 const MAX_NAMED_DRIVES = 3;
 const ACCEPT = "If that is intended, accept the host's hardware changes.";
@@ -27,13 +27,16 @@ const repairs: Readonly<Partial<Record<StorageLayer['kind'], (name: string) => s
   multipath: () => `Check the cables and adapters of its paths: \`multipath -ll\`. ${ACCEPT}`,
 };
 
-/** One problem for each unhealthy layer, unless a layer above it is as bad. So a mirror represents its drives. */
+/**
+ * One problem for each unhealthy layer, unless a layer above it is at least as bad. For example, a mirror's problem
+ * covers its drives.
+ */
 export function storageLayerProblems(layers: readonly StorageLayer[]): HostProblem[] {
   const reasons = new Map<string, HostProblem>();
   const covered = new Set<StorageLayer>();
   for (const layer of layers) {
     const { level } = storageLayerStates[layer.state];
-    // A read-only file system is found by the disk's own rule, and ends the node.
+    // Skip file systems: the rule for disks reports a read-only file system, which also stops the node.
     if (level === 'ok' || level === 'unknown' || layer.kind === 'fileSystem' || covered.has(layer)) continue;
     const below = storageLayersBelow(layers, layer);
     for (const one of below) if (level === 'bad' || storageLayerStates[one.state].level !== 'bad') covered.add(one);

@@ -11,7 +11,10 @@ const LIFE_USED = /life(time)?_used/i;
 const WEAR = /^(media_wearout_indicator|wear_leveling_count)$/i;
 /** Western Digital counts this attribute up on some drives, and down on others. */
 const AMBIGUOUS = 'ata-230';
-/** A maker's attribute is no standard, so it never makes a drive bad. */
+/**
+ * Caps the percentage from a manufacturer's attribute. Such an attribute is not standardized, so it must never mark a
+ * drive as bad.
+ */
 const MAX_BY_MAKER = 99;
 
 /** null: the drive does not say. */
@@ -27,6 +30,7 @@ function usedByMaker({ key, name, value, normalised }: Drive['attributes'][numbe
   if (WEAR.test(name)) return normalised === 0 ? null : 100 - normalised;
   if (LIFE_USED.test(name)) return value <= 255 ? value : null;
   if (!LIFE_LEFT.test(name)) return null;
-  // Some drives leave the normalised value at 100 and count down in the raw one. Others keep a flag of 0 or 1 there.
+  // Some drives leave the normalised value at 100 and count down in the raw value. Others keep a flag of 0 or 1 in the raw
+  // value.
   return 100 - (normalised === 100 && value > 1 && value < 100 ? value : normalised);
 }

@@ -40,7 +40,7 @@ export function describeMainCause(verdict: HealthVerdict): string | null {
   const nodes = cause.diagnosis && (cause.diagnosis.isShared || !cause.node) ? cause.diagnosis.nodes : alike;
   const names = [...new Set(nodes.map(({ name }) => name))];
   if (names.length === 0) return `the cluster ${conditionPhrase(cause, 1)}`;
-  // Among several slow disks, it is chance which one has waited the longest.
+  // If several disks are slow, call them all slow: which of them has waited long enough to count as hanging is chance.
   const condition = cause.condition === 'diskHangs' && nodes.length > alike.length ? 'diskSlow' : cause.condition;
   const counted = `${names.length === verdict.situation.nodes.length ? 'all ' : ''}${names.length} nodes`;
   return `${names.length > MAX_NAMES ? counted : formatList(names)} ${conditionPhrase({ condition }, names.length)}`;
@@ -70,7 +70,7 @@ export function mainCauseOf(verdict: HealthVerdict): HealthFinding | undefined {
   const isCommon = ({ condition, diagnosis }: HealthFinding) =>
     condition === 'diskHangs' && level === 'bad' && (diagnosis?.nodes.length ?? 0) >= quorum.size;
   const main = causes.filter(isCommon).find(isMain) ?? causes.find(isMain);
-  // A node cannot tell an injected fault from a real one.
+  // Name the injected fault as the cause, because a node cannot tell an injected fault from a real one.
   return main?.node?.isDisabled ? causes.find(({ condition }) => condition === 'faultInjected') : main;
 }
 

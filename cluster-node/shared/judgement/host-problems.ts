@@ -42,7 +42,7 @@ export function diskSpaceProblems(disk: DiskSpace): HostProblem[] {
   return found;
 }
 
-/** One busy second is not a problem: the pressure covers ten seconds, and the load average a minute. */
+/** Uses the pressure (ten seconds) and the load average (one minute), so that one busy second is not a problem. */
 export function cpuProblems(host: Pick<HostSample, 'cpuRatio' | 'cpuCount' | 'load1' | 'pressure'>): HostProblem[] {
   const reason = { level: 'warn', subject: 'CPU', nextStep: BUSIEST_PROGRAMS_ADVICE } as const;
   const waitingPercent = Math.round(host.pressure.cpu?.someAvg10 ?? 0);

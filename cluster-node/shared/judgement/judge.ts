@@ -85,7 +85,7 @@ function diagnosed(findings: readonly HealthFinding[], situation: ClusterSituati
     [...signs, ...causeSignsOfSlowDisks(situation)].filter((sign) => sign.name === name);
   return signs.flatMap((sign) => {
     const { name, nodes, details, finding } = underlyingSignOf(sign, signsOf) ?? sign;
-    // Bad paths cut off one node after another, and none of these nodes is at fault.
+    // Drop findings that bad paths explain: such paths cut off one node after another, and none of those nodes is at fault.
     if (finding !== sign.finding && finding.condition in networkPathConditions) return [];
     return { ...sign.finding, diagnosis: name && diagnose({ name, nodes, details }, withWeakSigns) };
   });
@@ -104,7 +104,10 @@ export function adviceOnFinding(
     : adviceForNodes(nodes, (places) => [advice?.(places) ?? '', remedies, runbook]);
 }
 
-/** Whether Synod's own work accounts for a finding. A change stops and starts nodes, but it loses no host and crashes nothing. */
+/**
+ * Whether Synod's own change accounts for a finding. A change stops and starts nodes, but it never explains a lost host
+ * or a crash.
+ */
 export function isCausedByChange({ condition, node }: HealthFinding, { change }: HealthEvidence): boolean {
   if (healthConditions[condition].ifPlanned !== 'expected') return false;
   if (change?.nodeId !== undefined && (node === undefined || node.nodeId === change.nodeId)) return true;

@@ -46,7 +46,7 @@ export const peerRefusalConditions = {
   },
 } as const satisfies Record<string, HealthCondition>;
 
-/** These are about the cluster, so that nodes which see different links send the same alert. */
+/** These conditions belong to the cluster, not to a node, so that nodes that see different links send the same alert. */
 export const networkPathConditions = {
   packetsCorrupted: {
     ...ofPath,
@@ -127,7 +127,7 @@ function onPathsWith(wanted: LinkProblem, text: string): HealthCondition['rule']
       isSilent
         ? agoMs <= 2 * LINK_PROBLEM_REPEAT_MS
         : wanted === 'corrupted' && agoMs <= LINK_CORRUPTION_THRESHOLDS.maxGapMs;
-    // Random loss also stalls a handshake now and then, but its link recovers.
+    // Require several findings, because random loss also stalls a handshake now and then. Such a link recovers.
     const isChance =
       (wanted === 'corrupted' ? links : links.filter(isCurrent)).length < LINK_CORRUPTION_THRESHOLDS.minFindings;
     // A node cannot tell an injected fault from a real one.

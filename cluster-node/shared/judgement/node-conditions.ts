@@ -413,7 +413,7 @@ function isCutOff({ report, memberSlot }: NodeEvidence, { quorum, nodes }: Clust
 }
 
 function sentenceOf(text: string): string {
-  // The name of a node keeps its case.
+  // Capitalize only a plain first word, so that a node's name keeps its case.
   return `${text.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())}${/[.?]$/.test(text) ? '' : '.'}`;
 }
 

@@ -45,8 +45,8 @@ export function refusedLinksIn({ nodes }: Pick<HealthEvidence, 'nodes'>): Refuse
 export const linkInvolves = ({ refuser, refused }: RefusedLink, slot: number) => refuser === slot || refused === slot;
 
 /**
- * A node that finds a certificate not valid yet has a clock that is behind. Otherwise the end that takes part in more
- * refusals is at fault, or in a tie the end that is refused.
+ * A node that rejects a certificate as not yet valid is at fault, because its clock is behind. Otherwise the node
+ * involved in more refusals is at fault or, in a tie, the refused node.
  */
 export function nodesCausingRefusals(links: readonly RefusedLink[]): Map<number, PeerRefusalReason> {
   const count = (slot: number) =>

@@ -16,7 +16,7 @@ export interface QuorumStatus {
   readonly leader: BelievedLeader | null;
   /** Voters that lead or follow, and vote. Without a leader, those that reach a quorum. */
   readonly working: readonly number[];
-  /** Further voters that work, as only their peers can tell. */
+  /** Further voters that do not report, but that work according to their peers. */
   readonly vouchedFor: readonly number[];
   /** A quorum works with the leader. null: the observer cannot see that. */
   readonly hasQuorum: boolean | null;
@@ -57,7 +57,7 @@ export function reachableUnreportedNodes({ nodes, consolePaths = [] }: Known): N
   return nodes.filter((node) => mayBeHeard(node) && answers(node.memberSlot));
 }
 
-/** A process that does not answer its host in time may only be busy. */
+/** Whether peers may still hear this absent node. A process that does not answer its host in time may only be busy. */
 function mayBeHeard({ absence, isDisabled }: NodeEvidence): boolean {
   return (
     absence !== null &&
@@ -81,7 +81,10 @@ function claimedLeaders(nodes: readonly NodeEvidence[]): BelievedLeader[] {
   return leaders.sort((one, other) => other.ballot - one.ballot);
 }
 
-/** Only the leader must reach a quorum, so its report decides. Without it, its followers' reports decide. */
+/**
+ * Finds the voters that work with this leader. Only the leader must reach a quorum, so its report decides. If that
+ * report is missing, its followers' reports decide.
+ */
 function reignOf(leader: BelievedLeader, voting: readonly NodeEvidence[]): Reign {
   const leading = voting.find(({ memberSlot, report }) => memberSlot === leader.memberSlot && report !== null);
   const isHeard = (node: NodeEvidence) =>
@@ -93,7 +96,10 @@ function reignOf(leader: BelievedLeader, voting: readonly NodeEvidence[]): Reign
   return { leader, working: working.map(slotOf), vouchedFor: unseen.map(slotOf).filter(isVouchedFor) };
 }
 
-/** Evidence of failure beats missing evidence: a voter that neither the observer nor any witness hears counts as gone. */
+/**
+ * The voters that do not report but may still work. A voter that neither the observer nor any witness hears counts as
+ * gone, because evidence of failure outweighs missing evidence.
+ */
 function mayWorkUnseen({ voters, nodes }: Known, { leader }: Reign): number[] {
   const witnesses = nodes.filter(
     ({ memberSlot, report }) =>

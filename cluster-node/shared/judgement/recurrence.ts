@@ -8,7 +8,7 @@ import { healthConditionNames, healthConditions } from './judge.ts';
 import type { HealthProblem } from './health-problem.ts';
 
 const WINDOW_UNITS = 60;
-/** The episodes must fill this share of the time since the first of them, and this many units. */
+/** The episodes must fill this share of the time since the first episode, and add up to `LEAST_UNITS`. */
 const SHARE = 0.05;
 const MIN_UNITS = 1.5;
 const MIN_SPELLS = 4;
@@ -110,7 +110,10 @@ function addsUp(trouble: HealthProblem): boolean {
   return isOutage(trouble) || trouble.kind === 'nodeDown';
 }
 
-/** A node that resumes has no contact with the leader at first. That does not say why it was away. */
+/**
+ * Whether the node is only rejoining after `earlier`. A node that resumes has no contact with the leader at first,
+ * which does not explain its absence.
+ */
 function isRecoveryFrom(earlier: HealthProblem, { condition }: HealthProblem): boolean {
   const isRejoining = condition === 'nodeCutOff' || condition === 'nodeAstray';
   return isRejoining && healthConditionNames.indexOf(earlier.condition) < healthConditionNames.indexOf(condition);

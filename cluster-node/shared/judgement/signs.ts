@@ -45,7 +45,7 @@ export function causeSignOfCutLink(node: NodeEvidence, { nodes }: ClusterSituati
 
 /** Disks that are not slow enough for a finding of their own, but show that another slow disk is not the only one. */
 export function causeSignsOfSlowDisks({ nodes }: ClusterSituation): CauseSign<NodeEvidence>[] {
-  // Healthy disks have a slow sync now and then, which does not compare with a hang or a far slower disk.
+  // Healthy disks have a slow sync now and then, so the threshold rises if another disk hangs or is far slower.
   const slowestMs = Math.max(
     ...nodes.map(({ isDiskHanging, slowSyncMs = 0 }) => (isDiskHanging ? Infinity : slowSyncMs)),
   );
@@ -57,6 +57,6 @@ export function causeSignsOfSlowDisks({ nodes }: ClusterSituation): CauseSign<No
     .map((node) => ({ name: 'slowDisk', nodes: [node] }));
 }
 
-/** Without commits the disks have nothing to write, so an idle disk is not known to be healthy. */
+/** Whether the cluster is committing. Otherwise the disks are idle, and an idle disk is not known to be healthy. */
 export const isClusterCommitting = ({ quorum, clients }: ClusterSituation) =>
   quorum.hasQuorum === true && clients.state !== 'stopped';

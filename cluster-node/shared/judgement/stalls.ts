@@ -16,7 +16,10 @@ export const CPU_STARVED_RATIO = 0.4;
 /** After a stall of this length, even a well-behaved client may have many pending requests. */
 export const BACKLOG_AFTER_STALL_MS = 1000;
 
-/** An overload can slow a disk down, so only a hanging disk counts as its cause. */
+/**
+ * Whether disks cause the clients' failure. An overload can itself slow a disk down, so only a hanging disk explains an
+ * overload.
+ */
 export function isDueToDisks({ kind, memberSlots }: ClientFinding, { nodes }: HealthEvidence): boolean {
   if (kind !== 'unanswered' && kind !== 'overloaded') return false;
   const waits = ({ isDiskHanging, slowSyncMs = 0 }: NodeEvidence) =>

@@ -31,6 +31,6 @@ export function logSegmentPath(segment: number): string {
 /** The segment number of a file in the log's folder; null if it is not a segment. */
 export function parseLogSegmentNumber(fileName: string): number | null {
   const digits = SEGMENT_NAME.exec(fileName)?.[1];
-  // A node never writes a name beyond the safe integers, and its number would not map back to the name.
+  // Reject a number beyond the safe integers: a node never writes one, and it would not convert back to the same name.
   return Number.isSafeInteger(Number(digits)) ? Number(digits) : null;
 }

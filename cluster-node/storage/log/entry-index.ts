@@ -59,7 +59,7 @@ export class LogEntryIndex {
 
   decided(upTo: Slot): void {
     const undecided = this.#undecidedBallots;
-    // A snapshot may jump over millions of slots.
+    // Iterate over the map if it is smaller than the range, because a snapshot may skip millions of slots.
     if (upTo - this.#decidedUpTo > undecided.size) {
       for (const slot of undecided.keys()) if (slot <= upTo) undecided.delete(slot);
     } else for (let slot = this.#decidedUpTo + 1; slot <= upTo; slot++) undecided.delete(slot);

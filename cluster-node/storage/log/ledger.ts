@@ -135,7 +135,7 @@ export class LogRecoveryLedger {
 
   #explain(missing: Missing, header: LogRecordHeader, head: BatchHeadRecord): void {
     const isMissing = (number: number) => missing.ranges.some(({ from, upTo }) => number >= from && number <= upTo);
-    // An intact record between two gaps replaces what the first gap held, but not what the second held.
+    // An intact record supersedes only the lost records before it, not those in a later gap.
     const isAcceptedAfter = (slot: Slot, number: number) => (missing.acceptedSince.get(slot) ?? 0) > number;
     for (const { number, slot, ballot } of head.votes) {
       if (!isMissing(number)) continue;
@@ -155,10 +155,12 @@ export class LogRecoveryLedger {
   #lost(slot: Slot, ballot: Ballot, decidedThen: Slot): void {
     this.acceptedUpTo = Math.max(this.acceptedUpTo, slot);
     const isThere = this.index.find(slot) !== null;
-    // A decided value binds every later ballot, so the entry that is present has the same value.
+    // Every later ballot must propose the decided value, so the entry that is present has the same value as the lost
+    // record.
     if (isThere && slot <= decidedThen) return;
     if (isThere && this.index.undecidedBallot(slot) >= ballot) return;
-    // A head explains a missing record only after later records with a damaged value were seen.
+    // Keep the higher ballot: a later record with a damaged value may have marked the slot before a head explained this
+    // record.
     this.#markFaulty(slot, Math.max(ballot, this.#faulty.get(slot) ?? 0));
   }
 

@@ -216,8 +216,8 @@ export class LogWritePlanner {
   }
 
   /**
-   * Moves on to a segment whose file is made anew, because the present files cannot be trusted. Returns its number. The
-   * caller appends the accepted entries that no snapshot will cover; heads carry the rest.
+   * Moves to a segment with a newly created file, because the existing files cannot be trusted, and returns its number.
+   * The caller appends the accepted entries that no snapshot will cover; heads carry the remaining state.
    */
   beginAnew(): number {
     if (this.#filling !== null) this.#close();
@@ -226,7 +226,7 @@ export class LogWritePlanner {
     return this.#segment;
   }
 
-  /** Ends what `beginAnew` began at `segment`, once the snapshot of `slot` is durable. */
+  /** Completes `beginAnew` by dropping the segments before `segment`. Call this once the snapshot of `slot` is durable. */
   dropBefore(segment: number, slot: Slot): void {
     this.#firstSegment = Math.max(this.#firstSegment, segment);
     this.installSnapshot(slot);

@@ -86,8 +86,8 @@ export function recoverLogFromSegment(
 }
 
 /**
- * A segment that follows more than this many missing ones is treated as a stray file; otherwise each missing one would
- * be reported. If it did belong to the log, the mark shows that the log has lost its end.
+ * A segment that follows more than this many missing segments is treated as a stray file, to avoid reporting each
+ * missing segment. If it did belong to the log, the sync mark shows that the log has lost its end.
  */
 const MAX_MISSING_SEGMENTS = 4096;
 
@@ -208,7 +208,7 @@ export class LogScan {
     if (isOldest) {
       this.#nextNumber = this.#ledger.expected = number;
     } else if (number > this.#nextNumber && !this.#isAfterGap) {
-      // The end of the previous segment is zeros, as if nothing had been written there.
+      // Records are missing although no gap was found: the previous segment ends in zeros, as if they were never written.
       const endOffset = this.#options.segmentBytes;
       this.#take({ kind: 'gap', ...this.#tail, endOffset, damage: 'lostWrite', syncedUpTo: 0 });
     }

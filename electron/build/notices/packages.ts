@@ -18,7 +18,7 @@ const KNOWN_LICENCES = new Set([
   'Unlicense',
 ]);
 
-/** Published with their dependencies built in, where no bundler sees them. */
+/** These packages are published with their dependencies built in, so no bundler sees those dependencies. */
 const PREBUNDLED = new Set(['d3-array', 'tar']);
 
 /** Published without a licence file. The comments in their sources state the terms. */

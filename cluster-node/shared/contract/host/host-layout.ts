@@ -173,8 +173,9 @@ export function unitWantsLinkOf({ scope, path, name }: NodeSystemdUnit): string 
 }
 
 /**
- * Root's timer that reads SMART for a node in `system`. `synod-*` does not match it, because scripts find nodes by that.
- * The reading is in memory, so it needs no working disk, and in a folder that the node cannot write to.
+ * Root's timer that reads SMART for a node in `system`. Its name must not match `synod-*`, the pattern by which scripts
+ * find nodes. The reading is stored in memory, so it needs no working disk, and in a folder that the node cannot write
+ * to.
  */
 export function smartTimerUnitsOf(nodeId: string) {
   const name = `synod_drives-${nodeId}`;
@@ -225,7 +226,7 @@ export function lingerFileOf(user: string): string {
   return `/var/lib/systemd/linger/${user.replaceAll('\\', '\\\\')}`;
 }
 
-/** Exists if Synod has turned lingering on. Earlier releases refuse unknown files directly in ~/.synod. */
+/** Exists if Synod has turned lingering on. It is not directly in ~/.synod, where earlier releases refuse unknown files. */
 export function lingerMarkerPath(place: HostPaths): string {
   return `${place.nodesDir}/lingering`;
 }

@@ -6,12 +6,12 @@
  */
 import { SYSTEM_USER } from './host-layout.ts';
 
-/** Asks the kernel. A shell may compute $PWD before it changes the directory. */
+/** Asks the kernel for the working directory, because a shell may compute $PWD before it changes the directory. */
 const WORKING_DIRECTORY = '"$(env pwd -P)"';
 
 /**
- * Defines `as_node COMMAND…`. Unlike runuser, setpriv does not depend on the host's PAM rules. A host that was
- * reinstalled may have the data but not the user, who then controls nothing.
+ * Defines `as_node COMMAND…`. Unlike runuser, setpriv does not depend on the host's PAM rules. A reinstalled host may
+ * have the data but not the node's user. The command then runs as root, since no such user controls the files.
  */
 export const AS_NODE_USER_SHELL_FUNCTION = `as_node() {
   if id -u ${SYSTEM_USER} >/dev/null 2>&1; then
@@ -40,8 +40,8 @@ const HAND_OVER = `hand_over() (
 )`;
 
 /**
- * `hand_over_files PATH` also gives the node's user the files of its predecessor on a reinstalled host, whose ID may be
- * another. It leaves out root's files and hard links, and `--from` checks the owner again on the file that is changed.
+ * `hand_over_files PATH` also gives the node's user the files of the previous user on a reinstalled host, whose uid may
+ * differ. It skips root's files and hard links, and `--from` rechecks the owner of each file as it is changed.
  */
 const HAND_OVER_FILES = `hand_over_files() (
   hand_over "$1" && enter "$1" || exit 1

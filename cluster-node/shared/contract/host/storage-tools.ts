@@ -7,7 +7,7 @@ export const STORAGE_TOOL_END_MARKER = 'synod-end';
 const commands = {
   dmsetup: 'timeout -s KILL 60 dmsetup status --noflush',
   zpool: 'timeout -s KILL 60 zpool status -PLp',
-  // findmnt knows no UUID once the device that was mounted is gone.
+  // Select file systems by mount point, because findmnt reports no UUID once the mounted device is gone.
   btrfs: `findmnt -lnt btrfs -o MAJ:MIN,TARGET | sort -ubk1,1 | while read -r _ at; do for question in 'filesystem show' 'device stats' 'replace status -1'; do timeout -s KILL 60 btrfs $question "$at"; done; done`,
 };
 export type StorageTool = keyof typeof commands;
@@ -15,8 +15,8 @@ export type StorageTool = keyof typeof commands;
 const cases = Object.entries(commands).map(([tool, command]) => `${tool}) ${command};;`);
 
 /**
- * Answers each line that names a tool. It changes nothing, and no word of a line reaches a command. The tools write to a
- * pipe, because SELinux may keep them from systemd's socket.
+ * For each input line that names a tool, prints that tool's output. The script changes nothing, and passes no input to
+ * a command. The tools write to a pipe, because SELinux may deny them access to systemd's socket.
  */
 export const STORAGE_TOOLS_SCRIPT = [
   'export LC_ALL=C PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"',

@@ -8,7 +8,7 @@ import { keySelectionSchema } from '../clients/key-selection.ts';
 import { replayJobSchema, unusableReplayFileSchema } from './replay.ts';
 
 export const archivedHistoryJobSchema = replayJobSchema.pick({ snapshot: true, files: true, identity: true }).extend({
-  /** The history of these keys is needed from this revision on. More is kept while there is room for it. */
+  /** The history of `keys` is needed from the revision `from` on. More history is kept while there is room for it. */
   keys: keySelectionSchema,
   from: z.number(),
   /** Above `narrowAtBytes`, the compacted history of other keys is dropped. */
@@ -19,7 +19,7 @@ export type ArchivedHistoryJob = z.infer<typeof archivedHistoryJobSchema>;
 export const archivedHistoryRequestSchema = z.discriminatedUnion('kind', [
   /** A read of the client API. `message` is in base64. */
   z.object({ kind: z.literal('call'), path: z.string(), message: z.string() }),
-  /** Whole revisions of the running cluster, and its leases unless they are null. */
+  /** Appends whole revisions from the running cluster. `leases`, unless null, lists the cluster's leases. */
   z.object({
     kind: z.literal('append'),
     changes: z.array(tailedKeyChangeSchema),

@@ -21,7 +21,7 @@ export type ArchiveHeads = z.infer<typeof archiveHeadsSchema>;
 
 const archivingProgressSchema = archiveHeadsSchema.extend({
   location: z.string(),
-  /** A higher version is newer. The ends cannot show which is newer, because a destination may lose files. */
+  /** A higher version is newer. The archive's ends cannot order two reports, because a destination may lose files. */
   version: z.number(),
   /** When the destination was last listed, and the time of the newest backup that had been sent by then. */
   listed: z.object({ atUnixMs: z.number(), sentUnixMs: z.number() }),

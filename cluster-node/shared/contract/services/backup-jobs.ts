@@ -88,7 +88,7 @@ export const archiveExtentSchema = archiveHeadsSchema.extend({
   fork: historyForkSchema.optional(),
   /** The ends of the history's last files, in the order of their slots. */
   points: z.array(logPointSchema).default([]),
-  /** The end of a file that a later segment follows by its slots, but not by its checksum. */
+  /** The end of a file whose slots a later segment continues, but with a different checksum. */
   abandoned: logPointSchema.optional(),
   /** A file was skipped because of this error, which may not recur. */
   readError: z.string().optional(),
@@ -100,7 +100,8 @@ const own = { folder: z.string(), keepFreeBytes: z.number() };
 
 export const backupJobSchema = z.discriminatedUnion('kind', [
   /**
-   * A snapshot follows the job. Prints the metadata for the node to write: only it knows if the snapshot was complete.
+   * A snapshot follows the job on standard input. Prints the metadata, which the node writes itself, because only the
+   * node knows whether the snapshot was complete.
    */
   z.object({
     kind: z.literal('take'),
@@ -150,7 +151,7 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     sinceUnixMs: z.number(),
     /** If the newest backup's metadata cannot be read, an older backup is used. */
     skipsUnreadable: z.boolean().optional(),
-    /** Prints the points of all histories up to this slot instead, to find where a new history has left them. */
+    /** Prints the points of all histories up to this slot instead, to find where a new history has forked from them. */
     sharedUpTo: z.number().optional(),
   }),
   /** Prints `BackupChainCheck`. For files in the chain `known`, it checks only their existence and size. */

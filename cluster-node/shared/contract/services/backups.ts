@@ -19,7 +19,7 @@ export const S3_TOKEN_SECRET_NAME = 'backups/s3-token';
 export const DEFAULT_S3_REGION = 'us-east-1';
 
 const kept = z.number().int().min(0).max(1000);
-/** For how many hours, days and weeks one backup each is kept. */
+/** The numbers of hourly, daily and weekly backups to keep. */
 export const backupRetentionSchema = z.object({ hours: kept, days: kept, weeks: kept });
 export type BackupRetention = z.infer<typeof backupRetentionSchema>;
 export const DEFAULT_BACKUP_RETENTION: BackupRetention = { hours: 24, days: 7, weeks: 4 };
@@ -134,7 +134,10 @@ export function parseBackupName(name: string): ParsedBackupName | null {
 /** Appended to a backup's name to form the name of its metadata file. */
 export const BACKUP_METADATA_SUFFIX = '.json';
 
-/** Describes a backup, also an encrypted one. It is written after the backup was read back, so it marks a good one. */
+/**
+ * Describes a backup, even an encrypted one. It is written after the backup was read back, so its presence marks a good
+ * backup.
+ */
 export const backupMetadataSchema = z.object({
   name: z.string().regex(NAME),
   clusterName: z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/),
@@ -221,7 +224,10 @@ export function backupAlertIn(reports: readonly BackupReport[]): BackupProblem |
   return backupProblemIn(reports) ?? ofFork ?? null;
 }
 
-/** A node may be behind: the others may know of a later backup, or have seen since that all is well. */
+/**
+ * The cluster's current backup problem. A node's problem is ignored if another node knows of a later backup, or has
+ * since found that all is well.
+ */
 export function backupProblemIn(reports: readonly BackupReport[]): BackupProblem | null {
   const isOutdated = ({ trouble, lastAtUnixMs, lookedAtUnixMs }: BackupReport) =>
     reports.some((other) =>

@@ -54,8 +54,8 @@ export interface LocalLogChecksums {
 export type ChecksumComparison = 'same' | 'differs' | 'unknown';
 
 /**
- * Whether archived points lie on a node's log. The checksum covers all earlier slots, so the furthest point proves the others.
- * A node that is merely behind also gets `differs`.
+ * Whether archived points are part of a node's log. A checksum covers all earlier slots, so a match at the furthest
+ * point proves the other points. A node that is merely behind also gets `differs`.
  */
 export function comparePointsWithLog(points: readonly LogPoint[], log: LocalLogChecksums): ChecksumComparison {
   const compare = ({ slot, checksum }: LogPoint): ChecksumComparison => {
@@ -69,7 +69,7 @@ export function comparePointsWithLog(points: readonly LogPoint[], log: LocalLogC
   return furthest === undefined ? 'same' : compare(furthest);
 }
 
-/** Slots of different histories say nothing about their order. */
+/** Orders two points. Slot numbers cannot be compared between different histories. */
 export function compareLogPoints(a: LogPoint, b: LogPoint): number {
   const isSameHistory = a.historyId === undefined || b.historyId === undefined || a.historyId === b.historyId;
   return (isSameHistory ? a.slot - b.slot : 0) || a.untilUnixMs - b.untilUnixMs;
@@ -93,7 +93,10 @@ interface Files<B, P> {
   readonly pieces: readonly P[];
 }
 
-/** After a downgrade, nodes write the generation's ID again. Their files belong to the history that was current at the time. */
+/**
+ * Assigns each file to its history. After a downgrade, nodes write the generation's ID again, so such a file belongs to
+ * the history that was current when it was written.
+ */
 export function withHistoryIds<B extends BackupLineage, P extends ArchivedSegment>(files: Files<B, P>): Files<B, P> {
   const forks = [...historyForksIn(files.backups)];
   const forkBefore = (writtenId: string | undefined, unixMs: number) =>
@@ -113,7 +116,7 @@ export function withHistoryIds<B extends BackupLineage, P extends ArchivedSegmen
   };
 }
 
-/** Whether the segment has another checksum at that point's slot. The two are then not of one history. */
+/** Whether the segment has a different checksum at the point's slot. If so, they belong to different histories. */
 export function segmentContradictsPoint(
   { firstSlot, lastSlot, link }: ChecksummedSegment,
   { slot, checksum }: { readonly slot?: number | undefined; readonly checksum?: number | undefined },

@@ -68,7 +68,7 @@ export const maintenanceLockMessageSchema = z.discriminatedUnion('kind', [
     /** Ids of the same node's locks that `grant` replaces. */
     replaces: z.array(z.string()).optional(),
     end: z.string().optional(),
-    /** For a stop, a node that serves in spite of an injected fault counts as one that works. */
+    /** For a stop, a node counts as working if it serves clients, even under an injected fault. */
     isStop: z.boolean().optional(),
   }),
   z.object({

@@ -54,8 +54,8 @@ type Base = Pick<BackupMetadata, 'createdAtUnixMs' | 'revision' | 'slot' | 'chec
 
 /**
  * The unbroken chain of segments that continues a backup, in replay order. A segment may begin with slots that are
- * already applied. Two files join by checksum if both have one. Empty for a backup of an earlier release, whose
- * metadata has no slot.
+ * already applied. Consecutive files must match by checksum if both have one. Empty for a backup of an earlier release,
+ * whose metadata has no slot.
  */
 export function segmentChainAfter<T extends ChecksummedSegment>(backup: Base, segments: readonly T[]): T[] {
   return rowAfter(backup, inOrder(segments.filter(({ generationId }) => generationId === backup.generationId)));
@@ -135,7 +135,10 @@ export function restorableRangesOf(notes: readonly Base[], found: readonly Found
 const oldestFirst = (a: RestorablePeriod, b: RestorablePeriod) =>
   a.generation - b.generation || a.from.revision - b.from.revision || a.from.atUnixMs - b.from.atUnixMs;
 
-/** Leaves out what the period shares with the current history, or with the history that its own `fork` has left. */
+/**
+ * The discarded part of a period. It excludes what the period shares with the current history, or with the history from
+ * which its own `fork` branched.
+ */
 function discardedPartOf(
   period: FoundPeriod,
   sharedWithCurrent: LogPoint | null | undefined,
@@ -144,7 +147,7 @@ function discardedPartOf(
   const shared = sharedWithCurrent ?? fork?.shared;
   if (shared && period.lastSlot <= shared.slot) return [];
   if (!shared || shared.untilUnixMs <= period.from.atUnixMs) return [{ ...period, isDiscarded: true }];
-  // An earlier time means the history that served before this one.
+  // Start no earlier than the end of the previous history, because an earlier time selects that history.
   const atUnixMs = Math.max(shared.untilUnixMs, fork?.discarded.untilUnixMs ?? 0);
   return [{ ...period, from: { atUnixMs, revision: shared.revision }, isDiscarded: true }];
 }

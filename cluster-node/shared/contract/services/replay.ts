@@ -34,7 +34,7 @@ export const unusableReplayFileSchema = z.discriminatedUnion('kind', [
   /** `index` counts through all files. `reason` completes "it cannot be used: …". */
   z.object({ kind: z.literal('badPiece'), index: z.number(), reason: z.string() }),
   z.object({ kind: z.literal('badSnapshot'), reason: z.string() }),
-  /** A backup also has what was written in the instant after it began. */
+  /** The snapshot is already past the target: a backup also contains what was written just after it began. */
   z.object({ kind: z.literal('snapshotTooLate') }),
 ]);
 export type UnusableReplayFile = z.infer<typeof unusableReplayFileSchema>;
@@ -54,5 +54,5 @@ export type ReplayOutcome = z.infer<typeof replayOutcomeSchema>;
 
 export const replayProgressSchema = z.object({ kind: z.literal('progress'), slot: z.number() });
 
-/** A time that is this far ahead of a later one in the log is from a wrong clock. */
+/** A timestamp comes from a wrong clock if it is this far ahead of a timestamp later in the log. */
 export const MAX_REPLAY_CLOCK_SKEW_MS = 60_000;

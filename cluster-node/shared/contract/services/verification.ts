@@ -28,12 +28,15 @@ export const backupChainCheckSchema = z.discriminatedUnion('kind', [
     isJoined: z.boolean().default(false),
   }),
   z.object({ kind: z.literal('empty') }),
-  /** `outdated`: a file is from an earlier release, key or generation. A backup after `backupAtUnixMs` repairs both. */
+  /**
+   * `outdated`: a file is from an earlier release, key or generation. For either kind, a backup after `backupAtUnixMs`
+   * repairs the chain.
+   */
   z.object({ kind: z.enum(['broken', 'outdated']), reason: z.string(), backupAtUnixMs: z.number() }),
 ]);
 export type BackupChainCheck = z.infer<typeof backupChainCheckSchema>;
 
-/** A time of day that is raised above every version that the node has heard, so it orders events despite clock skew. */
+/** A timestamp, raised above every version that the node has received, so that it orders events despite clock skew. */
 const version = z.number();
 
 const verifiedReadSchema = z.object({

@@ -12,7 +12,7 @@ export type CauseName = keyof typeof table;
 export const causeCatalog: Readonly<Record<CauseName, CauseDescription<CauseName>>> = table;
 const names = Object.keys(table) as CauseName[];
 
-/** The system's error says more than the exit or alarm that it led to. */
+/** Derives the cause from the system error, which is more specific than the exit or alarm that it led to. */
 function causeOfError(erred: NodeErrorDetails): CauseName | null {
   const kind = nodeErrorKindOf(erred);
   if (kind === 'fileTooLarge') return 'failed';

@@ -1,6 +1,7 @@
 /**
- * The least harmful step that works when clients ask for more than the cluster allows. A higher setting comes first,
- * unless the client is known to leak. A block comes last, and says what it stops. A Kubernetes API server is never limited.
+ * Recommends the least harmful step that works when clients ask for more than the cluster allows. Raising a setting
+ * comes first, unless the client is known to leak. Blocking the client comes last, and the advice says what that stops.
+ * A Kubernetes API server is never limited.
  */
 import { selectsKubeApiServer, KUBE_API_PRIORITY_ADVICE } from '../../contract/clients/kubernetes.ts';
 import { type CapacitySettings, suggestedCapacity } from '../../contract/cluster/cluster-settings.ts';

@@ -38,7 +38,7 @@ export interface ClientDemand {
   readonly apiServers?: readonly Client[];
 }
 
-/** The first remedy does what the first sentence says. */
+/** Advice with its remedies. The first remedy must carry out the first sentence of `text`. */
 export type AdviceStep = readonly [
   text: string,
   remedies?: readonly (RemedyKind | ClientRemedy)[],
@@ -52,8 +52,8 @@ export interface CauseDetails {
   /** The node reports the problem in an alarm, and keeps running. */
   readonly isAlarm?: boolean;
   /**
-   * A disk completes no write. `alone`: the cluster commits with its other disks, so a node can be replaced.
-   * `earlier`: it is not known to hang now.
+   * A disk completes no write. `alone`: the cluster commits with its other disks, so the node can be replaced.
+   * `earlier`: the disk is not known to hang now.
    */
   readonly hangs?: 'alone' | 'inOutage' | 'earlier' | undefined;
   /** The whole host lacks the resource, so a limit on the node is not the reason. */

@@ -37,7 +37,10 @@ export interface Diagnosis<Node = NodeLocation> extends CauseSign<Node> {
 
 /** A node is at fault if this share of the problems is on its links. */
 export const NODE_AT_FAULT_LINK_RATIO = 0.85;
-/** One corrupted connection may be chance. A corrupted handshake looks like a lost one, so findings can be far apart. */
+/**
+ * A single corrupted connection may be chance. The gap between findings can be long, because a corrupted handshake
+ * looks like a lost handshake.
+ */
 export const LINK_CORRUPTION_THRESHOLDS = { minFindings: 2, maxGapMs: 12_000 };
 
 /** The sign of which `one` is a symptom. `signsOf` returns the signs of a cause that cover the time of `one`. */
@@ -51,7 +54,7 @@ export function underlyingSignOf<One extends CauseSign>(
   return names.flatMap(signsOf).find((source) => source !== one && isAtSamePlace(source));
 }
 
-/** Compares the hosts. `signsOf` returns the signs of a cause at the same time. */
+/** Marks the diagnosis as shared if several hosts have its cause. `signsOf` returns the signs of a cause at the same time. */
 export function diagnose<Node extends NodeLocation>(
   { name, nodes, details }: Diagnosis<Node>,
   signsOf: (name: CauseName) => readonly CauseSign<Node>[],
@@ -76,7 +79,7 @@ export function nodesCommonToBadLinks<Node extends NodeLocation>(
   return { nodes, words: `the ${nodes.length === 2 ? 'link' : 'links'} between ${names}` };
 }
 
-/** `members`: the whole cluster, because a check of hosts tests the links between them. */
+/** Pass the whole cluster as `members`, because the remedy that checks hosts tests the links between them. */
 export function adviceOnDiagnosis(
   { name, nodes, details, isShared }: Diagnosis,
   members: readonly NodeLocation[] = nodes,

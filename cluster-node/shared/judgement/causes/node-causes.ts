@@ -10,7 +10,7 @@ const readLog = ({ nodes }: AdviceTargets): AdviceStep => [
   ['showLog'],
 ];
 
-/** For a cause that need not be removed before the node can run again. */
+/** Begins the advice with starting the node if it is down. For causes that need not be fixed before the node can run. */
 function afterStart(advise: (known: AdviceTargets & CauseDetails) => AdviceStep): typeof advise {
   return (known) => {
     const [text, remedies = []] = advise(known);
