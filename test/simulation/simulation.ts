@@ -271,7 +271,9 @@ class Simulation {
   #lagSlots(core: readonly SeededNode[]): number {
     // A node outside the core may lead.
     const waiting = sum([...this.#nodes.values()], (node) => node.clients.waitingCount);
-    const end = this.#world.checker.votes.lastAccepted + waiting;
+    // A leader's queue also holds writes that nobody has accepted yet, and whose clients have gone.
+    const queueEnds = [...this.#nodes.values()].map((node) => node.decidedUpTo + (node.status()?.undecidedSlots ?? 0));
+    const end = Math.max(this.#world.checker.votes.lastAccepted + waiting, ...queueEnds);
     return end - Math.min(...core.map((node) => node.decidedUpTo));
   }
 }

@@ -61,6 +61,10 @@ describe('the simulator', () => {
     expect(simulate(seed, { only, isPlain: true }).violation).toBeNull();
   });
 
+  it('sees a leader work off thousands of queued writes whose clients have gone', () => {
+    expect(simulate(5_002_729, { only: [] }).violation).toBeNull();
+  });
+
   it.for([
     ['accepts below its promise', 4, 'entries are accepted only under the promised ballot', 'accepted under promise'],
     [
