@@ -179,7 +179,9 @@ function refusal(
   const route =
     error.refusal === 'noSpace'
       ? advice("The cluster's health shows which limit was reached and what to do.", { kind: 'showStatus', cluster })
-      : 'Fix the problem that the node reports.';
+      : error.refusal === 'tooLarge'
+        ? "Send less data, or raise the cluster's request size limit. The limit covers the keys as well as the values."
+        : 'Fix the problem that the node reports.';
   const next = asNextStep(joinAdvice([unchanged, route]));
   return new FailureError({ kind: 'refused', message: error.message, ...next }, { cause: error });
 }

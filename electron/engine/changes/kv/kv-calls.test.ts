@@ -12,6 +12,7 @@ import { exportKeyChunks, previewKeyImport, runKeyImport } from '../../../shared
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import { askNodes } from './ask-nodes.ts';
+import { failureOf } from '../../state/failures/failure.ts';
 import { kvHandlers, leaseHandlers } from './kv-calls.ts';
 
 const clusterId = 'c-aaaaaaaa';
@@ -383,4 +384,14 @@ describe('leases and locks', () => {
     await expect(here.leases.list(window)).rejects.toMatchObject({ failure: { kind: 'noAnswer' } });
     expect((await here.leases.list({ ...window, asKnownBy: 'n-node0001' })).total).toBe(4);
   });
+});
+
+it('explains why a value as large as the request size limit is refused', async () => {
+  const limited = await start(65_536);
+  const value = Buffer.alloc(65_536).toString('base64');
+  const failure = await limited.kv
+    .put({ clusterId, key: 'big', value, seenRevision: 0, why: null })
+    .catch(failureOf)
+    .finally(limited.close);
+  expect(failure).toMatchObject({ kind: 'refused', nextStep: expect.stringContaining('keys as well as the values') });
 });

@@ -1,7 +1,15 @@
 /** Why a call to the etcd API failed, and whether it may have been executed. */
 import type { IncomingHttpHeaders } from 'node:http2';
 
-type Refusal = 'noSpace' | 'corrupt' | 'compacted' | 'futureRevision' | 'leaseNotFound' | 'notLeader' | 'unknownMethod';
+type Refusal =
+  | 'noSpace'
+  | 'corrupt'
+  | 'compacted'
+  | 'futureRevision'
+  | 'leaseNotFound'
+  | 'notLeader'
+  | 'tooLarge'
+  | 'unknownMethod';
 type Details = { code?: number; refusal?: Refusal | undefined; cause?: unknown; isSilence?: boolean };
 
 export class EtcdCallError extends Error {
@@ -57,6 +65,7 @@ const certainlyNotNow = new Set([
 /** etcd's API defines these exact messages, and offers no other way to tell its errors apart. */
 const refusals = new Map<string, Refusal>([
   ['etcdserver: mvcc: database space exceeded', 'noSpace'],
+  ['etcdserver: request is too large', 'tooLarge'],
   ['etcdserver: not leader', 'notLeader'],
   ['etcdserver: corrupt cluster', 'corrupt'],
   ['etcdserver: mvcc: required revision has been compacted', 'compacted'],
