@@ -21,6 +21,7 @@ import { engineNow, useNow } from '../state/clock.ts';
 import { createStore } from '../state/store.ts';
 import { BusyIndicator } from '../ui/busy.tsx';
 import { Button } from '../ui/button.tsx';
+import { cn } from '../ui/class-names.ts';
 import { IconActionButton } from '../ui/icon-action.tsx';
 import { SegmentedControl } from '../ui/segmented.tsx';
 import { formatAge, formatClock, formatDate, formatDay } from '../words/format.ts';
@@ -123,6 +124,8 @@ function PausedPeriod({
   const notice = useContext(IncidentOverlayContext)?.bundle ? null : periodChoiceNotice(query, now);
   const isToday = formatDate(fromUnixMs) === formatDate(now);
   const dayOf = now - fromUnixMs > HALF_YEAR_MS ? formatDate : formatDay;
+  // An incident's page states its own time, and needs the room for the legend.
+  const note = notice ?? (onResume && `${formatAge(now - toUnixMs)} ago`);
   return (
     <>
       {onResume !== null && (
@@ -130,11 +133,11 @@ function PausedPeriod({
           <Play aria-hidden className="size-3.5" /> Resume
         </Button>
       )}
-      <span className="text-xs text-dim" data-testid="charts-behind">
+      <span className={cn('text-xs text-dim', !note && 'min-w-28 flex-1 truncate')} data-testid="charts-behind">
         {isToday ? '' : `${dayOf(fromUnixMs)} `}
         {formatClock(fromUnixMs)} to {dayOf(toUnixMs) === dayOf(fromUnixMs) ? '' : `${dayOf(toUnixMs)} `}
-        {formatClock(toUnixMs)} ·{' '}
-        <span className="font-medium text-text">{notice ?? `${formatAge(now - toUnixMs)} ago`}</span>
+        {formatClock(toUnixMs)}
+        {note && <span className="font-medium text-text"> · {note}</span>}
       </span>
     </>
   );

@@ -1,15 +1,15 @@
 /** What happened in a period: title, effect in figures, timeline, cause and what to do. */
-import type { IncidentSignalChange, IncidentExplanation, IncidentReport } from '../../../electron/contract/causes.ts';
+import type { IncidentExplanation, IncidentReport, IncidentSignalChange } from '../../../electron/contract/causes.ts';
 import type { Incident } from '../../../electron/contract/incidents.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
 import {
   capitalized,
-  describeIncidentDuration,
   clientExperienceColumns,
-  postMortemMarkdown,
+  describeIncidentDuration,
   describeSignalChange,
-  NO_SIGNAL_CHANGE_MESSAGE,
   incidentReportIn,
+  NO_SIGNAL_CHANGE_MESSAGE,
+  postMortemMarkdown,
   summarizeSignalChange,
 } from '../../../electron/shared/post-mortem.ts';
 import { Sparkline } from '../../charts/sparkline.tsx';
@@ -79,11 +79,13 @@ export function PostMortemView(props: {
           ))}
         </HeadlineMetricRow>
       )}
-      <div className={cn('grid gap-2.5', timeline.length > 0 && 'grid-cols-2')}>
-        <Timeline lines={timeline} />
+      <div className={cn('grid gap-2.5', (timeline.length > 0 || changes) && 'grid-cols-2')}>
+        <div className="grid gap-2.5 empty:hidden">
+          <Timeline lines={timeline} />
+          {changes && <ChangesCard changes={changes} />}
+        </div>
         <IncidentCauseCard explanation={explanation} isOfBundle={isOfBundle} />
       </div>
-      {changes && <ChangesCard changes={changes} />}
       {clients.length > 0 && (
         <Card title="Clients" aside="whole period" testId="client-experience">
           <Table
@@ -131,23 +133,25 @@ function ChangesCard({ changes }: { changes: readonly IncidentSignalChange[] }) 
     <Card
       title="What changed"
       help="The signals that moved most. They are evidence, not causes. Dashed lines show the other nodes. Point at a chart for its baseline."
+      className="pt-1.5 pb-2"
       testId="changes"
     >
       {changes.length === 0 && <p className="text-dim">{NO_SIGNAL_CHANGE_MESSAGE}</p>}
-      <ol className="grid auto-cols-fr grid-flow-col grid-rows-[repeat(3,auto)] gap-x-5">
+      <ol>
         {changes.map((change) => (
           <li
             key={change.signal}
             title={`${capitalized(describeSignalChange(change))}\n${formatTimestamp(change.chart.fromUnixMs)} to ${formatTimestamp(change.chart.toUnixMs)}`}
-            className="row-span-3 grid min-w-0 grid-rows-subgrid [overflow-wrap:anywhere]"
+            className="grid grid-cols-[1fr_6rem] items-center gap-x-3 [overflow-wrap:anywhere]"
           >
-            <b className="font-medium">{change.label}</b>
-            <p className="mb-1 text-xs text-dim">
-              {change.node} <span className="whitespace-nowrap text-text">{summarizeSignalChange(change)}</span>
+            <p className="text-dim">
+              <b className="font-medium text-text">{change.label}</b> {change.node}{' '}
+              <span className="whitespace-nowrap text-text">{summarizeSignalChange(change)}</span>
               {change.client && `, mostly ${change.client}`}
             </p>
             <Sparkline
               label={`${change.label} ${describeSignalChange(change)}`}
+              className="h-4"
               values={change.chart.values}
               comparison={change.chart.others}
             />
