@@ -1,8 +1,8 @@
 /** Opens a runbook in a dialog. The pages are part of the console, so they need neither a network nor the engine. */
 import { BookOpen } from 'lucide-react';
 import { lazy, Suspense, useState } from 'react';
-import type { Remedy } from '../../electron/contract/remedies.ts';
 import { type Runbook, runbookTitles } from '../../cluster-node/shared/contract/common/runbooks.ts';
+import type { Remedy } from '../../electron/contract/remedies.ts';
 import { createStore, useStore } from '../state/store.ts';
 import { cn } from './class-names.ts';
 
@@ -24,10 +24,10 @@ export function RunbookLink({
       <button
         type="button"
         data-testid="runbook-link"
-        className={cn('inline-flex items-center gap-1 text-left text-accent underline', className)}
+        className={cn('inline-flex items-baseline gap-1 text-left text-accent underline', className)}
         onClick={() => setOpen(true)}
       >
-        <BookOpen aria-hidden className="size-3.5 shrink-0" />
+        <BookOpen aria-hidden className="size-3.5 shrink-0 self-center" />
         Runbook{!isShort && `: ${runbookTitles[runbook]}`}
       </button>
       <Suspense>{isOpen && <RunbookDialog first={runbook} onClose={() => setOpen(false)} />}</Suspense>

@@ -15,6 +15,12 @@ it('starts stopped nodes with one button', () => {
   expect(buttonsFor([{ kind: 'applyPlan' }, start('node-2')])).toEqual(['Review the plan…', 'Start node-2…']);
 });
 
+it.each(['stopped', 'alarm'])('leaves the advice to the button only for stopped nodes: %s', (kind) => {
+  const wayOut = { nextStep: 'Advice.', remedies: [{ kind: 'startNode', node: 'node-1' }] };
+  const cluster = { nodes: [], faults: [], health: {}, diagnoses: [{ kind }], wayOut } as unknown as ClusterView;
+  expect(recommendedActionFor(cluster).nextStep).toBe(kind === 'stopped' ? null : 'Advice.');
+});
+
 it('offers to heal once, however many faults there are', () => {
   const fault = { state: 'active' };
   expect(buttonsFor([{ kind: 'healFaults' }], { faults: [fault, fault] })).toEqual(['Heal everything…']);

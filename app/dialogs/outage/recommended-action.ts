@@ -61,9 +61,12 @@ export function recommendedActionFor(cluster: ClusterView): RecommendedAction {
       runbook: undefined,
     };
   }
+  // For nodes that were stopped on request, the advice is to start them, which the button already says.
+  const isStopped = !isOfChange && diagnoses.length > 0 && diagnoses.every(({ kind }) => kind === 'stopped');
+  const isOnlyStart = isStopped && remedies.length > 0 && remedies.every(({ kind }) => kind === 'startNode');
   return {
     cause: causeOf(diagnoses.map(({ cause }) => cause)),
-    nextStep: wayOut?.nextStep ?? null,
+    nextStep: isOnlyStart ? null : (wayOut?.nextStep ?? null),
     actions: actions.filter(({ label }, at) => actions.findIndex((one) => one.label === label) === at),
     runbook: hasLostMajority
       ? 'majority-lost'
