@@ -14,11 +14,11 @@ import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { TableColumns } from '../../../../electron/contract/tables.ts';
 import {
   type ClientReportTable,
-  topTrafficRows,
-  topPrefixSizes,
-  type TrafficRanking,
-  trafficRankingNames,
   prefixSizesTable,
+  type TrafficRanking,
+  topPrefixSizes,
+  topTrafficRows,
+  trafficRankingNames,
   trafficTables,
 } from '../../../../electron/shared/client-tables.ts';
 import { openActionDialog, openClientLimitDialog } from '../../../dialogs/requests.ts';
@@ -62,6 +62,7 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
           ) : (
             'Last minute'
           )}
+          {report && <IncompleteNote report={report} asked={node ? [node] : cluster.nodes} />}
         </p>
         <SegmentedControl
           label="Requests to"
@@ -80,11 +81,6 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
         />
       </div>
       <FailureNote failure={failure} />
-      {report?.notKnown.map((text) => (
-        <p key={text} className="rounded-md bg-warnwash px-3.5 py-1.5 text-warn">
-          {text}
-        </p>
-      ))}
       {report ? (
         <Lists report={topTrafficRows(report, { by, count: ROWS })} clusterId={clusterId} />
       ) : (
@@ -93,6 +89,18 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
       <Sizes clusterId={clusterId} />
       <LazyClusterCharts cluster={cluster} only="clients" />
     </>
+  );
+}
+
+/** Whose figures are missing. The report names those that are partial only in its sentences, which the tooltip shows. */
+function IncompleteNote({ report, asked }: { report: ClientTrafficReport; asked: ClusterView['nodes'] }) {
+  if (report.notKnown.length === 0) return null;
+  const missing = asked.map(({ name }) => name).filter((name) => !report.countedBy.includes(name));
+  return (
+    <span className="ml-3 text-warn" title={report.notKnown.join('\n')}>
+      {missing.length > 0 && `No figures from ${missing.join(', ')}. `}
+      {report.notKnown.length > missing.length && 'Some figures are partial.'}
+    </span>
   );
 }
 
