@@ -29,3 +29,9 @@ it('names an outage anywhere on the axis, and lets no names overlap', () => {
       expect(left + room).toBeLessThanOrEqual(names[index + 1]?.left ?? 100);
   }
 });
+
+it("keeps a name off another subject's bar", () => {
+  const silent = (subject: string, at: number) => ({ ...span(`${subject}: no samples`, at), subject });
+  expect(namesOf(silent('a', 80), silent('b, c', 99))).toMatchObject([{ left: 80 }, { isAtEnd: true }]);
+  expect(namesOf(silent('a', 95), silent('b, c', 99))).toEqual([]);
+});

@@ -9,6 +9,8 @@ export interface TimelineSpan extends Period {
   readonly colour: string;
   /** Where names compete for room, the higher priority wins. Default: 0. */
   readonly priority?: number;
+  /** Whom the span is about. If set, its name does not lie over the bar of another subject. */
+  readonly subject?: string;
 }
 
 const LETTER_PX = 6.4;
@@ -27,16 +29,24 @@ export function layoutTimelineSpans(spans: readonly TimelineSpan[], axis: Period
     .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0) || b.fromUnixMs - a.fromUnixMs)
     .map((span) => {
       const [start, { length }] = [axisPercentAt(span.fromUnixMs, axis), span.text];
+      const others = spans.filter(({ subject }) => span.subject && subject !== span.subject);
+      const ends = others.flatMap(({ toUnixMs: at }) => (at <= span.fromUnixMs ? axisPercentAt(at, axis) : []));
+      const starts = others.flatMap(({ fromUnixMs: at }) => (at >= span.toUnixMs ? axisPercentAt(at, axis) : []));
+      const limit = Math.min(100, ...starts);
       // The last name may begin before its span, so that it ends within the axis.
-      const left = Math.min(start, Math.max(0, 100 - widthOf(length), ...taken.map(({ right }) => right)));
+      const earliest = Math.max(0, 100 - widthOf(length), ...ends, ...taken.map(({ right }) => right));
+      const left = limit < 100 ? start : Math.min(start, earliest);
       const isAtEnd = left < start;
       const fits =
         !taken.some((other) => other.left <= left && left < other.right) &&
-        freeUpTo(left) - left >= widthOf(Math.min(MIN_LETTERS, length - 1));
+        Math.min(limit, freeUpTo(left)) - left >= widthOf(Math.min(MIN_LETTERS, length - 1));
       if (fits) taken.push({ left, right: isAtEnd ? 100 : left + widthOf(Math.min(RESERVED_LETTERS, length) + 1) });
-      return { span, left, fits, isAtEnd };
+      return { span, left, fits, isAtEnd, limit };
     })
-    .map(({ fits, ...name }) => ({ ...name, room: fits ? freeUpTo(name.left) - name.left : 0 }));
+    .map(({ fits, limit, ...name }) => ({
+      ...name,
+      room: fits ? Math.min(limit, freeUpTo(name.left)) - name.left : 0,
+    }));
 }
 
 export function TimelineSpans({ spans, axis }: { spans: readonly TimelineSpan[]; axis: Period }) {
@@ -46,7 +56,7 @@ export function TimelineSpans({ spans, axis }: { spans: readonly TimelineSpan[];
       {layoutTimelineSpans(spans, axis, widthPx)
         .toReversed()
         .map(({ span, left, room, isAtEnd }) => (
-          <div key={`${span.fromUnixMs} ${span.text}`}>
+          <div key={`${span.fromUnixMs} ${span.text}`} title={span.subject && span.text}>
             {room > 0 && (
               <span
                 className="absolute truncate"

@@ -2,7 +2,7 @@
 import { pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../electron/contract/period.ts';
 import type { ChartRecording } from '../../live/recording.ts';
-import { seriesValueAt, groupIntoValuePeriods, type SampleRow, columnsToSampleRows } from '../../live/rows.ts';
+import { columnsToSampleRows, groupIntoValuePeriods, type SampleRow, seriesValueAt } from '../../live/rows.ts';
 import { type ChartLine, lineExistsAt } from '../chart-line.ts';
 import { findDataGaps, MAX_JOINED_SAMPLE_GAP_MS } from '../gaps.ts';
 import type { TimelineSpan } from '../spans.tsx';
@@ -93,7 +93,7 @@ export function lagSpans(recording: ChartRecording, lines: readonly ChartLine[])
       .filter((period) => period.value && period.toUnixMs - period.fromUnixMs > SKEW_MS)
       .map((period) => {
         const slots = known.filter(({ t }) => t >= period.fromUnixMs && t <= period.toUnixMs).map(lagAt);
-        return { ...period, colour, text: `${name}: ${lagText(slots)} behind` };
+        return { ...period, colour, subject: name, text: `${name}: ${lagText(slots)} behind` };
       });
   });
   const silences = nodes.flatMap((line) =>
@@ -115,8 +115,8 @@ function silenceSpans(silences: readonly (Period & { line: ChartLine })[]): Time
     const toUnixMs = edges[at + 1] ?? fromUnixMs;
     const silent = silences.filter((one) => one.fromUnixMs <= fromUnixMs && toUnixMs <= one.toUnixMs);
     if (silent[0] === undefined || toUnixMs - fromUnixMs <= SKEW_MS) return [];
-    const text = `${silent.map(({ line }) => line.name).join(', ')}: no samples`;
+    const subject = silent.map(({ line }) => line.name).join(', ');
     const colour = silent.length > 1 ? 'var(--color-dim)' : silent[0].line.colour;
-    return { fromUnixMs, toUnixMs, text, colour, priority: silent.length - 1 };
+    return { fromUnixMs, toUnixMs, subject, text: `${subject}: no samples`, colour, priority: silent.length - 1 };
   });
 }
