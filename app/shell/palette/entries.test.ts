@@ -33,6 +33,7 @@ it.each([
   ['maintenance', 'Maintenance of db-1'],
   ['replace', 'Replace a node of orders'],
   ['deleted key', 'Deleted keys of orders'],
+  ['who makes load', 'Clients of orders'],
   ['who deleted', 'List key changes of orders'],
   ['who deleted my key?', 'List key changes of orders'],
   ['write a key', 'Read or write a key of orders'],

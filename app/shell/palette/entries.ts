@@ -1,18 +1,19 @@
 /** The entries of the command palette. Actions open their usual dialog; nothing runs immediately. */
+
+import { type Runbook, runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import type { AvailableAction } from '../../../electron/contract/actions.ts';
 import type { FleetSnapshot } from '../../../electron/contract/fleet.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
-import { type Runbook, runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import { goToNavDestination, openActionDialog } from '../../dialogs/requests.ts';
 import { type NavDestination, navDestinations, opensDialog } from '../../route/destinations.ts';
 import {
-  clusterPageName,
   type ClusterTab,
+  clusterPageName,
+  clusterTabNames,
   clusterTabs,
   formatRoute,
   type HostTab,
   type Route,
-  clusterTabNames,
 } from '../../route/route.ts';
 import { goToRoute } from '../../route/router.ts';
 import { openTerminal } from '../../terminal/open-terminals.ts';
@@ -31,7 +32,7 @@ const tabAliases: Record<ClusterTab, string> = {
   charts: 'metrics graphs latency events history',
   log: 'slots raft index replicated entries',
   journal: 'journal messages output errors syslog',
-  clients: 'who busiest top calls requests traffic load slow prefixes connections watchers',
+  clients: 'who makes causes busiest top calls requests traffic load slow prefixes connections watchers',
   data: 'keys values kv etcd database browse delete import export',
   faults: 'partition isolate leader pause cut network split chaos inject delay loss slow disk',
   drills: 'run game day exercise simulate reports',

@@ -63,7 +63,7 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
 
   it('with a disk that fills: when it will be full', async () => {
     await openHost('host-3');
-    await shown('findings', /Disk \/var\/lib\/synod 89 % of its space is used/);
+    await shown('findings', /Disk \/var\/lib\/synod: 89 % of its space is used/);
     await shown('disks', /in about 3 d\b/);
     expect(await axeFinds(opened.page)).toEqual([]);
   });

@@ -1,6 +1,6 @@
 import { useMutation } from '@tanstack/react-query';
-import { isProbeFailure, type ProbePathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import { CONSOLE_MEMBER_SLOT } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import { isProbeFailure, type ProbePathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
 import { remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
@@ -39,6 +39,8 @@ export function NodeConnectivityCard({ cluster }: { cluster: ClusterView }) {
   const unwatch = useMutation(engineCalls.probes.unwatch.mutationOptions());
   const clientPort = (from: number, to: NodeView) => {
     if (clients === undefined || to.standing !== 'voter') return null;
+    if (isNodeDown(to, isCurrent))
+      return from === CONSOLE_MEMBER_SLOT && <p className="text-faint">{`${to.name} ${to.condition}`}</p>;
     const path = isCurrent ? clients.paths.find((one) => one.from === from && one.to === to.memberSlot) : undefined;
     const state = path?.state ?? 'untried';
     // A node that has peers does not call itself.

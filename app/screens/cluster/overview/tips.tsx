@@ -4,8 +4,8 @@ import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';
 import { type RemedyAction, remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
 import { openClusterDialog } from '../../../dialogs/requests.ts';
 import { formatRoute } from '../../../route/route.ts';
-import { HostHealthIcon } from '../../../ui/condition.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
+import { HostHealthIcon } from '../../../ui/condition.tsx';
 import { TextWithInlineCode } from '../../../ui/prose.tsx';
 
 /** Warnings about risks that have no effect yet. */
@@ -38,7 +38,7 @@ export function ClusterTips({ cluster }: { cluster: ClusterView }) {
 export function CaKeyBackupTip({ cluster }: { cluster: ClusterView }) {
   if (cluster.keys?.authorityKey !== 'onlyHere') return null;
   return (
-    <Collapsible title="Copy the CA key" testId="tips">
+    <Collapsible title="Export the CA key" testId="tips">
       <p className="mb-1.5">
         This computer has the only copy of the CA key. If the key is lost, all clients will need new certificates.
       </p>

@@ -17,8 +17,8 @@ import { useEngineConnected } from '../../../state/connection.ts';
 import { useStore } from '../../../state/store.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
-import { HostHealthIcon } from '../../../ui/condition.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
+import { HostHealthIcon } from '../../../ui/condition.tsx';
 import { HeadlineMetric, HeadlineMetricRow } from '../../../ui/key-figure.tsx';
 import { TextWithInlineCode } from '../../../ui/prose.tsx';
 import { formatSignedDuration } from '../../../words/format.ts';
@@ -95,7 +95,7 @@ function Findings({ health }: { health: HostHealthSummary | null }) {
         <li key={`${subject} ${text}`} className="flex gap-2">
           <HostHealthIcon level={level} className="mt-0.5" />
           <span className="min-w-0 [overflow-wrap:anywhere]">
-            <b className="font-semibold">{upperFirst(subject)}</b> {text}{' '}
+            <b className="font-semibold">{upperFirst(subject)}:</b> {text}{' '}
             <TextWithInlineCode className="text-dim" text={nextStep} />
           </span>
         </li>
