@@ -90,6 +90,8 @@ export const incidentFactsSchema = z.object({
       nodeId: nodeIdSchema.nullable(),
       who: z.string(),
       why: z.string().nullable(),
+      /** Missing for a part of an operation, and in bundles of earlier releases. */
+      hasSucceeded: z.boolean().optional(),
       ...period,
     }),
   ),

@@ -103,9 +103,9 @@ export const metricDefinitions = {
       help: 'Requests that were refused, timed out or failed.',
     },
     refusedHandshakesPerSecond: {
-      title: 'Refused connections',
+      title: 'Failed connections',
       unit: 'perSecond',
-      help: 'Refused client connections.',
+      help: 'Client connections that the node refused, or whose handshake the client aborted.',
     },
     callP50Ms: { unit: 'ms', help: 'Median latency of non-streaming requests.' },
     callP99Ms: { title: 'Request latency', unit: 'ms', help: '99th percentile latency of non-streaming requests.' },

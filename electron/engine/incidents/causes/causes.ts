@@ -115,6 +115,6 @@ export function operatorActionsDuring(
       const toUnixMs = operationEndTime(operation, clock()) ?? period.toUnixMs;
       if (isOfHosts || !hasEffect || fromUnixMs > period.toUnixMs || toUnixMs < period.fromUnixMs) return [];
       const act = { kind, title, nodeId, who: describeAuthor(operation), why, fromUnixMs, toUnixMs };
-      return [act, ...subActionsOf(act, moves, faults)];
+      return [{ ...act, hasSucceeded: operation.result === 'succeeded' }, ...subActionsOf(act, moves, faults)];
     });
 }

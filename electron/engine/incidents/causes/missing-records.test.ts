@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { explainIncident } from './explain.ts';
-import { calmDown, facts, hear, named, node, nothing, suffer } from './records-under-test.ts';
+import { at, calmDown, facts, hear, named, node, nothing, suffer } from './records-under-test.ts';
 
 beforeEach(() => {
   calmDown();
@@ -61,4 +61,58 @@ test('the longest of several outages is a lower bound', () => {
     value: 'at least 10 s',
     note: 'and once more, 14 s in total; records are incomplete',
   });
+});
+
+function silenceAfter(kind: string, more: Partial<(typeof facts.acts)[number]> = {}): void {
+  hear(2, nothing);
+  const act = { kind, title: 'End node-2', nodeId: node(2).nodeId, who: 'ada', why: null, hasSucceeded: true };
+  facts.acts = [{ ...act, fromUnixMs: at(19), toUnixMs: at(20), ...more }];
+}
+const timeline = () => explainIncident(facts).report?.timeline.map(({ text }) => text);
+
+test.each([
+  ['nodeStop', 'stopped'],
+  ['nodeRestart', 'stopped'],
+  ['nodeKill', 'killed'],
+])('a successful %s explains the silence that follows it', (kind, cause) => {
+  silenceAfter(kind);
+  expect(named()).toEqual([`${cause} 2`]);
+  const { verdict, causes } = explainIncident(facts);
+  expect(verdict).toBe('explained');
+  expect(causes[0]?.evidence[0]).toMatchObject({ text: 'ada ran "End node-2".', link: { kind: 'audit' } });
+  expect(timeline()).toContain('node-2 started again after 10 s.');
+});
+
+test.each([
+  ['failed', { hasSucceeded: false }],
+  ['was for another node', { nodeId: 'n-00000003' }],
+  ['came long before it', { fromUnixMs: at(5), toUnixMs: at(6) }],
+  ['came after it began', { fromUnixMs: at(25), toUnixMs: at(26) }],
+])('a stop does not explain a silence if it %s', (_, more) => {
+  silenceAfter('nodeStop', more);
+  expect(named()).toEqual(['unheard 2']);
+});
+
+test('a node that was stopped and then replaced has not started again, and is not to be started', () => {
+  silenceAfter('nodeStop');
+  Object.assign(node(2), { isRemoved: true, leftAtUnixMs: at(32) });
+  for (const sample of facts.nodes.flatMap(({ samples }) => samples.slice(31)))
+    sample.peers = sample.peers.filter(({ memberSlot }) => memberSlot !== 2);
+  const { report, causes } = explainIncident(facts);
+  expect(report?.title).toBe('node-2 stopped on request');
+  expect(causes[0]?.nextStep).toContain('has since been removed');
+  expect(timeline()?.join()).not.toContain('started again');
+});
+
+test('a node without a record was not down while its peers heard it', () => {
+  hear(2, nothing);
+  expect(timeline()?.[0]).toContain('3 of 3 nodes were recorded as working or heard by a peer');
+});
+
+test('a count of failures is a lower bound, unless it is 0', () => {
+  const failed = () => explainIncident(facts).report?.figures.find(({ label }) => label === 'Failed requests')?.value;
+  suffer([3], { commitP99Ms: 900 });
+  expect(failed()).toBe('0');
+  suffer([3], { rejectedCalls: 2 });
+  expect(failed()).toBe('at least 20');
 });

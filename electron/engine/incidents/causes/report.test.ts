@@ -276,3 +276,26 @@ it('keeps the title of an outage, and adds its three largest deletions to the ti
   expect(timeline.flatMap(({ text }) => /^\d+(?= keys)/.exec(text) ?? [])).toEqual(['400', '300', '200']);
   expect(timeline.length).toBeLessThanOrEqual(10);
 });
+
+it('handshakes that clients aborted are not called refused', () => {
+  suffer([1], { commitP99Ms: 900, abortedHandshakes: 2 });
+  const { report } = explainIncident(facts);
+  expect(report?.figures).toContainEqual({
+    label: 'Failed connections',
+    value: '20',
+    note: 'clients aborted all of them',
+  });
+  expect(report?.changes).toContainEqual(
+    expect.objectContaining({ signal: 'refusedHandshakes', label: 'Failed connections' }),
+  );
+});
+
+it.each([
+  [0, 'all of these 2 failed at other times'],
+  [1, '2 of these 3 failed at other times'],
+])('failures at other times are a part of the count, with %i during the effect', (rejectedCalls, note) => {
+  suffer([1], { hasQuorum: 0 });
+  Object.assign(node(2).samples[25] ?? {}, { rejectedCalls });
+  Object.assign(node(2).samples[38] ?? {}, { rejectedCalls: 2 });
+  expect(explainIncident(facts).report?.figures[1]?.note).toContain(note);
+});

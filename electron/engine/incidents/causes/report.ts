@@ -19,6 +19,7 @@ import { clientExperiencesIn, failedCallCount } from './experience.ts';
 import { type IndexedIncidentFacts, samplesIn, type TimedSample } from './facts.ts';
 import { type IncidentOverview, incidentOverviewOf, type NotableProblems, totalDurationFigure } from './overview.ts';
 import { SAMPLE_SKEW_MS } from './sentence.ts';
+import { failedConnectionCount } from './signals.ts';
 import { type IncidentTimelineInput, incidentTimelineOf } from './timeline.ts';
 import { isPartlyUnrecorded } from './unknowns.ts';
 import { durationText, periodDurationText, nodeNamesOf } from './words.ts';
@@ -155,11 +156,10 @@ function figuresOf(
     outage && !effect?.impact
       ? outage
       : lasting(effect ? label : 'Duration', period, incident && describeExcess(period, incident)),
-    ...failuresOf(
-      [...new Set([...samples, ...counted])],
-      samplesWithin(facts, period),
-      total(samples, failedCallCount),
-    ),
+    ...failuresOf([...new Set([...samples, ...counted])], samplesWithin(facts, period), {
+      failedInEffect: total(samples, failedCallCount),
+      isPartial,
+    }),
     {
       label: 'Writes per second',
       value:
@@ -217,27 +217,31 @@ function writesPerSecond(facts: IndexedIncidentFacts, period: Period): number | 
 function failuresOf(
   samples: readonly TimedSample[],
   within: readonly TimedSample[],
-  failedInEffect: number,
+  { failedInEffect, isPartial }: { failedInEffect: number; isPartial: boolean },
 ): IncidentReport['figures'] {
   if (within.length === 0)
     return [{ label: 'Failed requests', value: 'unknown', note: 'no node recorded this period' }];
   const calls = samples.flatMap((sample) => callCountsIn(sample) ?? []);
-  const refused = total(samples, (sample) => sumCounts(handshakeCountsIn(sample) ?? {}));
+  const recorded = (value: number) => `${isPartial && value > 0 ? 'at least ' : ''}${count(value)}`;
+  const connections = total(samples, failedConnectionCount);
+  const aborted = total(samples, (sample) => handshakeCountsIn(sample)?.aborted ?? 0);
+  const byClients = aborted > 0 ? `clients aborted ${aborted === connections ? 'all' : count(aborted)} of them` : '';
   const failed = total(samples, failedCallCount);
-  const elsewhere = failed > 2 * failedInEffect ? `; ${count(failed - failedInEffect)} failed at other times` : '';
+  const share = failedInEffect === 0 ? 'all of' : `${count(failed - failedInEffect)} of`;
+  const elsewhere = failed > 2 * failedInEffect ? `; ${share} these ${count(failed)} failed at other times` : '';
   const answered = total(samples, ({ okCalls }) => okCalls);
   const comparisons = total(samples, ({ failedComparisons }) => failedComparisons);
   // Nodes of earlier releases count only writes.
   if (calls.length < samples.length)
-    return [{ label: 'Failed writes', value: count(total(samples, (one) => one.failedWrites)), note: '' }];
+    return [{ label: 'Failed writes', value: recorded(total(samples, (one) => one.failedWrites)), note: '' }];
   return [
     {
       label: 'Failed requests',
-      value: count(failed),
+      value: recorded(failed),
       note: `of ${samples.some(isCoarseSample) ? 'about ' : ''}${count(failed + answered)} that reached a node${elsewhere}`,
     },
-    ...(comparisons > 0 ? [{ label: 'Failed comparisons', value: count(comparisons), note: '' }] : []),
-    ...(refused > 0 ? [{ label: 'Refused connections', value: count(refused), note: '' }] : []),
+    ...(comparisons > 0 ? [{ label: 'Failed comparisons', value: recorded(comparisons), note: '' }] : []),
+    ...(connections > 0 ? [{ label: 'Failed connections', value: recorded(connections), note: byClients }] : []),
   ];
 }
 

@@ -21,13 +21,16 @@ export interface MetricSignal extends Pick<IncidentSignalChange, 'label' | 'unit
   readonly causes: readonly CauseName[];
 }
 
+/** Includes the handshakes that clients aborted. A client does that to a spare connection, but also to an expired certificate. */
+export const failedConnectionCount = (sample: TimedSample) => sumCounts(handshakeCountsIn(sample) ?? {});
+
 const ofPeers = (name: 'silentMs' | 'roundTripMs') => (sample: TimedSample) =>
   highest(sample.peers, (peer) => peer[name]);
 const derived = {
   peerSilenceMs: ofPeers('silentMs'),
   peerRoundTripMs: ofPeers('roundTripMs'),
   cpuWaitRatio: ({ cpuWaitMs, spanMs }) => cpuWaitMs && cpuWaitMs / spanMs,
-  refusedHandshakes: (sample) => (sample.okCalls === null ? null : sumCounts(handshakeCountsIn(sample) ?? {})),
+  refusedHandshakes: (sample) => (sample.okCalls === null ? null : failedConnectionCount(sample)),
   failedCalls: failedCallCount,
 } satisfies Record<string, ValueGetter<TimedSample>>;
 
@@ -65,7 +68,7 @@ export const metricSignals = [
     ['tcpOutOfOrder', 'TCP segments received out of order', 'perSecond', 0.3, 'linkLossy', 'clientNetwork'],
     ['peerRoundTripMs', 'Round trip to peers', 'ms', 20, 'linkSlow'],
     ['brokenConnections', 'Broken client connections', 'perSecond', 0.2, 'clientNetwork'],
-    ['refusedHandshakes', 'Refused connections', 'perSecond', 0.3],
+    ['refusedHandshakes', 'Failed connections', 'perSecond', 0.3],
     ['rejectedCalls', 'Rejected requests', 'perSecond', 0.2],
     ['limitedCalls', 'Requests refused by a limit', 'perSecond', 0.2],
     ['delayedCalls', 'Requests delayed by a limit', 'perSecond', 0.2],

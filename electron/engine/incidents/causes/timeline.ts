@@ -21,6 +21,7 @@ import {
   type TimedSample,
 } from './facts.ts';
 import { SAMPLE_SKEW_MS } from './sentence.ts';
+import { isHeardAfter } from './silences.ts';
 import { membersDuring } from './tenure.ts';
 import { durationText, periodDurationText, nodeNamesOf } from './words.ts';
 
@@ -137,7 +138,10 @@ const isOver = (facts: IndexedIncidentFacts, period: Period) =>
 
 function endOf(facts: IndexedIncidentFacts, one: NamedCause): Line[] {
   if (!isOver(facts, one) || periodMs(one) < SAMPLE_SKEW_MS) return [];
-  const what = one.fault ? 'the fault ended' : one.strength?.isDown ? `${nodeNamesOf(one.nodes)} started again` : null;
+  // The silence of a node without a record also ends when the node is removed.
+  const isBack =
+    one.strength?.isDown && one.nodes.every((node) => !isFlightRecordUnread(node) || isHeardAfter(node, one));
+  const what = one.fault ? 'the fault ended' : isBack ? `${nodeNamesOf(one.nodes)} started again` : null;
   const brief = one.cause.brief(nodeNamesOf(one.nodes) || 'the nodes');
   if (what === null && one.nodes.some(isFlightRecordUnread))
     return [line('event', one.toUnixMs, `the cause (${brief}) was last observed`)];
@@ -200,11 +204,18 @@ function leaderChanges(facts: IndexedIncidentFacts, whole: Period): Line[] {
 
 function beforeIt(facts: IndexedIncidentFacts, { fromUnixMs }: Period): Line[] {
   const atUnixMs = fromUnixMs - SAMPLE_SKEW_MS;
-  const working = samplesInOrder(facts, periodEndingAt(atUnixMs, SAMPLE_SKEW_MS)).filter(({ hasQuorum }) => hasQuorum);
+  const before = periodEndingAt(atUnixMs, SAMPLE_SKEW_MS);
+  const working = samplesInOrder(facts, before).filter(({ hasQuorum }) => hasQuorum);
   const leader = working.map((sample) => leaderIn(facts, sample)).findLast(Boolean);
-  const count = new Set(working.map(({ node }) => node)).size;
-  const members = membersDuring(facts, periodEndingAt(atUnixMs, 0)).length;
-  const nodes = members === 1 ? '' : `, and ${count} of ${members} nodes were recorded as working`;
+  const members = membersDuring(facts, periodEndingAt(atUnixMs, 0));
+  const onlyHeard = members.filter(
+    (node) =>
+      itemsDuring(node.samples, before).length === 0 &&
+      node.reports.some((report) => report.heartbeats && periodsOverlap(report, before)),
+  );
+  const count = new Set(working.map(({ node }) => node)).size + onlyHeard.length;
+  const state = `recorded as working${onlyHeard.length > 0 ? ' or heard by a peer' : ''}`;
+  const nodes = members.length === 1 ? '' : `, and ${count} of ${members.length} nodes were ${state}`;
   return leader ? [line('event', atUnixMs, `before: ${leader.name} was the leader${nodes}`)] : [];
 }
 

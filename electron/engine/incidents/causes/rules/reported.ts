@@ -13,6 +13,7 @@ import { textIfCallsCounted, hasCurrentReleaseMetrics, type NodeIncidentFacts } 
 import { textIfLinksKnown } from '../links.ts';
 import { cannotConnectHarm } from '../refusals.ts';
 import { signOfHostProblem } from '../signs.ts';
+import { findAuditedExits } from '../silences.ts';
 import { describeMemoryUse, signOfFullMemory } from './memory-pressure.ts';
 
 const STOPPING = [
@@ -71,7 +72,7 @@ export const exitCauseRules = {
         : null,
   },
   killed: {
-    find: (facts) => findExitCauses(facts, 'killed', ['nodeKill']),
+    find: (facts) => [...findExitCauses(facts, 'killed', ['nodeKill']), ...findAuditedExits(facts, 'killed')],
     against: () => 'No flight record ends abruptly without another explanation.',
   },
   failed: {
@@ -80,7 +81,7 @@ export const exitCauseRules = {
     against: (facts) => textIfExitsKnown(facts, 'No node exited with an error.'),
   },
   stopped: {
-    find: (facts) => findExitCauses(facts, 'stopped', STOPPING),
+    find: (facts) => [...findExitCauses(facts, 'stopped', STOPPING), ...findAuditedExits(facts, 'stopped')],
     isFoundAsAnother: hasFailedNodeRun,
     against: () => 'No node recorded a clean shutdown.',
   },

@@ -1,38 +1,28 @@
 /** No peer heard the node, and its own record cannot be read. Its host may be off, frozen or cut off. */
 import type { Period } from '../../../../contract/period.ts';
-import { episodesOf, periodContains, toPeriod } from '../../../../shared/periods.ts';
-import { type CauseRule, chartEvidence, type DetectedCause, effectWeights, nodeSeriesKeys } from '../cause.ts';
+import { toPeriod } from '../../../../shared/periods.ts';
+import { type CauseRule, type DetectedCause, effectWeights } from '../cause.ts';
 import { hasMajorityFlightRecords } from '../effect.ts';
-import { type IndexedIncidentFacts, type NodeIncidentFacts, peerReportsAbout } from '../facts.ts';
+import type { IndexedIncidentFacts, NodeIncidentFacts } from '../facts.ts';
+import { silenceEvidence, unrecordedSilencesOf } from '../silences.ts';
 
 export const unheardNodeRule: CauseRule = {
   explainsNothing: true,
   find: (facts) =>
-    facts.nodes
-      .filter(({ problem, samples }) => problem !== null || samples.length === 0)
-      .flatMap((node) =>
-        episodesOf(
-          peerReportsAbout(node).filter(
-            ({ heartbeats, silentMs }) => heartbeats === 0 && (silentMs ?? 0) > facts.electionTimeoutMs,
-          ),
-        )
-          .filter((episode) => !node.reports.some((report) => report.heartbeats && periodContains(episode, report)))
-          .map((episode) => ({
-            ...toPeriod(episode),
-            nodes: [node],
-            text: `no node with a flight record heard from ${node.name} on ${node.hostName}`,
-            ...asLostHost(facts, node, episode),
-            details: { isHostUnknown: node.problem !== null && !node.isHostReachable, isRemoved: node.isRemoved },
-            symptomOf: ['faultInjected', 'linkSlow', 'linkLossy'],
-            evidence: [
-              chartEvidence(
-                episode,
-                nodeSeriesKeys(facts.nodes, 'decidedUpTo'),
-                `No heartbeat came from ${node.name}, and it provided no flight record for that time.`,
-              ),
-            ],
-          })),
-      ),
+    unrecordedSilencesOf(facts)
+      .filter(({ act }) => act === undefined)
+      .map((silence) => {
+        const { node } = silence;
+        return {
+          ...toPeriod(silence),
+          nodes: [node],
+          text: `no node with a flight record heard from ${node.name} on ${node.hostName}`,
+          ...asLostHost(facts, node, silence),
+          details: { isHostUnknown: node.problem !== null && !node.isHostReachable, isRemoved: node.isRemoved },
+          symptomOf: ['faultInjected', 'linkSlow', 'linkLossy'],
+          evidence: [silenceEvidence(facts, silence)],
+        };
+      }),
   against: () => 'Every node was in contact with a peer or provided its own flight record.',
 };
 
