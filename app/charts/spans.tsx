@@ -22,8 +22,8 @@ const RESERVED_LETTERS = 24;
 export function layoutTimelineSpans(spans: readonly TimelineSpan[], axis: Period, widthPx: number) {
   const widthOf = (letters: number) => (100 * (letters + 1) * LETTER_PX) / widthPx;
   const taken: { left: number; right: number }[] = [];
-  const freeUpTo = (from: number) =>
-    Math.min(100, ...taken.filter(({ left }) => left > from).map(({ left }) => left - widthOf(0)));
+  const freeUpTo = (from: number, barStarts: readonly number[]) =>
+    Math.min(100, ...barStarts, ...taken.filter(({ left }) => left > from).map(({ left }) => left - widthOf(0)));
   return spans
     .filter(({ fromUnixMs, toUnixMs }) => fromUnixMs <= axis.toUnixMs && toUnixMs >= axis.fromUnixMs)
     .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0) || b.fromUnixMs - a.fromUnixMs)
@@ -32,21 +32,17 @@ export function layoutTimelineSpans(spans: readonly TimelineSpan[], axis: Period
       const others = spans.filter(({ subject }) => span.subject && subject !== span.subject);
       const ends = others.flatMap(({ toUnixMs: at }) => (at <= span.fromUnixMs ? axisPercentAt(at, axis) : []));
       const starts = others.flatMap(({ fromUnixMs: at }) => (at >= span.toUnixMs ? axisPercentAt(at, axis) : []));
-      const limit = Math.min(100, ...starts);
       // The last name may begin before its span, so that it ends within the axis.
       const earliest = Math.max(0, 100 - widthOf(length), ...ends, ...taken.map(({ right }) => right));
-      const left = limit < 100 ? start : Math.min(start, earliest);
+      const left = starts.length > 0 ? start : Math.min(start, earliest);
       const isAtEnd = left < start;
       const fits =
         !taken.some((other) => other.left <= left && left < other.right) &&
-        Math.min(limit, freeUpTo(left)) - left >= widthOf(Math.min(MIN_LETTERS, length - 1));
+        freeUpTo(left, starts) - left >= widthOf(Math.min(MIN_LETTERS, length - 1));
       if (fits) taken.push({ left, right: isAtEnd ? 100 : left + widthOf(Math.min(RESERVED_LETTERS, length) + 1) });
-      return { span, left, fits, isAtEnd, limit };
+      return { span, left, fits, isAtEnd, starts };
     })
-    .map(({ fits, limit, ...name }) => ({
-      ...name,
-      room: fits ? Math.min(limit, freeUpTo(name.left)) - name.left : 0,
-    }));
+    .map(({ fits, starts, ...name }) => ({ ...name, room: fits ? freeUpTo(name.left, starts) - name.left : 0 }));
 }
 
 export function TimelineSpans({ spans, axis }: { spans: readonly TimelineSpan[]; axis: Period }) {

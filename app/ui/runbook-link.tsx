@@ -9,15 +9,8 @@ import { cn } from './class-names.ts';
 const RunbookDialog = lazy(() => import('./runbook-dialog.tsx'));
 
 /** `isShort`: without the runbook's title. */
-export function RunbookLink({
-  runbook,
-  className,
-  isShort = false,
-}: {
-  runbook: Runbook;
-  className?: string;
-  isShort?: boolean;
-}) {
+export function RunbookLink(props: { runbook: Runbook; className?: string; isShort?: boolean }) {
+  const { runbook, className, isShort = false } = props;
   const [isOpen, setOpen] = useState(false);
   return (
     <>

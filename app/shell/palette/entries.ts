@@ -1,5 +1,4 @@
 /** The entries of the command palette. Actions open their usual dialog; nothing runs immediately. */
-
 import { type Runbook, runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import type { AvailableAction } from '../../../electron/contract/actions.ts';
 import type { FleetSnapshot } from '../../../electron/contract/fleet.ts';

@@ -40,6 +40,7 @@ import { LazyClusterCharts } from '../lazy-charts.tsx';
 const ROWS = 10;
 const REQUEST_ROWS = 5;
 const AGAIN_MS = 3000;
+const PAST_PERIOD_HELP = 'Each node keeps only the three busiest entries per table for every five seconds.';
 
 export function ClientsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
@@ -54,14 +55,10 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
     <>
       <ActiveLimits cluster={cluster} />
       <div className="flex flex-wrap items-center gap-2">
-        <p className="mr-auto text-dim">
-          {period ? (
-            <span title="Each node keeps only the three busiest entries per table for every five seconds.">
-              {formatTimestamp(period.fromUnixMs)} to {formatClock(period.toUnixMs)}; totals may be too low
-            </span>
-          ) : (
-            'Last minute'
-          )}
+        <p className="mr-auto text-dim" title={period && PAST_PERIOD_HELP}>
+          {period
+            ? `${formatTimestamp(period.fromUnixMs)} to ${formatClock(period.toUnixMs)}; totals may be too low`
+            : 'Last minute'}
           {report && <IncompleteNote report={report} asked={node ? [node] : cluster.nodes} />}
         </p>
         <SegmentedControl
@@ -92,14 +89,16 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-/** Whose figures are missing. The report names those that are partial only in its sentences, which the tooltip shows. */
+/** Whose figures are missing, or partial because the node started within the period. The tooltip gives the reasons. */
 function IncompleteNote({ report, asked }: { report: ClientTrafficReport; asked: ClusterView['nodes'] }) {
-  if (report.notKnown.length === 0) return null;
-  const missing = asked.map(({ name }) => name).filter((name) => !report.countedBy.includes(name));
+  const { countedBy, notKnown, fromUnixMs, toUnixMs } = report;
+  const notes = asked.flatMap(({ name, sample }) => {
+    if (!countedBy.includes(name)) return `${name} missing`;
+    return sample && sample.startedAtUnixMs > fromUnixMs && sample.startedAtUnixMs < toUnixMs ? `${name} partial` : [];
+  });
   return (
-    <span className="ml-3 text-warn" title={report.notKnown.join('\n')}>
-      {missing.length > 0 && `No figures from ${missing.join(', ')}. `}
-      {report.notKnown.length > missing.length && 'Some figures are partial.'}
+    <span className="ml-3 text-warn" title={notKnown.join('\n')}>
+      {notKnown.length > 0 && `Figures: ${notes.join(', ') || 'partial'}`}
     </span>
   );
 }
