@@ -140,9 +140,10 @@ function withRates(
   { clients, fromUnixMs, toUnixMs }: ClientTrafficReport,
 ): ClientReportTable {
   const column = table.headers.indexOf('requests') + 1;
-  const rates = clients.map((client) =>
-    formatCount(Math.ceil((sumCounts(client.calls) * 1000) / Math.max(1000, toUnixMs - fromUnixMs))),
-  );
+  const rates = clients.map((client) => {
+    const rate = (sumCounts(client.calls) * 1000) / Math.max(1000, toUnixMs - fromUnixMs);
+    return rate > 0 && rate < 1 ? '<1' : formatCount(Math.round(rate));
+  });
   return {
     ...table,
     headers: table.headers.toSpliced(column, 0, 'per second'),
