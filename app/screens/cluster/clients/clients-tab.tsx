@@ -55,7 +55,7 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
     <>
       <ActiveLimits cluster={cluster} />
       <div className="flex flex-wrap items-center gap-2">
-        <p className="mr-auto text-dim" title={period && PAST_PERIOD_HELP}>
+        <p className="min-w-48 flex-1 text-dim" title={period && PAST_PERIOD_HELP}>
           {period
             ? `${formatTimestamp(period.fromUnixMs)} to ${formatClock(period.toUnixMs)}; totals may be too low`
             : 'Last minute'}
