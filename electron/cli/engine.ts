@@ -20,7 +20,7 @@ export const distDir = fileURLToPath(new URL('..', import.meta.url));
 
 /** Starts an engine for this state folder. */
 export async function openEngine(stateDir: string, { isDemo = false, isOnDemand = false } = {}): Promise<Engine> {
-  const [{ createEngine }, { createEngineLogger: engineLog }] = await Promise.all([
+  const [{ createEngine }, { createEngineLogger }] = await Promise.all([
     import('../engine/engine.ts'),
     import('./log.ts'),
   ]);
@@ -29,7 +29,7 @@ export async function openEngine(stateDir: string, { isDemo = false, isOnDemand 
   return createEngine({
     stateDir,
     resources: loadEngineResources(distDir),
-    log: engineLog(),
+    log: createEngineLogger(),
     secrets,
     startedAs,
     isDemo,
