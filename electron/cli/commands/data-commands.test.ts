@@ -45,7 +45,7 @@ let beforeAnswer: (call: string | undefined) => void;
 beforeEach(async () => {
   [node, folder, beforeAnswer] = [new SingleMachinePort(), mkdtempSync(join(tmpdir(), 'synod-kv-')), () => {}];
   const served = await partsFor(node);
-  ({ close, deps: deps } = served);
+  ({ close, deps } = served);
   const kv = createRouterClient(kvHandlers(served.deps), {
     interceptors: [(call) => call.next().finally(() => beforeAnswer(call.path[0]))],
   });

@@ -164,8 +164,8 @@ function timelineWith(lead: IncidentExplanation, others: readonly IncidentExplan
   const own = incidentReportIn(lead).timeline.filter(isKept);
   const rest = [...titles, ...keyLinesFirst(added.filter(isKept))];
   const room = MAX_INCIDENT_TIMELINE_LINES - Math.min(rest.length, RESERVED_LINES);
-  const kept = keyLinesFirst(own).slice(0, room);
-  return [...own.filter((line) => kept.includes(line)), ...rest]
+  const kept = new Set(keyLinesFirst(own).slice(0, room));
+  return [...own.filter((line) => kept.has(line)), ...rest]
     .slice(0, MAX_INCIDENT_TIMELINE_LINES)
     .sort((a, b) => a.atUnixMs - b.atUnixMs);
 }
