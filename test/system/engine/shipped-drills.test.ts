@@ -19,8 +19,8 @@ const ANSWERS_BEFORE_SYNC: Sabotage = {
 /** A node that believes that it leads reads without asking a quorum. That is wrong only once it was replaced. */
 const LEADER_TRUSTS_ITSELF: Sabotage = {
   file: 'cluster-node/server/clients/client-port.ts',
-  instead: 'this.#parts.pending.read(',
-  put: "this.#parts.loop.status().role === 'leader' ? Promise.resolve() : this.#parts.pending.read(",
+  instead: 'this.#deps.pending.read(',
+  put: "this.#deps.loop.status().role === 'leader' ? Promise.resolve() : this.#deps.pending.read(",
 };
 
 const WATCH_RESUMES_LATE: Sabotage = {
