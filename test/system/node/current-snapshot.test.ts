@@ -87,13 +87,13 @@ test('it skips its own state, and starts from a snapshot that a majority took fo
   expect(await cluster.missingWrites(returning, new Map([...earlier, ...writer.acknowledged]))).toEqual([]);
 });
 
-test.for(['the returning node', 'the others'])(
-  'it catches up when %s run 0.5.0',
+test.for(['the returning node', 'its peers'])(
+  'it catches up with 0.5.0 on %s',
   { timeout: 240_000 },
   async (released) => {
     const bundle = releasedBundle(COMMIT_OF['0.5.0']);
-    const { cluster, returning } = await startWithoutOneNode(released === 'the others' ? bundle : undefined);
-    returning.start(returning.configPath, released === 'the others' ? undefined : bundle);
+    const { cluster, returning } = await startWithoutOneNode(released === 'its peers' ? bundle : undefined);
+    returning.start(returning.configPath, released === 'its peers' ? undefined : bundle);
     await cluster.level(cluster.nodes, DEADLINE_MS);
     expect(returning.log).not.toContain('skipping the local state');
     const earlier = Array.from({ length: KEYS }, (_, at) => pairAt(SLOTS.others - at));
