@@ -14,6 +14,7 @@ import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts
 
 const seed = Number(process.env['SEED'] ?? 20_240_501);
 const requests = Number(process.env['SYNOD_DIFFERENTIAL_REQUESTS'] ?? 3000);
+const UNUSED_LEASE = '99';
 const closing: (() => unknown)[] = [];
 afterEach(async () => {
   for (const close of closing.splice(0).reverse()) await close();
@@ -87,6 +88,9 @@ class Side {
       if (typeof token === 'string') this.#tokens.set(by, token);
     }
     const { header, ...answer } = await this.#client.call(path, request, { way, token: this.#tokens.get(by) });
+    // etcd answers a membership change before Raft counts it as applied, and silently drops another that arrives in between.
+    // Any further log entry closes that gap.
+    if (path === 'cluster/member/remove') await this.#client.call('lease/revoke', { ID: UNUSED_LEASE });
     if (answer['code'] === 16) this.#tokens.delete(by);
     // Root keeps no outdated token: etcd ignores it in some of root's calls.
     if (header && path === 'auth/disable') this.#tokens.clear();
