@@ -219,7 +219,7 @@ describe('a drill', { timeout: 240_000 }, () => {
       .click();
     await screen.tab('Drills');
     await screen.shown(screen.at('drill-trends'), /mine\s+\d of \d+\s+write downtime\s+\d/);
-    await screen.button('Does a power cut lose writes?').click();
+    await screen.button('Do power cuts lose writes?').click();
     await screen.at('drill-run').click();
     await screen.shown(screen.dialog, /stops writes[^]*Accept that writes stop/);
     expect(await screen.at('preview-run').isDisabled()).toBe(true);
