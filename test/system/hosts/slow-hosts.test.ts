@@ -73,6 +73,6 @@ describe.skipIf(obstacle !== null)(`slow hosts (skipped: ${obstacle})`, { timeou
     const shown: string[] = [];
     for await (const one of await client.operations.watch({ operationId })) shown.push(JSON.stringify(one));
     await succeeded(client, operationId);
-    expect(shown.join()).toMatch(/node-2 has decided [1-9]\d* of/);
+    expect(shown.join()).toMatch(/node-2 has applied [1-9]\d* of/);
   });
 });
