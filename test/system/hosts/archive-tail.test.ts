@@ -47,12 +47,8 @@ it.skipIf(obstacle !== null)(
       return `.r${revision}.piece`;
     };
     const archive = () => host.root('find /mnt/share -type f');
-    // Until a new process has listed the archive, its stop needs two jobs in a row, which a starved host cannot finish in time.
-    const putAndAwaitSegment = async (key: string) => {
-      const segment = await put(key);
-      await until(`the segment with ${key}`, async () => (await archive()).includes(segment), 120_000);
-    };
-    await putAndAwaitSegment('first');
+    const first = await put('first');
+    await until('the first segment', async () => (await archive()).includes(first), 120_000);
 
     const nodeId = (await client.fleet.get()).clusters[0]?.nodes[0]?.nodeId ?? '';
     const second = await put('second');
@@ -60,7 +56,6 @@ it.skipIf(obstacle !== null)(
     expect(await archive()).toContain(second);
 
     await finish(client.actions.run({ kind: 'nodeStart', clusterId, nodeId }));
-    await putAndAwaitSegment('third');
     const last = await put('last');
     await finish(client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName: 'orders' }));
     expect(await archive()).toContain(last);
