@@ -68,8 +68,9 @@ export function createTlsServer(
     ca: [texts.ca, ...clientCas().map(asAnchor)],
     cert: withIssuer(texts),
     key: texts.key,
-    // Disable session tickets: a resumed session has no certificate chain to check for a revoked CA.
-    ...(clientCas().length > 0 && { secureOptions: constants.SSL_OP_NO_TICKET }),
+    // Disables resumption: a resumed session has no certificate chain to check for a revoked CA, and encrypting
+    // tickets slows each handshake.
+    secureOptions: constants.SSL_OP_NO_TICKET,
   });
   const allTrusted = () => [texts.ca, ...clientCas()].join('');
   let trusted = allTrusted();
@@ -91,7 +92,6 @@ export function createTlsServer(
   server.on('connection', (raw: Socket) => since?.add(raw));
   server.on('keylog', keepChain);
   texts.onChange?.(() => {
-    // The new context has new ticket keys, so no earlier session can be resumed.
     server.setSecureContext(current());
     if (withdrawnOf(trusted, allTrusted()).length > 0) since = new WeakSet();
     trusted = allTrusted();
