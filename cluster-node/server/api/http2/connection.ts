@@ -378,6 +378,7 @@ export class Http2Connection implements Http2StreamOwner {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#input.stop();
+    this.#pings.close();
     this.#waiting.clear();
     for (const stream of this.#streams.values()) stream.closed();
     this.#streams.clear();

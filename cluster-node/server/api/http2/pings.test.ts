@@ -16,8 +16,15 @@ function pinged() {
 
 test('a ping for the bandwidth is answered late while little is sent', () => {
   const { answers } = pinged();
-  vi.advanceTimersByTime(50);
+  vi.advanceTimersByTime(9999);
+  expect(answers).toEqual([]);
+  vi.advanceTimersByTime(1);
   expect(answers).toEqual([BANDWIDTH_PING_PAYLOAD]);
+});
+
+test('closing cancels the timer of a waiting answer', () => {
+  pinged().pings.close();
+  expect(vi.getTimerCount()).toBe(0);
 });
 
 test('it is answered at once when much is sent, after it or before it', () => {
