@@ -91,12 +91,12 @@ test('a full batch is proposed at once', async () => {
   expect(proposed.map((ids) => (ids as bigint[]).length)).toEqual([1, 10_000]);
 });
 
-test('while a crowd connects, renewals take ten proposals per second', async () => {
+test('while a crowd connects, renewals take five proposals per second', async () => {
   const { proposed, decide, renewals } = renewalsOnHeldLog({}, true);
   for (let id = 1n; id <= 95n; id++) {
     void renewals.renew(id);
     await vi.advanceTimersByTimeAsync(10);
     decide.at(-1)?.();
   }
-  expect(proposed).toHaveLength(10);
+  expect(proposed).toHaveLength(5);
 });

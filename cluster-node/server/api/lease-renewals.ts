@@ -10,6 +10,8 @@ import type { ClientApiBackend, Requester } from './port.ts';
 
 /** How long renewals wait for the previous proposal to be answered. */
 const PATIENCE_MS = 100;
+/** Well below the 500 ms after which etcd's Go client repeats a renewal. */
+const CROWDED_INTERVAL_MS = 200;
 const LEASES_AT_ONCE = 10_000;
 const PROPOSAL_MS = 7000;
 
@@ -38,8 +40,8 @@ export class LeaseRenewalBatcher {
   #awaited: Batch | null = null;
 
   /**
-   * While `isCrowded` is true, proposals are `PATIENCE_MS` apart, which leaves CPU time for clients that are still
-   * connecting.
+   * While `isCrowded` is true, proposals are `CROWDED_INTERVAL_MS` apart, which leaves CPU time for clients that are
+   * still connecting.
    */
   constructor(port: ClientApiBackend, by: Requester = { isPatient: true }, isCrowded = () => false) {
     this.#isCrowded = isCrowded;
@@ -91,7 +93,8 @@ export class LeaseRenewalBatcher {
       clearTimeout(timer);
       if (this.#awaited === batch) this.#propose();
     };
-    const timer = setTimeout(proposeNext, PATIENCE_MS);
-    if (!this.#isCrowded()) batch.outcome.then(proposeNext, proposeNext);
+    const isCrowded = this.#isCrowded();
+    const timer = setTimeout(proposeNext, isCrowded ? CROWDED_INTERVAL_MS : PATIENCE_MS);
+    if (!isCrowded) batch.outcome.then(proposeNext, proposeNext);
   }
 }
