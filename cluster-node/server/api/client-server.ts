@@ -259,6 +259,7 @@ export function createClientServer(
     onTurnedAway: (address, _, { kind, bytesRead }) => {
       if (bytesRead > 0) onRefused(address, kind);
     },
+    onEnded: (socket, isAdmitted) => handshakes.onEnded(socket, isAdmitted),
   });
   watchHandshakes(server, { onRefused, wasTurnedAway: (raw) => newcomers.hasClosed(raw) });
   const handshakes: HandshakeQueue = new HandshakeQueue({
@@ -269,7 +270,7 @@ export function createClientServer(
   const listener = createServer({ ...socketOptions, pauseOnConnect: true }, (socket) => {
     meter.connections += 1;
     socket.on('close', () => (meter.connections -= 1));
-    handshakes.add(socket);
+    handshakes.add(socket, remoteAddressOf(socket));
   });
   listener.on('drop', (remote) => onOverLimit(remoteAddressOf(remote ?? {})));
   listener.maxConnections = bounds.connections;

@@ -24,6 +24,8 @@ export interface PendingConnectionLimiterOptions {
   /** Time allowed from connecting until `admit`. */
   readonly deadlineMs: number;
   readonly onTurnedAway?: (remoteAddress: string, reason: string, how: TurnedAway) => void;
+  /** The connection is no longer pending. `socket` is the raw one. */
+  readonly onEnded?: (socket: Socket, isAdmitted: boolean) => void;
 }
 
 export class PendingConnectionLimiter {
@@ -38,7 +40,7 @@ export class PendingConnectionLimiter {
 
   /** The remote end is authenticated, so the connection may stay. */
   admit(connection: RemoteEnd): void {
-    this.#forget(nameOf(connection));
+    this.#forget(nameOf(connection), true);
   }
 
   /** Closes all that have not been admitted. */
@@ -78,9 +80,12 @@ export class PendingConnectionLimiter {
     socket.destroy();
   }
 
-  #forget(name: string): void {
-    clearTimeout(this.#waiting.get(name)?.deadline);
+  #forget(name: string, isAdmitted = false): void {
+    const waiting = this.#waiting.get(name);
+    if (waiting === undefined) return;
+    clearTimeout(waiting.deadline);
     this.#waiting.delete(name);
+    this.#options.onEnded?.(waiting.socket, isAdmitted);
   }
 }
 

@@ -5,6 +5,7 @@ import tls from 'node:tls';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createClientServer, defaultClientServerLimits } from '../../../cluster-node/server/api/client-server.ts';
 import { HTTP2_PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
+import { BASE_HANDSHAKE_LIMIT, STALLED_HANDSHAKE_MS } from '../../../cluster-node/server/net/handshake-limits.ts';
 import {
   clientApiLeafRequest,
   createCertificateAuthority,
@@ -14,6 +15,7 @@ import {
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 
 const host = '127.0.0.1';
+const EMPTY_SETTINGS = Buffer.of(0, 0, 0, 4, 0, 0, 0, 0, 0);
 const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
 const own = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', host), Date.now());
 const user = await issueCertificate(authority, userLeafRequest('app'), Date.now());
@@ -24,18 +26,19 @@ async function serve(bounds = defaultClientServerLimits) {
   const server = createClientServer(node, { ca, cert: own.certificate, key: own.key }, bounds);
   onTestFinished(() => server.close(0));
   const port = await server.listen({ host, port: 0 });
-  async function connect(ecdhCurve = 'X25519') {
+  async function connect(options: tls.ConnectionOptions = {}) {
     const socket = tls.connect({
       host,
       port,
       ca,
       cert: user.certificate,
       key: user.key,
-      ecdhCurve,
+      ecdhCurve: 'X25519:P-256',
       ALPNProtocols: ['h2'],
+      ...options,
     });
     onTestFinished(() => void socket.destroy());
-    socket.on('error', () => {}).write(HTTP2_PREFACE);
+    socket.on('error', () => {}).write(Buffer.concat([HTTP2_PREFACE, EMPTY_SETTINGS]));
     await once(socket, 'data');
     return socket;
   }
@@ -48,7 +51,7 @@ it.each([
   ['P-384:X25519', 'secp384r1'],
 ])('uses the key that a client with the groups %s has sent first', async (groups, name) => {
   const { connect } = await serve();
-  expect((await connect(groups)).getEphemeralKeyInfo()).toMatchObject({ name });
+  expect((await connect({ ecdhCurve: groups })).getEphemeralKeyInfo()).toMatchObject({ name });
 });
 
 it('accepts a whole crowd before the second handshake, and then serves all', async () => {
@@ -56,6 +59,50 @@ it('accepts a whole crowd before the second handshake, and then serves all', asy
   const accepted = await Promise.all(Array.from({ length: 40 }, () => connect().then(() => node.meter.connections)));
   expect(accepted.filter((count) => count < 40).length).toBeLessThanOrEqual(1);
 });
+
+it('starts further handshakes with an address as earlier ones succeed or close', async () => {
+  // With a distant deadline and a stopped clock, no handshake makes room by taking too long.
+  const { port, connect } = await serve({ ...defaultClientServerLimits, newcomerMs: 3_600_000 });
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+  onTestFinished(() => clock.mockRestore());
+  const failing = Array.from({ length: BASE_HANDSHAKE_LIMIT }, () => net.connect({ host, port }).end('no TLS'));
+  await Promise.all(
+    failing.map((socket) => new Promise((done) => socket.resume().on('error', done).on('close', done))),
+  );
+  const clients = await Promise.all(Array.from({ length: 4 * BASE_HANDSHAKE_LIMIT }, () => connect()));
+  expect(clients.filter(({ authorized }) => authorized)).toHaveLength(4 * BASE_HANDSHAKE_LIMIT);
+});
+
+// Only Linux has more than one loopback address.
+it.runIf(process.platform === 'linux')(
+  'holds a client behind silent connections only from its own address',
+  async () => {
+    const { node, port, connect } = await serve();
+    const onOverload = vi.spyOn(node, 'onOverload');
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
+    onTestFinished(() => clock.mockRestore());
+    const silent = Array.from({ length: BASE_HANDSHAKE_LIMIT }, () =>
+      net.connect({ host, port }).on('error', () => {}),
+    );
+    await Promise.all(silent.map((socket) => once(socket, 'connect')));
+    const held = connect();
+    await connect({ socket: net.connect({ host, port, localAddress: '127.0.0.2' }) });
+    expect(onOverload).not.toHaveBeenCalled();
+    clock.mockReturnValue(STALLED_HANDSHAKE_MS);
+    await held;
+    await vi.waitUntil(() => onOverload.mock.calls.length > 0);
+  },
+);
+
+it.each(['TLSv1.2', 'TLSv1.3'] as const)(
+  'serves a %s client that offers its last session with a full handshake',
+  async (maxVersion) => {
+    const { connect } = await serve();
+    const session = (await connect({ maxVersion })).getSession();
+    expect(session).toBeDefined();
+    expect((await connect({ maxVersion, session })).isSessionReused()).toBe(false);
+  },
+);
 
 it('reports an overload when it refuses a connection for lack of room', async () => {
   const { node, port, connect } = await serve({ ...defaultClientServerLimits, connections: 2 });
