@@ -19,7 +19,7 @@ import {
 import { remoteAddressOf } from '../net/address.ts';
 import { ClientFaultFilter } from '../net/client-filter.ts';
 import { createTlsServer, type TlsPems } from '../net/current-tls.ts';
-import { HandshakeQueue } from '../net/handshake-queue.ts';
+import { queueHandshakesFor } from '../net/queued-server.ts';
 import { listenOn } from '../net/listen.ts';
 import { PendingConnectionLimiter } from '../net/pending-connections.ts';
 import { createTlsAdmission } from './admission.ts';
@@ -259,17 +259,14 @@ export function createClientServer(
     onTurnedAway: (address, _, { kind, bytesRead }) => {
       if (bytesRead > 0) onRefused(address, kind);
     },
-    onEnded: (socket, isAdmitted) => handshakes.onEnded(socket, isAdmitted),
   });
   watchHandshakes(server, { onRefused, wasTurnedAway: (raw) => newcomers.hasClosed(raw) });
-  const handshakes: HandshakeQueue = new HandshakeQueue({
-    start: (socket) => server.emit('connection', socket),
-    onOverload: () => port.onOverload(),
-    nowMs: () => performance.now(),
-  });
+  const handshakes = queueHandshakesFor(server, () => port.onOverload());
   const listener = createServer({ ...socketOptions, pauseOnConnect: true }, (socket) => {
     meter.connections += 1;
     socket.on('close', () => (meter.connections -= 1));
+    // The queue may read from the socket. Without a listener, an error would end the process.
+    socket.on('error', () => {});
     handshakes.add(socket, remoteAddressOf(socket));
   });
   listener.on('drop', (remote) => onOverLimit(remoteAddressOf(remote ?? {})));

@@ -4,7 +4,7 @@
  * The clients of one host share its CPU. If a node answered all of them at once, that host would advance every handshake
  * a step at a time, and none would finish until nearly all had. With a limit, clients are admitted at an even rate.
  *
- * Each handshake that fails or stalls raises its address's limit by one, and each success lowers it again. So connections
+ * Each handshake that fails or stalls raises its address's limit by one, and each success lowers it again. So handshakes
  * that never finish delay others from the same address by a few seconds at most.
  */
 
@@ -29,9 +29,10 @@ export class HandshakeLimits<Connection> {
     this.#stateOf(address).connections += 1;
   }
 
-  hasRoom(address: string): boolean {
+  /** Connections that have sent nothing may fill only half of the limit, so that they keep no client out. */
+  hasRoom(address: string, hasSent: () => boolean): boolean {
     const { inProgress, limit } = this.#stateOf(address);
-    return inProgress < limit;
+    return inProgress < limit / 2 || (inProgress < limit && hasSent());
   }
 
   begin(connection: Connection, address: string, nowMs: number): void {
@@ -40,14 +41,14 @@ export class HandshakeLimits<Connection> {
   }
 
   /** Does nothing if the handshake has already ended or stalled. */
-  end(connection: Connection, isAdmitted: boolean): void {
+  end(connection: Connection, hasSucceeded: boolean): void {
     const address = this.#inProgress.get(connection)?.address;
     if (address === undefined) return;
     this.#inProgress.delete(connection);
     const state = this.#stateOf(address);
     state.inProgress -= 1;
     state.connections -= 1;
-    state.limit = isAdmitted ? Math.max(BASE_HANDSHAKE_LIMIT, state.limit - 1) : state.limit + 1;
+    state.limit = hasSucceeded ? Math.max(BASE_HANDSHAKE_LIMIT, state.limit - 1) : state.limit + 1;
     if (state.connections === 0) this.#addresses.delete(address);
   }
 

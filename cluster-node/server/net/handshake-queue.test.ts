@@ -9,8 +9,8 @@ import {
 } from './handshake-queue.ts';
 import { BASE_HANDSHAKE_LIMIT, STALLED_HANDSHAKE_MS } from './handshake-limits.ts';
 
-/** `isAnswered`: each handshake succeeds as soon as it starts. */
-function setUp({ isAnswered = true } = {}) {
+/** `isAnswered`: each handshake succeeds as soon as it starts. The first `silent` clients send nothing. */
+function setUp({ isAnswered = true, silent = 0 } = {}) {
   vi.useFakeTimers({ toFake: ['setTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
   const seen = { nowMs: 0, accepted: 0, started: [] as number[], closed: 0, overloads: 0 };
@@ -20,6 +20,7 @@ function setUp({ isAnswered = true } = {}) {
       seen.started.push(connection.id);
       if (isAnswered) queue.onEnded(connection, true);
     },
+    hasSent: ({ id }) => id >= silent,
     onOverload: () => seen.overloads++,
     nowMs: () => seen.nowMs,
   });
@@ -29,8 +30,8 @@ function setUp({ isAnswered = true } = {}) {
     connections.push(connection);
     queue.add(connection, address);
   }
-  function end(from: number, to: number, isAdmitted: boolean) {
-    for (const connection of connections.slice(from, to)) queue.onEnded(connection, isAdmitted);
+  function end(from: number, to: number, hasSucceeded: boolean) {
+    for (const connection of connections.slice(from, to)) queue.onEnded(connection, hasSucceeded);
   }
   /** Returns the number of handshakes that started in each iteration. */
   async function run(iterations: number, inEach = () => {}) {
@@ -90,8 +91,8 @@ test('overload is reported only while a connection has waited long', async () =>
   expect(queue.isCrowded).toBe(false);
 });
 
-function setUpCrowd(size: number) {
-  const parts = setUp({ isAnswered: false });
+function setUpCrowd(size: number, silent = 0) {
+  const parts = setUp({ isAnswered: false, silent });
   for (let count = 0; count < size; count++) parts.accept();
   return parts;
 }
@@ -101,6 +102,12 @@ test('an address gets a new handshake for each one that succeeds', async () => {
   expect(await settle()).toBe(BASE_HANDSHAKE_LIMIT);
   end(0, 5, true);
   expect(await settle()).toBe(BASE_HANDSHAKE_LIMIT + 5);
+});
+
+test('a client does not wait behind silent connections', async () => {
+  const { seen, settle } = setUpCrowd(401, 400);
+  expect(await settle()).toBe(BASE_HANDSHAKE_LIMIT / 2 + 1);
+  expect(seen.started.at(-1)).toBe(400);
 });
 
 test('another address does not wait behind a crowd', async () => {
@@ -129,7 +136,7 @@ test('handshakes that succeed slowly hold a connection only for a limited time',
   expect(await settle()).toBe(500);
 });
 
-test('a full queue of silent connections is started within five stalls', async () => {
+test('a full queue of handshakes that never finish is started within five stalls', async () => {
   const { seen, settle } = setUpCrowd(MAX_QUEUED_HANDSHAKES);
   const started: number[] = [];
   for (let stalls = 0; stalls <= 5; stalls++) {

@@ -35,6 +35,8 @@ interface QueuedConnection<Connection> {
 
 interface HandshakeQueueDeps<Connection> {
   readonly start: (connection: Connection) => void;
+  /** Whether the client of a queued connection has sent anything. */
+  readonly hasSent: (connection: Connection) => boolean;
   readonly onOverload: () => void;
   /** Monotonic. */
   readonly nowMs: () => number;
@@ -67,10 +69,10 @@ export class HandshakeQueue<Connection extends { destroy(): unknown } = Socket> 
     if (!this.#isPacing) this.#startBatch();
   }
 
-  /** Call this when a started connection has been admitted or has closed. */
-  onEnded(connection: Connection, isAdmitted: boolean): void {
-    this.#limits.end(connection, isAdmitted);
-    if (isAdmitted && this.#delayed.has(connection)) this.#onOverload();
+  /** Call this when a handshake has succeeded, or its connection has closed. */
+  onEnded(connection: Connection, hasSucceeded: boolean): void {
+    this.#limits.end(connection, hasSucceeded);
+    if (hasSucceeded && this.#delayed.has(connection)) this.#onOverload();
   }
 
   /** Closes the queued connections. */
@@ -94,7 +96,8 @@ export class HandshakeQueue<Connection extends { destroy(): unknown } = Socket> 
     const waiting: QueuedConnection<Connection>[] = [];
     for (const queued of this.#queued) {
       const { connection, address, sinceMs } = queued;
-      const isHeld = !isLong && nowMs - sinceMs < MAX_HELD_MS && !this.#limits.hasRoom(address);
+      const isLimited = !isLong && nowMs - sinceMs < MAX_HELD_MS;
+      const isHeld = isLimited && !this.#limits.hasRoom(address, () => this.#deps.hasSent(connection));
       queued.wasHeld ||= isHeld;
       if (!isHeld && batch.length < HANDSHAKE_BATCH_SIZE) {
         if (queued.wasHeld && nowMs - sinceMs >= OVERLOAD_MS) this.#delayed.add(connection);
@@ -113,7 +116,7 @@ export class HandshakeQueue<Connection extends { destroy(): unknown } = Socket> 
 
   #afterIteration(sinceBatch: number): void {
     const [oldest] = this.#queued;
-    // A held connection counts only once it is admitted, or a few silent connections could extend every lease.
+    // A held connection counts only once its handshake succeeds, or a few silent connections could extend every lease.
     if (oldest?.wasHeld === false && this.#deps.nowMs() - oldest.sinceMs >= OVERLOAD_MS) this.#onOverload();
     const isAccepting = this.#hasAccepted && this.#queued.length < MAX_QUEUED_HANDSHAKES;
     this.#hasAccepted = false;

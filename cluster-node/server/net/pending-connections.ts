@@ -24,8 +24,6 @@ export interface PendingConnectionLimiterOptions {
   /** Time allowed from connecting until `admit`. */
   readonly deadlineMs: number;
   readonly onTurnedAway?: (remoteAddress: string, reason: string, how: TurnedAway) => void;
-  /** The connection is no longer pending. `socket` is the raw one. */
-  readonly onEnded?: (socket: Socket, isAdmitted: boolean) => void;
 }
 
 export class PendingConnectionLimiter {
@@ -40,7 +38,7 @@ export class PendingConnectionLimiter {
 
   /** The remote end is authenticated, so the connection may stay. */
   admit(connection: RemoteEnd): void {
-    this.#forget(nameOf(connection), true);
+    this.#forget(nameOf(connection));
   }
 
   /** Closes all that have not been admitted. */
@@ -80,12 +78,9 @@ export class PendingConnectionLimiter {
     socket.destroy();
   }
 
-  #forget(name: string, isAdmitted = false): void {
-    const waiting = this.#waiting.get(name);
-    if (waiting === undefined) return;
-    clearTimeout(waiting.deadline);
+  #forget(name: string): void {
+    clearTimeout(this.#waiting.get(name)?.deadline);
     this.#waiting.delete(name);
-    this.#options.onEnded?.(waiting.socket, isAdmitted);
   }
 }
 

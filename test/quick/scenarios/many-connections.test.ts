@@ -15,7 +15,7 @@ import {
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 
 const host = '127.0.0.1';
-const EMPTY_SETTINGS = Buffer.of(0, 0, 0, 4, 0, 0, 0, 0, 0);
+const TLS_HANDSHAKE_RECORD_TYPE = '\x16';
 const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
 const own = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', host), Date.now());
 const user = await issueCertificate(authority, userLeafRequest('app'), Date.now());
@@ -38,7 +38,7 @@ async function serve(bounds = defaultClientServerLimits) {
       ...options,
     });
     onTestFinished(() => void socket.destroy());
-    socket.on('error', () => {}).write(Buffer.concat([HTTP2_PREFACE, EMPTY_SETTINGS]));
+    socket.on('error', () => {}).write(HTTP2_PREFACE);
     await once(socket, 'data');
     return socket;
   }
@@ -60,39 +60,49 @@ it('accepts a whole crowd before the second handshake, and then serves all', asy
   expect(accepted.filter((count) => count < 40).length).toBeLessThanOrEqual(1);
 });
 
-it('starts further handshakes with an address as earlier ones succeed or close', async () => {
-  // With a distant deadline and a stopped clock, no handshake makes room by taking too long.
-  const { port, connect } = await serve({ ...defaultClientServerLimits, newcomerMs: 3_600_000 });
-  const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+/** No handshake makes room by taking too long, until the test advances the clock. */
+async function serveWithStoppedClock() {
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
   onTestFinished(() => clock.mockRestore());
-  const failing = Array.from({ length: BASE_HANDSHAKE_LIMIT }, () => net.connect({ host, port }).end('no TLS'));
-  await Promise.all(
-    failing.map((socket) => new Promise((done) => socket.resume().on('error', done).on('close', done))),
-  );
-  const clients = await Promise.all(Array.from({ length: 4 * BASE_HANDSHAKE_LIMIT }, () => connect()));
-  expect(clients.filter(({ authorized }) => authorized)).toHaveLength(4 * BASE_HANDSHAKE_LIMIT);
+  const served = await serve({ ...defaultClientServerLimits, newcomerMs: 3_600_000 });
+  async function openRaw(count: number, firstBytes = '') {
+    const sockets = Array.from({ length: count }, () => net.connect({ host, port: served.port }).on('error', () => {}));
+    await Promise.all(sockets.map((socket) => new Promise((done) => socket.resume().write(firstBytes, done))));
+    return sockets;
+  }
+  return { ...served, clock, openRaw, onOverload: vi.spyOn(served.node, 'onOverload') };
+}
+
+it('starts further handshakes with an address as earlier ones succeed or fail', async () => {
+  const { connect, openRaw } = await serveWithStoppedClock();
+  await openRaw(2 * BASE_HANDSHAKE_LIMIT, 'this is not TLS');
+  const clients = await Promise.all(Array.from({ length: 6 * BASE_HANDSHAKE_LIMIT }, () => connect()));
+  expect(clients.every(({ authorized }) => authorized)).toBe(true);
+});
+
+it('serves a client behind silent connections, and forgets those that end while they are queued', async () => {
+  const { node, connect, openRaw } = await serveWithStoppedClock();
+  const silent = await openRaw(100);
+  await connect();
+  for (const [index, socket] of silent.entries()) {
+    if (index % 2 === 0) socket.resetAndDestroy();
+    else socket.end();
+  }
+  await vi.waitUntil(() => node.meter.connections === 1);
+  expect((await connect()).authorized).toBe(true);
 });
 
 // Only Linux has more than one loopback address.
-it.runIf(process.platform === 'linux')(
-  'holds a client behind silent connections only from its own address',
-  async () => {
-    const { node, port, connect } = await serve();
-    const onOverload = vi.spyOn(node, 'onOverload');
-    const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
-    onTestFinished(() => clock.mockRestore());
-    const silent = Array.from({ length: BASE_HANDSHAKE_LIMIT }, () =>
-      net.connect({ host, port }).on('error', () => {}),
-    );
-    await Promise.all(silent.map((socket) => once(socket, 'connect')));
-    const held = connect();
-    await connect({ socket: net.connect({ host, port, localAddress: '127.0.0.2' }) });
-    expect(onOverload).not.toHaveBeenCalled();
-    clock.mockReturnValue(STALLED_HANDSHAKE_MS);
-    await held;
-    await vi.waitUntil(() => onOverload.mock.calls.length > 0);
-  },
-);
+it.runIf(process.platform === 'linux')('holds a client behind stalled handshakes only from its address', async () => {
+  const { port, connect, clock, openRaw, onOverload } = await serveWithStoppedClock();
+  await openRaw(BASE_HANDSHAKE_LIMIT, TLS_HANDSHAKE_RECORD_TYPE);
+  const held = connect();
+  await connect({ socket: net.connect({ host, port, localAddress: '127.0.0.2' }) });
+  expect(onOverload).not.toHaveBeenCalled();
+  clock.mockReturnValue(STALLED_HANDSHAKE_MS);
+  await held;
+  expect(onOverload).toHaveBeenCalled();
+});
 
 it.each(['TLSv1.2', 'TLSv1.3'] as const)(
   'serves a %s client that offers its last session with a full handshake',
