@@ -5,7 +5,7 @@ import { atRest, type BenchCluster, leaderOf } from '../node/clusters.ts';
 import type { Measurement } from './results.ts';
 import { INITIAL_OBJECTS, type Row } from './rows.ts';
 
-/** A Synod node has finished its warm-up this long after its start. etcd has no warm-up. */
+/** A Synod node has finished its warm-up this long after it begins to serve. etcd has no warm-up. */
 const AFTER_START_MS = { synod: 30_000, etcd: 5000 };
 const START_DEADLINE_MS = 90_000;
 const MAX_REST_MS = 450;
@@ -17,8 +17,8 @@ export async function prepare(cluster: BenchCluster, scale: number): Promise<voi
   await measureLoad(cluster, 'create', Math.ceil(INITIAL_OBJECTS * scale));
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   for (const node of cluster.nodes) node.start();
-  await sleep(AFTER_START_MS[cluster.name] * scale);
   await leaderOf(cluster, START_DEADLINE_MS);
+  await sleep(AFTER_START_MS[cluster.name] * scale);
 }
 
 export async function* measureRows(
