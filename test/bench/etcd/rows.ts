@@ -73,7 +73,7 @@ function cost(name: string, [workload, figure = 'ms']: Source, description: stri
 }
 
 export const rows: readonly Row[] = [
-  cost('idle', [idle, 'cpuMsPerSecond'], 'CPU time of an idle node, ms per second'),
+  cost('idle', [idle, 'cpuMsPerSecond'], 'CPU time just after the warm-up, ms per second'),
   cost('idle-memory', [idle, 'mib'], 'resident memory of an idle node, MiB'),
   cost('sparse', [sparse, 'medianMs'], 'median latency at ten puts per second, ms'),
   cost('sparse-watch', [sparse, 'watchersMs'], 'until watchers on all nodes have such a put, ms'),
