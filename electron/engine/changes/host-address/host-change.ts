@@ -329,6 +329,7 @@ async function storeHost(deps: HostChangeDeps, { change, whole }: Order, facts: 
     for (const { cluster } of clusters) refuseIfConflicting(operations, { cluster, askedBy: whole?.asPart.askedBy });
     for (const member of moves ? store.listMembersOnHost(before.hostId) : []) storeMove(deps, member, wanted);
   };
+  deps.agents.expectLoss(before.hostId);
   await privileges.forget(before.hostId);
   await hosts.move(before.hostId, wanted, { also, ...(secret !== undefined && { secret }) });
   return { state: 'succeeded', detail: null };

@@ -87,6 +87,7 @@ export class AgentSession {
   #retry = new AbortController();
   #link: AgentLink | null = null;
   #untilAsked = 0;
+  #isLossExpected = false;
   #undated: NodeEventsPush[] = [];
   #state: AgentState = { kind: 'connecting' };
 
@@ -98,6 +99,11 @@ export class AgentSession {
 
   get state(): AgentState {
     return this.#state;
+  }
+
+  /** The console is about to close the host's connection itself, so the agent's end is not worth a warning. */
+  expectLoss(): void {
+    this.#isLossExpected = true;
   }
 
   async #keepOpen(): Promise<void> {
@@ -186,7 +192,8 @@ export class AgentSession {
     if (this.#closing.signal.aborted && state.kind !== 'lost') return;
     const { log, target, listener } = this.#options;
     // A host that was down from the start is not worth a warning. Only the commands that need it should report it.
-    const level = this.#state.kind === 'ready' ? 'warn' : 'info';
+    const level = this.#state.kind === 'ready' && !this.#isLossExpected ? 'warn' : 'info';
+    this.#isLossExpected = false;
     if (state.kind === 'lost' && this.#state.kind !== 'lost' && !this.#closing.signal.aborted)
       log[level]({ host: target.host, failure: (state.reason as Error).message }, 'agent lost');
     if (state.kind === 'ready') log.info({ host: target.host, version: state.hello.version }, 'agent ready');

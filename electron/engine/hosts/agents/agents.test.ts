@@ -221,6 +221,22 @@ describe('a session with an agent', () => {
     expect(warnings).toEqual([expect.stringContaining('agent lost')]);
   });
 
+  it('does not warn when the console ends the connection itself, but warns of the next loss', async () => {
+    const [first, second] = [new FakeAgent(), new FakeAgent()];
+    const { agents, states, warnings, until } = fleet([first, second]);
+    open = agents;
+    first.say(hello);
+    await until(() => states.at(-1)?.kind === 'ready');
+    agents.expectLoss(hostId);
+    first.end();
+    second.say(hello);
+    await until(() => states.length === 3);
+    expect(warnings).toEqual([]);
+    second.end();
+    await until(() => states.length >= 4);
+    expect(warnings).toHaveLength(1);
+  });
+
   it('does not try a refused login again by itself, but at once when the host is attached anew', async () => {
     const fake = new FakeAgent();
     const refused = new SshError({ kind: 'authFailed', problem: 'no key fits', host: 'alpha', nextStep: 'Give one.' });

@@ -98,6 +98,11 @@ export class AgentPool {
     this.#sessions.get(hostId)?.retryNow();
   }
 
+  /** See `AgentSession.expectLoss`. */
+  expectLoss(hostId: string): void {
+    this.#sessions.get(hostId)?.expectLoss();
+  }
+
   async detach(hostId: string): Promise<void> {
     const session = this.#sessions.get(hostId);
     this.#sessions.delete(hostId);
