@@ -180,7 +180,7 @@ describe('logging in', () => {
       ],
     });
     expect(error).toMatchObject({ kind: 'authFailed' });
-    expect(error.message).toContain('none: ENOENT');
+    expect(error.message).toContain('none: there is no such file');
     expect(error.message).toContain('stranger: refused');
   });
 

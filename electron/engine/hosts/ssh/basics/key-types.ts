@@ -4,6 +4,9 @@ import { formatList } from '../../../../../cluster-node/shared/contract/common/w
 export const FORBIDDEN_KEY_TYPE_ADVICE =
   'If the key is already installed, the host may forbid its type, as FIPS mode forbids Ed25519: create a key with `ssh-keygen -t ecdsa`.';
 
+export const NO_AGENT_ADVICE =
+  'No key was offered, because no SSH agent is available here, as is usual under cron. Set SSH_AUTH_SOCK to the socket of an agent that holds the key, or change the login to a key file.';
+
 /** `announced`: the host's algorithms for logins. OpenSSH before 9.6 also announces those that it forbids. */
 export function adviceOnRefusedKeys(types: readonly string[], announced: readonly string[] | null): string {
   const accepted = [...new Set(announced?.map((one) => one.replace(/^rsa-sha2-\d+$/, 'ssh-rsa')))].filter(

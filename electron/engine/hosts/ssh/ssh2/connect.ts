@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
 import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { type Advice, advice, asNextStep } from '../../../state/failures/pure/advice.ts';
-import { adviceOnRefusedKeys } from '../basics/key-types.ts';
+import { adviceOnRefusedKeys, NO_AGENT_ADVICE } from '../basics/key-types.ts';
 import { type KnownHostLine, type OfferedHostKey, offeredHostKey } from '../basics/known-hosts.ts';
 import type { SshLink } from '../basics/link.ts';
 import { SshError } from '../basics/ssh-error.ts';
@@ -245,6 +245,7 @@ class Attempt {
     if (target.onlyOpenSsh !== undefined)
       return needsOpenSshAdvice(target, `${target.onlyOpenSsh}, which is configured for this host`);
     if (unsupportedKey !== null) return unsupportedKeyAdvice(target, unsupportedKey);
+    if (this.#login.lacksAgent && !hadPassword && this.#login.keyTypes.length === 0) return NO_AGENT_ADVICE;
     const text = hadPassword ? WRONG_PASSWORD_ADVICE : adviceOnRefusedKeys(this.#login.keyTypes, this.#loginAlgorithms);
     return advice(text, { kind: 'changeUser', host: target.name });
   }

@@ -23,6 +23,8 @@ export class Ssh2Login {
   readonly tried: string[] = [];
   /** True if all methods were tried. */
   exhausted = false;
+  /** The login would use an SSH agent, but the environment names none. */
+  lacksAgent = false;
   /** Path of an encrypted key whose format Synod's own SSH cannot read. */
   unsupportedKey: string | null = null;
   #locked: { readonly path: string; readonly wasWrong: boolean } | null = null;
@@ -97,9 +99,9 @@ export class Ssh2Login {
 
   async #keyMethod(auth: AuthOf<'key'>): Promise<AnyAuthMethod | null> {
     const text = await readSmallFile(auth.path, MAX_SECRET_FILE_BYTES, { allowsPipe: true }).catch(
-      (error: NodeJS.ErrnoException) => error,
+      (error: Error) => error,
     );
-    if (text instanceof Error) return this.#skip(`key ${auth.path}: ${text.code ?? 'cannot be read'}`);
+    if (text instanceof Error) return this.#skip(`key ${auth.path}: ${text.message}`);
     const publicKey = this.#agent === null ? null : await publicKeyOf(auth.path);
     if (publicKey !== null && this.#agent?.offered.includes(publicKey)) return null;
     const opened = openPrivateKey(text);
@@ -136,6 +138,7 @@ export class Ssh2Login {
 
   async #agentMethod(auth: AuthOf<'agent'>): Promise<AnyAuthMethod | null> {
     const socket = auth.socket ?? defaultSshAgent() ?? '';
+    this.lacksAgent = socket === '';
     if (socket === '') return this.#skip('SSH agent: none is running (SSH_AUTH_SOCK is not set)');
     const named = await Promise.all((auth.first ?? []).map(publicKeyOf));
     const first = named.filter((key) => key !== null);
