@@ -118,7 +118,7 @@ function describeLost({ lostSlots }: Figures, upTo: number, unread: readonly str
 function describeUnknown({ isComplete, knownUntilUnixMs }: Figures, nowUnixMs: number): string {
   if (isComplete) return 'Nothing: the disks that were read form a quorum, so no acknowledged write is lost.';
   if (knownUntilUnixMs === null)
-    return 'Any writes that the other nodes acknowledged after that are lost, and they may be of any age: no flight record shows when a node with this data had every acknowledged write. Earlier releases do not record that.';
+    return 'Any writes that the other nodes acknowledged after that are lost, and they may be of any age: no flight record shows when a node with this data had every acknowledged write.';
   const ago = formatDuration(Math.max(1000, roundDuration(nowUnixMs - knownUntilUnixMs)));
   return `Everything after ${formatUtcTime(knownUntilUnixMs)} (${ago} ago). All writes that were acknowledged before then are kept. Later writes that reached only the other nodes are lost.`;
 }

@@ -72,6 +72,6 @@ it('adds up the nodes that shut clients out, and says where the steps act', () =
   expect(preview(drill(...steps.slice(0, 2))).stopsWrites).toBeNull();
   expect(preview(drill(...steps))).toMatchObject({
     stopsWrites: expect.stringMatching(/^Step "3\. .*serve clients/),
-    layers: ['Steps 1 and 3 act inside the node.'],
+    layers: ["The faults of steps 1 and 3 affect only the nodes' own traffic, without firewall rules."],
   });
 });

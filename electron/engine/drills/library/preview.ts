@@ -5,7 +5,7 @@ import {
   formatDuration,
   formatList,
 } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { faultLayers, faultLayerLabels } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
+import { faultLayers } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
 import type { DrillPreview } from '../../../contract/drills.ts';
 import { NO_CLIENT_SERVED_MESSAGE, servesNoClient } from '../../changes/actions/faults/traffic.ts';
 import { actionKindOf } from '../../changes/actions/registry.ts';
@@ -114,7 +114,10 @@ function layersIn({ steps }: Drill, { status, seed }: Setting): string[] {
   return faultLayers.flatMap((layer) => {
     const numbers = layers.flatMap((one, at) => (one === layer ? String(at + 1) : []));
     if (numbers.length === 0) return [];
-    return `${numbers.length === 1 ? `Step ${formatList(numbers)} acts` : `Steps ${formatList(numbers)} act`} ${faultLayerLabels[layer]}.`;
+    const what = numbers.length === 1 ? 'The fault of step' : 'The faults of steps';
+    const how =
+      layer === 'kernel' ? 'real packets, with firewall rules' : "only the nodes' own traffic, without firewall rules";
+    return `${what} ${formatList(numbers)} ${numbers.length === 1 ? 'affects' : 'affect'} ${how}.`;
   });
 }
 
