@@ -73,7 +73,8 @@ async function withLock(work) {
       writeFileSync(lock, String(process.pid), { flag: 'wx' });
       break;
     } catch (error) {
-      if (error.code !== 'EEXIST') fail(`${error.message}. The first time, run Synod as the owner of this directory.`);
+      if (error.code !== 'EEXIST')
+        fail(`cannot write in ${root}. The first time, run Synod as the owner of this directory.`);
       if (!holderLives(lock)) rmSync(lock, { force: true });
       else if (Date.now() > deadline)
         fail(`another Synod process is still setting up (${lock}). Wait for it or remove the file.`);

@@ -1,5 +1,6 @@
 import { type Logger, pino } from 'pino';
 import { printableJson } from '../../cluster-node/shared/basics/printable.ts';
+import { errorText } from '../engine/state/computer/error-text.ts';
 import { isTerminal, print } from './output.ts';
 
 /**
@@ -25,6 +26,6 @@ interface LogLine {
 /** "synod: db1: agent lost: it said nothing for 10 s" */
 export function formatLogLine(line: string): string {
   const { msg, host, err, failure } = JSON.parse(line) as LogLine;
-  const why = err?.message ?? (typeof failure === 'string' ? failure : undefined);
+  const why = err ? errorText(err) : typeof failure === 'string' ? failure : undefined;
   return ['synod', host, msg, why].filter((part) => part !== undefined).join(': ');
 }

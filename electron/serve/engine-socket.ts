@@ -22,8 +22,14 @@ const { get } = process.getBuiltinModule('node:http');
 const CONSOLE_PATIENCE_MS = 5000;
 /** Commands wait longer than consoles: many may start at once and slow the computer down, and nobody may be there to retry. */
 const COMMAND_PATIENCE_MS = 30_000;
-/** A killed engine left the socket behind, or the engine is closing it. */
-const NOBODY_THERE: ReadonlySet<string | undefined> = new Set(['ECONNREFUSED', 'ENOENT', 'ECONNRESET', 'EPIPE']);
+/** A killed engine left the socket behind, or the engine is closing it. EACCES: it is root's, so only the lock can tell. */
+const NOBODY_THERE: ReadonlySet<string | undefined> = new Set([
+  'ECONNREFUSED',
+  'ENOENT',
+  'ECONNRESET',
+  'EPIPE',
+  'EACCES',
+]);
 
 export type EngineClient = ContractRouterClient<Contract>;
 

@@ -1,6 +1,4 @@
 /** Shares a cluster with another console. */
-import { rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type ClusterAdoption,
@@ -10,15 +8,14 @@ import {
   type ClusterRecordStatus,
 } from '../../contract/adoption.ts';
 import { adoptedNodeColumns } from '../../contract/tables.ts';
-import { createPrivateFile, syncFolder } from '../../engine/state/computer/private-files.ts';
 import { defineCommand } from '../command.ts';
 import { requireConsent } from '../consent.ts';
 import { toCliFailure, printNote, printResult, UsageError } from '../context.ts';
 import { findHost, fetchStoredCluster } from '../find.ts';
 import { nextStepWithHints } from '../hints.ts';
 import { type OutputLines, labelledLines } from '../lines.ts';
-import { resolveLocalPath } from '../local-path.ts';
 import { clusterOption, outputFileOption, passphraseOption, repeatedOption } from '../options.ts';
+import { saveOutputFile } from '../output-file.ts';
 import { formatTable } from '../table.ts';
 import { askUser, withPromptLock, isAtTerminal } from '../terminal.ts';
 import { readSecretDecodings, readTextInput, secretFromStdin } from '../text-input.ts';
@@ -55,7 +52,11 @@ export const adoptCommands = [
     async run({ out: file, ...given }, client) {
       const { clusterId, name } = await fetchStoredCluster(client, given.cluster);
       const passphrase = await newPassphrase(given.passphraseStdin === true);
-      const { authority } = await writeNew(file, () => client.clusters.exportKeys({ clusterId, passphrase }));
+      const authority = await saveOutputFile(file, async (write) => {
+        const exported = await client.clusters.exportKeys({ clusterId, passphrase });
+        await write(exported.sealed);
+        return exported.authority;
+      });
       await client.clusters.noteKeysSaved({ clusterId, authority });
       const text = `The CA key of ${name} is in ${file}, encrypted. Fingerprint of the CA: ${authority}`;
       printResult(given, { file, authority }, () => text);
@@ -70,6 +71,8 @@ export const adoptCommands = [
         what: 'a key file',
         maxCharacters: MAX_CA_KEY_FILE_CHARACTERS,
       });
+      if (sealed === '')
+        throw new UsageError(`${file} is empty. Export the key again: synod cluster export-keys --out FILE`);
       const { secret, undecoded } = given.passphraseStdin
         ? await readSecretDecodings('--passphrase-stdin', 'Passphrase: ')
         : { secret: await asked('Passphrase: ') };
@@ -92,27 +95,6 @@ export const adoptCommands = [
     },
   }),
 ];
-
-/** Returns once the file is synced to disk. Creates the file first, so that no key is exported if the path is wrong. */
-async function writeNew<T extends { sealed: string }>(name: string, exportKeys: () => Promise<T>): Promise<T> {
-  const notWritten = (error: unknown) => {
-    throw new UsageError(`cannot write ${name}: ${(error as Error).message}`);
-  };
-  const file = await createPrivateFile(resolveLocalPath(name)).catch(notWritten);
-  try {
-    const exported = await exportKeys();
-    await file.writeFile(exported.sealed).catch(notWritten);
-    await file.sync().catch(notWritten);
-    // Some file systems and permissions do not let a folder be synced.
-    await syncFolder(dirname(resolveLocalPath(name))).catch(() => undefined);
-    return exported;
-  } catch (error) {
-    await rm(resolveLocalPath(name), { force: true });
-    throw error;
-  } finally {
-    await file.close();
-  }
-}
 
 const standings: Readonly<Record<ClusterAdoption['standing'], string>> = {
   new: 'new to this console',

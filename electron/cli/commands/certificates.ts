@@ -1,5 +1,4 @@
 /** Who signs a cluster's certificates, how they are replaced, and which clients' certificates it admits. */
-import { open, rm } from 'node:fs/promises';
 import { type ClusterTrust, type StoredCa, caKeyTypes, type TrustChange } from '../../contract/cas.ts';
 import { consentToRestarts } from '../../contract/consent.ts';
 import type { ClusterView } from '../../contract/model.ts';
@@ -21,6 +20,7 @@ import { type OutputLines, joinParagraphs } from '../lines.ts';
 import { resolveLocalPath } from '../local-path.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { clusterOption, consentOptions, outputFileOption, passphraseOption, auditReasonOption } from '../options.ts';
+import { saveOutputFile } from '../output-file.ts';
 import { formatTable } from '../table.ts';
 import { isAtTerminal } from '../terminal.ts';
 import { readCertificateFile, readCertificateFiles, secretFromStdin } from '../text-input.ts';
@@ -180,7 +180,8 @@ directory.`,
     engine: 'anew',
     prepare: (given) => parseNewName(given.name),
     async run({ out, subject = null, keyType, ...given }, client, name) {
-      await writeNew(out, async () => (await client.cas.request({ name, subject, keyType })).request);
+      const request = () => client.cas.request({ name, subject, keyType });
+      await saveOutputFile(out, async (write) => write((await request()).request), { isPublic: true });
       printResult(given, { name, path: resolveLocalPath(out) }, () => [
         `Have ${out} signed as a subordinate CA.`,
         `Then import the signed certificate with its chain up to the root: ${formatSynodCommand(['ca', 'import', name, 'FILES'])}`,
@@ -293,21 +294,6 @@ function describeTrust({ ca, clientCas, issued, revoked }: ClusterTrust): Output
       serial: (one) => one.serial,
     }) ?? 'No revoked certificates.',
   ]);
-}
-
-/** Creates the file before calling `make`, so that no key is generated if the path is wrong. */
-async function writeNew(name: string, make: () => Promise<string>): Promise<void> {
-  const file = await open(resolveLocalPath(name), 'wx').catch((error: unknown) => {
-    throw new UsageError(`cannot write ${name}: ${(error as Error).message}`);
-  });
-  try {
-    await file.writeFile(await make());
-  } catch (error) {
-    await rm(resolveLocalPath(name), { force: true });
-    throw error;
-  } finally {
-    await file.close();
-  }
 }
 
 const caColumns: TableColumns<StoredCa> = {

@@ -1,5 +1,5 @@
 /** Previews, predictions and reports of drills, as text and in the files that options name. */
-import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import {
   type RenderedDrillReport,
@@ -11,6 +11,8 @@ import {
 } from '../../contract/drills.ts';
 import { type TableColumns, expectationColumns, formatInSeconds, drillStepColumns } from '../../contract/tables.ts';
 import { JUNIT_HEAD, toJunitXml, type SkippedDrill } from '../../engine/drills/report/junit.ts';
+import { errorReason } from '../../engine/state/computer/error-text.ts';
+import { writeWholeFileSync } from '../../engine/state/computer/whole-file.ts';
 import { withActualCommandName } from '../rerun-command.ts';
 import { CommandFailure, printNote } from '../context.ts';
 import { remedyHintsFor } from '../hints.ts';
@@ -103,10 +105,10 @@ export function writeDrillReportPage(
   const path = resolveLocalPath(given);
   try {
     // An earlier page is replaced; any other file is not.
-    writeFileSync(path, page.html, { flag: /\.html?$/i.test(path) ? 'w' : 'wx' });
+    writeWholeFileSync(path, page.html, /\.html?$/i.test(path) ? 'overwrite' : 'refuse');
   } catch (error) {
     throw cannotWrite(
-      `${report.summary} Cannot write the report to ${path}: ${(error as Error).message}`,
+      `${report.summary} Cannot write the report to ${path}: ${errorReason(error)}.`,
       `To write it elsewhere: synod drill report ${report.operationId} --html FILE`,
     );
   }
@@ -118,10 +120,10 @@ export function writeJunit(given: string | undefined, runs: readonly (DrillRepor
   const path = resolveLocalPath(given);
   try {
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, toJunitXml(runs), { flag: mayReplace(path) ? 'w' : 'wx' });
+    writeWholeFileSync(path, toJunitXml(runs), mayReplace(path) ? 'overwrite' : 'refuse');
   } catch (error) {
     throw cannotWrite(
-      `Cannot write JUnit XML to ${path}: ${(error as Error).message}`,
+      `Cannot write JUnit XML to ${path}: ${errorReason(error)}.`,
       'For --junit, specify a writable file whose name ends with .xml.',
     );
   }

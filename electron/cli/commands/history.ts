@@ -1,5 +1,4 @@
 /** What was recorded: the audit log, and samples as CSV, JSON or OpenMetrics text. */
-import { writeFile } from 'node:fs/promises';
 import { formatBytes, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type HistoryBatch,
@@ -14,8 +13,8 @@ import { defineCommand, defineCommandGroup } from '../command.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
 import { clusterIdsContaining } from '../find.ts';
 import { type OutputLines, joinParagraphs } from '../lines.ts';
-import { resolveLocalPath } from '../local-path.ts';
 import { historyPeriodFromOptions, periodFromOptions, periodOptions, integerParser } from '../options.ts';
+import { saveOutputFile } from '../output-file.ts';
 import { printRawData } from '../output.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
 import { formatGrid, formatTable } from '../table.ts';
@@ -86,9 +85,13 @@ export const historyCommands = [
       for (const notice of await historyGapNotices(client.history, period)) printNote(notice);
       const chunks = await client.history.export(period);
       if (file !== undefined) {
-        await writeFile(resolveLocalPath(file), chunks, { mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
-          throw error.path === undefined ? error : new UsageError(`cannot write ${file}: ${error.message}`);
-        });
+        await saveOutputFile(
+          file,
+          async (write) => {
+            for await (const chunk of chunks) await write(chunk);
+          },
+          { ifExists: 'overwrite' },
+        );
         return printResult(given, { file }, () => `Saved to ${file}.`);
       }
       for await (const chunk of chunks) await printRawData(chunk);

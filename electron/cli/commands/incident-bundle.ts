@@ -2,13 +2,14 @@
 import { accessSync, constants, existsSync, openAsBlob, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { readBundle } from '../../contract/bundle.ts';
-import { writePrivateFile } from '../../engine/state/computer/private-files.ts';
-import { FailureError, failureOf } from '../../engine/state/failures/failure.ts';
+import { errorReason } from '../../engine/state/computer/error-text.ts';
+import { FailureError } from '../../engine/state/failures/failure.ts';
 import { defineCommand } from '../command.ts';
-import { type GlobalOptions, printNote, printResult, UsageError } from '../context.ts';
+import { type GlobalOptions, Interrupted, printNote, printResult, UsageError } from '../context.ts';
 import { resolveLocalPath } from '../local-path.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { clusterOption, historyPeriodFromOptions, outputFileOption, periodOptions } from '../options.ts';
+import { outputFileError, saveOutputFile } from '../output-file.ts';
 
 export const incidentBundleCommands = [
   defineCommand('incident export', {
@@ -27,7 +28,7 @@ export const incidentBundleCommands = [
       try {
         accessSync(dirname(file), constants.W_OK);
       } catch (error) {
-        throw new UsageError(`cannot write ${given.out}: ${failureOf(error).message}`);
+        throw outputFileError(given.out, error);
       }
       return { period, file };
     },
@@ -35,9 +36,10 @@ export const incidentBundleCommands = [
       const { clusterId } = await awaitObservedCluster(client, given.cluster);
       const { base64, missing } = await client.bundles.export({ clusterId, ...period, keyNames, replaceAddresses });
       const content = Buffer.from(base64, 'base64');
-      await writePrivateFile(file, content).catch((error: Error) => {
-        const message = `Cannot write ${given.out}: ${error.message}`;
-        throw new FailureError({ kind: 'bundleNotSaved', message, nextStep: 'Choose another path for --out.' });
+      await saveOutputFile(given.out, (write) => write(content)).catch((error: Error) => {
+        if (error instanceof Interrupted) throw error;
+        const nextStep = 'Choose another path for --out.';
+        throw new FailureError({ kind: 'bundleNotSaved', message: error.message, nextStep });
       });
       for (const text of missing) printNote(`  missing: ${text}`);
       printResult(given, { file, bytes: content.length, missing }, () => `Saved to ${given.out}.`);
@@ -55,7 +57,7 @@ async function openBundle(typed: string, options: GlobalOptions): Promise<void> 
   try {
     accessSync(path, constants.R_OK);
   } catch (error) {
-    throw new UsageError(`cannot read ${typed}: ${failureOf(error).message}`);
+    throw new UsageError(`cannot read ${typed}: ${errorReason(error)}`);
   }
   if (!statSync(path).isFile()) throw new UsageError(`${typed} is not a file`);
   const file = await openAsBlob(path);

@@ -1,10 +1,8 @@
 /** The keys of a prefix as a JSON file. */
 import { existsSync } from 'node:fs';
-import { link, rename, rm } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { reduceFullGcs } from '../../engine/state/computer/garbage.ts';
-import { createPrivateFile } from '../../engine/state/computer/private-files.ts';
 import { MAX_KEY_FILE_BYTES, validateKeyFile } from '../../shared/key-file-reader.ts';
 import {
   type KeyExportChunk,
@@ -15,7 +13,6 @@ import {
   previewKeyImport,
   runKeyImport,
 } from '../../shared/key-transfer.ts';
-import { raceWithAbort } from '../../shared/or-aborted.ts';
 import { formatRerunCommand } from '../rerun-command.ts';
 import { runBatches, withBatchProgress } from '../batches.ts';
 import { defineCommand, type OptionValues } from '../command.ts';
@@ -25,8 +22,9 @@ import { fetchStoredCluster } from '../find.ts';
 import { showProgress } from '../follow.ts';
 import { openLargeInput } from '../large-input.ts';
 import { resolveLocalPath } from '../local-path.ts';
+import { saveOutputFile } from '../output-file.ts';
 import { clearProgressLines, isTerminal, printRawData, showProgressLines } from '../output.ts';
-import { markCommandInterrupted, onFirstInterrupt, wasInterrupted } from '../signals.ts';
+import { wasInterrupted } from '../signals.ts';
 import {
   callClusterWithAdvice,
   parseKvKey,
@@ -145,43 +143,13 @@ function exportProgress(last: KeyExportChunk | null): string | undefined {
   return wasInterrupted() ? undefined : (last?.progress ?? 'reading the first keys');
 }
 
-/** The file gets its name only when it is complete. Ctrl-C leaves no part of it behind: values may be secrets. */
-async function save(
-  parts: AsyncGenerator<KeyExportChunk>,
-  path: string,
-): Promise<Pick<KeyExportChunk, 'keys' | 'revision'>> {
-  const aside = `${path}.${process.pid}.part`;
-  const pressed = new AbortController();
-  const stopListening = onFirstInterrupt(() =>
-    pressed.abort(interrupted('The export was stopped. No file was written.', 'To start again')),
-  );
-  const file = await createPrivateFile(aside).catch((error: NodeJS.ErrnoException) => {
-    stopListening();
-    throw new UsageError(
-      `cannot write ${path}: ${error.code === 'ENOENT' ? 'there is no such directory' : error.message}`,
-    );
-  });
-  try {
+function save(parts: AsyncGenerator<KeyExportChunk>, path: string): Promise<Pick<KeyExportChunk, 'keys' | 'revision'>> {
+  return saveOutputFile(path, async (write) => {
     let last = { keys: 0, revision: 0 };
-    const next = () => raceWithAbort(parts.next(), pressed.signal);
-    for (let part = await next(); !part.done; part = await next()) {
-      await file.writeFile(part.value.text);
-      last = part.value;
+    for await (const part of parts) {
+      await write(part.text);
+      last = part;
     }
-    await file.sync();
-    // Prefer a hard link, which never overwrites a file. Fall back to renaming on file systems without links.
-    await link(aside, path).catch(async (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EEXIST') throw new UsageError(`${path} already exists. Choose another name`);
-      await rename(aside, path);
-    });
     return last;
-  } finally {
-    await file.close();
-    await rm(aside, { force: true });
-    clearProgressLines();
-    stopListening();
-    // Otherwise the process would wait for the page that is in flight.
-    if (pressed.signal.aborted) markCommandInterrupted();
-    else await parts.return(undefined);
-  }
+  }).finally(clearProgressLines);
 }

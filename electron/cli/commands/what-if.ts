@@ -1,5 +1,4 @@
 /** Turns an incident into a drill, and simulates either on variants of its cluster. */
-import { writeFileSync } from 'node:fs';
 import { MAX_DRILL_SEED } from '../../contract/drills.ts';
 import {
   whatIfResultColumns,
@@ -11,7 +10,8 @@ import {
   whatIfVariantKeys,
   type WhatIfRequest,
 } from '../../contract/what-if.ts';
-import { FailureError, failureOf } from '../../engine/state/failures/failure.ts';
+import { writeWholeFileSync } from '../../engine/state/computer/whole-file.ts';
+import { FailureError } from '../../engine/state/failures/failure.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { withActualCommandName, formatSynodCommand } from '../rerun-command.ts';
 import { defineCommand } from '../command.ts';
@@ -20,6 +20,7 @@ import { withWaitIndicator } from '../follow.ts';
 import { resolveLocalPath } from '../local-path.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { repeatedOption, integerParser } from '../options.ts';
+import { outputFileError } from '../output-file.ts';
 import { printRawData } from '../output.ts';
 import { formatTable } from '../table.ts';
 import { drillArgument, drillOptions, findDrillWithSeed } from './drill-run.ts';
@@ -145,13 +146,8 @@ async function imitate(client: EngineClient, id: string) {
 
 function writeDrill(out: string, text: string, replace: boolean): void {
   try {
-    writeFileSync(resolveLocalPath(out), text, { flag: replace ? 'w' : 'wx' });
+    writeWholeFileSync(resolveLocalPath(out), text, replace ? 'overwrite' : 'refuse');
   } catch (error) {
-    const exists = (error as NodeJS.ErrnoException).code === 'EEXIST';
-    throw new UsageError(
-      exists
-        ? `${out} already exists. Choose another name, or add --replace`
-        : `cannot write ${out}: ${failureOf(error).message}`,
-    );
+    throw outputFileError(out, error, ', or add --replace');
   }
 }

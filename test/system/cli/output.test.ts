@@ -1,6 +1,6 @@
 /** What a person at a terminal sees besides answers and questions. */
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { chownSync, existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -97,6 +97,28 @@ describe.runIf(isBuilt && process.platform !== 'win32')(
       // It fails for an intermediate that is not kept.
       await ca('two', 'remove', 'own', '--confirm', 'own');
     }, 60_000);
+
+    it("leaves nothing of root's in another user's state folder", async () => {
+      const company = new Company(join(folder, 'theirs-ca')).make('root').make('own', { by: 'root' });
+      const [state, NOBODY] = [join(folder, 'theirs'), 65_534];
+      mkdirSync(state);
+      chownSync(state, NOBODY, NOBODY);
+      const files = ['own.pem', 'own.key', 'root.pem'].map((file) => company.path(file));
+      const { code, said } = await inShell('"$@"', '--state', state, 'ca', 'import', 'own', ...files);
+      expect(code, said).toBe(0);
+      const names = readdirSync(state, { recursive: true, encoding: 'utf8' });
+      expect(names).toContain('cas');
+      expect(names.filter((name) => lstatSync(join(state, name)).uid !== NOBODY)).toEqual([]);
+    }, 60_000);
+
+    it.for([
+      ['fleet.db', 'fleet.db already exists. Choose another name'],
+      ['none/request', 'none/request: there is no such directory'],
+      ['fleet.db/request', 'a part of its path is not a directory'],
+    ] as const)('says without an error code why it cannot write %s', { timeout: 60_000 }, async ([out, why]) => {
+      const told = await inShell('"$@"', 'ca', 'request', 'corp', '--out', join(folder, out));
+      expect(told).toEqual({ code: 2, said: expect.stringContaining(why) as string });
+    });
 
     it.skipIf(!existsSync('/dev/full'))(
       'says in a line that the disk is full',

@@ -9,6 +9,7 @@ import {
   encodeBackupManifest,
 } from '../../../../cluster-node/shared/formats/backup-format.ts';
 import { type BackupContent, type BackupManifest, backupManifestSchema } from '../../../contract/backup.ts';
+import { errorReason } from '../../state/computer/error-text.ts';
 import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { AGE_MAGIC, ageIdentityNeededError, type ByteSink } from './age.ts';
 import { badBackupError, bytesAt, forEachChunk, type ChunkConsumer } from './file-chunks.ts';
@@ -77,7 +78,7 @@ export async function readBackup(
   onSnapshot: ChunkConsumer = () => Promise.resolve(),
 ): Promise<BackupContent> {
   const cannotBeRead = (cause: Error): never => {
-    throw badBackupError(path, `it cannot be read: ${cause.message}`, cause);
+    throw badBackupError(path, `it cannot be read: ${errorReason(cause)}`, cause);
   };
   // Checked first, because opening a named pipe would wait for a writer.
   if (!(await stat(path).catch(cannotBeRead)).isFile()) throw badBackupError(path, 'it is not a file');

@@ -4,32 +4,31 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { writeIntoFile, moveFileIntoPlace, refuseExistingFile } from './backup-place.ts';
+import { writeIntoFile, writeBackupFile, refuseExistingFile } from './backup-place.ts';
 
 describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
   let folder = '';
   let path = '';
-  let aside = '';
+  const write = (force: boolean) => writeBackupFile(path, force, (file) => file.writeFile('new'));
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'sy-place-'));
     path = join(folder, 'orders.backup');
-    aside = `${path}.part`;
-    writeFileSync(aside, 'new');
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
   it('is a new name, or with force that of a file', async () => {
     await refuseExistingFile(path, false);
-    await moveFileIntoPlace(aside, path, false);
+    await write(false);
     rmSync(path);
     writeFileSync(path, 'old');
     const refused = {
       failure: { kind: 'fileExists', message: expect.stringContaining('It was not changed') as string },
     };
-    await expect(moveFileIntoPlace(aside, path, false)).rejects.toMatchObject(refused);
+    await expect(write(false)).rejects.toMatchObject(refused);
     expect(readFileSync(path, 'utf8')).toBe('old');
-    await moveFileIntoPlace(aside, path, true);
+    await write(true);
     expect(readFileSync(path, 'utf8')).toBe('new');
+    expect(lstatSync(path).mode & 0o777).toBe(0o600);
   });
 
   it.each([
@@ -46,7 +45,7 @@ describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
     };
     for (const force of [false, true]) {
       await expect(refuseExistingFile(path, force)).rejects.toMatchObject({ failure });
-      await expect(moveFileIntoPlace(aside, path, force)).rejects.toMatchObject({ failure });
+      await expect(write(force)).rejects.toMatchObject({ failure });
     }
     expect(lstatSync(path).ino).toBe(before);
   });

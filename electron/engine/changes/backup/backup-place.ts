@@ -1,11 +1,11 @@
 /** Checks the path of a new backup. It may replace an existing file only if the operator agrees. */
-import { createWriteStream, type Stats } from 'node:fs';
-import { link, lstat, rename } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { createWriteStream, lstatSync, type Stats } from 'node:fs';
+import { type FileHandle, lstat } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import { syncFolder } from '../../state/computer/private-files.ts';
-import { FailureError, isDiskFull } from '../../state/failures/failure.ts';
+import { errorReason } from '../../state/computer/error-text.ts';
+import { writeWholeFile } from '../../state/computer/whole-file.ts';
+import { FailureError } from '../../state/failures/failure.ts';
 
 /** Throws FailureError `fileExists` if the path exists. `force` allows replacing a regular file, but nothing else. */
 export async function refuseExistingFile(path: string, force: boolean): Promise<void> {
@@ -16,17 +16,19 @@ export async function refuseExistingFile(path: string, force: boolean): Promise<
   if (there !== null && !(force && there.isFile())) throw taken(path, there);
 }
 
-/**
- * Moves the finished file to its path and syncs the folder. Refuses like `refuseExistingFile` if something is there by now.
- */
-export async function moveFileIntoPlace(aside: string, path: string, force: boolean): Promise<void> {
-  await refuseExistingFile(path, force);
-  // Unlike `rename`, `link` never replaces an existing file, even one that was created just now.
-  await (force ? rename(aside, path) : link(aside, path)).catch(async (error: NodeJS.ErrnoException) => {
-    if (error.code === 'EEXIST') await refuseExistingFile(path, force);
-    throw notWritten(path, error);
+/** Refuses like `refuseExistingFile`, also if something appears at the path while `fill` runs. */
+export function writeBackupFile<T>(
+  path: string,
+  force: boolean,
+  fill: (file: FileHandle, at: string) => Promise<T>,
+): Promise<T> {
+  const toError = (cause: NodeJS.ErrnoException) =>
+    cause.code === 'EEXIST' ? taken(path, lstatSync(path)) : notWritten(path, cause);
+  return writeWholeFile(path, { ifExists: force ? 'replace' : 'refuse', toError }, async (file, at) => {
+    const result = await fill(file, at);
+    await refuseExistingFile(path, force);
+    return result;
   });
-  await syncFolder(dirname(path));
 }
 
 function taken(path: string, there: Stats): FailureError {
@@ -80,7 +82,7 @@ function notWritten(path: string, cause: Error): FailureError {
   return new FailureError(
     {
       kind: 'fileNotWritten',
-      message: `${path} cannot be written: ${isDiskFull(cause) ? 'its disk on this computer is full (ENOSPC)' : cause.message}.`,
+      message: `${path} cannot be written: ${errorReason(cause)}.`,
       nextStep: 'Check that the directory exists, is writable and has free space, then run this again.',
     },
     { cause },

@@ -6,13 +6,14 @@ import { type BackupManifest, type ListedBackup, takenBackupSchema } from '../..
 import type { Operation } from '../../../contract/model.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import { lostQuorumAdvice } from '../../monitoring/status/lost-quorum.ts';
+import { UNFINISHED_FILE_PATTERN } from '../../state/computer/whole-file.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import type { StepProgressReporter } from '../../state/operations/operations.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { encrypterFor } from './age.ts';
 import { BACKUP_MAGIC_BYTES } from './backup-file.ts';
 import { refuseExistingFile } from './backup-place.ts';
-import { PARTIAL_BACKUP_PATTERN, type BackupWriteOptions, takeBackup } from './take-backup.ts';
+import { type BackupWriteOptions, takeBackup } from './take-backup.ts';
 
 const TAKEN = { kind: 'backup', schema: takenBackupSchema, limit: 100 };
 const MAX_NAMED = 5;
@@ -155,7 +156,7 @@ interface PartialBackup {
 export async function findPartialBackups(folder: string): Promise<PartialBackup[]> {
   const names = await readdir(folder).catch(() => []);
   const found = await Promise.all(
-    names.filter((name) => PARTIAL_BACKUP_PATTERN.test(name)).map((name) => leftoverAt(join(folder, name))),
+    names.filter((name) => UNFINISHED_FILE_PATTERN.test(name)).map((name) => leftoverAt(join(folder, name))),
   );
   return found.flatMap((one) => one ?? []).toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }

@@ -3,6 +3,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import type { LocalFolder } from '../../../contract/backup.ts';
+import { errorReason } from '../../state/computer/error-text.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 
 const MAX_SHOWN = 1000;
@@ -15,7 +16,7 @@ export async function browseFolder(wanted: string | null): Promise<LocalFolder> 
     throw new FailureError(
       {
         kind: 'folderNotRead',
-        message: `${folder} cannot be read: ${cause.message}.`,
+        message: `${folder} cannot be read: ${errorReason(cause)}.`,
         nextStep: 'Check the permissions of the directory, or choose another directory.',
       },
       { cause },

@@ -2,7 +2,7 @@
  * Downloads scheduled backups to this computer and decrypts backups, so that other code handles only plain files. These
  * files stay in the state directory for an hour, or until the engine exits.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { createReadStream, rmSync } from 'node:fs';
 import { mkdir, mkdtemp, open, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -19,11 +19,10 @@ import {
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { BackupFetchRequest } from '../../../contract/backup.ts';
 import { isLocalPath } from '../../../shared/local-paths.ts';
-import { createPrivateFile } from '../../state/computer/private-files.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { AGE_MAGIC, decryptAgeFile, ageIdentityNeededError } from './age.ts';
 import { readBackup } from './backup-file.ts';
-import { writeErrorHandler, moveFileIntoPlace, refuseExistingFile } from './backup-place.ts';
+import { writeBackupFile } from './backup-place.ts';
 import { badBackupError, bytesAt } from './file-chunks.ts';
 import type { BackupLocation } from './places.ts';
 import {
@@ -93,18 +92,8 @@ export class FetchedBackups {
 
   /** Saves a scheduled backup without decrypting it. Throws FailureError `fileExists`, and the errors of `open`. */
   async save(request: BackupFetchRequest, to: string): Promise<string> {
-    await refuseExistingFile(to, false);
-    const aside = `${to}.${randomBytes(4).toString('hex')}.part`;
-    const file = await createPrivateFile(aside).catch(writeErrorHandler(to));
-    try {
-      await this.#download(request, aside);
-      await file.sync().catch(writeErrorHandler(to));
-      await moveFileIntoPlace(aside, to, false);
-      return to;
-    } finally {
-      await file.close();
-      await rm(aside, { force: true });
-    }
+    await writeBackupFile(to, false, (_file, at) => this.#download(request, at));
+    return to;
   }
 
   /** Tries each copy until one is whole. */

@@ -3,14 +3,11 @@
  * the owner can read the file. It is written under a temporary name, and renamed after the node's digest was verified
  * and everything is on disk. If the transfer fails, the temporary file is removed.
  */
-import { randomBytes } from 'node:crypto';
-import { rm } from 'node:fs/promises';
 import { snapshotSizeIn, snapshotSlotIn } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
 import type { BackupManifest } from '../../../contract/backup.ts';
 import { NO_NODE_RESPONSE_ADVICE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { MemberRoute } from '../../hosts/registry/client-routes.ts';
-import { createPrivateFile } from '../../state/computer/private-files.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import type { StepProgressReporter } from '../../state/operations/operations.ts';
@@ -18,7 +15,7 @@ import { createTransferReporter } from '../../state/operations/transfer.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { createEncryptingSink } from './age.ts';
 import { BackupWriter } from './backup-file.ts';
-import { writeErrorHandler, moveFileIntoPlace } from './backup-place.ts';
+import { writeErrorHandler, writeBackupFile } from './backup-place.ts';
 
 export interface BackupRequest {
   readonly cluster: Pick<StoredCluster, 'clusterId' | 'name' | 'releaseVersion'>;
@@ -38,8 +35,6 @@ export interface BackupRequest {
 
 /** The stream ends with the SHA-256 digest of everything before it. */
 const DIGEST_BYTES = 32;
-/** Matches names of unfinished backups: the backup's name and random hex digits. */
-export const PARTIAL_BACKUP_PATTERN = /\.[0-9a-f]{8}\.part$/;
 const TIMEOUTS = { callMs: 10_000, connectMs: 5000, isPatient: true };
 
 /** Throws FailureError `fileExists`, `fileNotWritten`, `backupFailed`. */
@@ -106,9 +101,7 @@ export async function writeBackup(
     writer: Pick<BackupWriter, 'add' | 'hashSoFar'>,
   ) => Promise<Pick<BackupManifest, 'nodeName' | 'slot' | 'revision'>>,
 ): Promise<BackupManifest> {
-  const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
-  const file = await createPrivateFile(aside).catch(writeErrorHandler(path));
-  try {
+  return await writeBackupFile(path, force, async (file) => {
     const writer = new BackupWriter(
       file,
       recipients.length === 0 ? undefined : await createEncryptingSink(file, recipients),
@@ -117,7 +110,7 @@ export async function writeBackup(
       add: (bytes) => writer.add(bytes).catch(writeErrorHandler(path)),
       hashSoFar: () => writer.hashSoFar(),
     });
-    const manifest = await writer
+    return await writer
       .finish({
         formatVersion: 1,
         clusterId: cluster.clusterId,
@@ -129,13 +122,7 @@ export async function writeBackup(
         createdAtUnixMs: nowUnixMs,
       })
       .catch(writeErrorHandler(path));
-    await file.close().catch(writeErrorHandler(path));
-    await moveFileIntoPlace(aside, path, force);
-    return manifest;
-  } finally {
-    await file.close().catch(() => undefined);
-    await rm(aside, { force: true });
-  }
+  });
 }
 
 /** The digest at the end of the stream verifies the snapshot, but is not part of it. */

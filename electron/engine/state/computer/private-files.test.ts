@@ -60,6 +60,6 @@ describe.skipIf(process.platform === 'win32')('private files', () => {
     expect(() => makePrivateFolder('/proc/nope/deeper')).toThrow(/ENOENT|EACCES|EPERM/);
     expect(() => openStateFolder('/proc/nope', 0)).toThrow(/The state directory \/proc\/nope cannot be used/);
     writeFileSync(join(dir, 'file'), '');
-    expect(() => openStateFolder(join(dir, 'file', 'state'), 0)).toThrow(/cannot be used: ENOTDIR/);
+    expect(() => openStateFolder(join(dir, 'file', 'state'), 0)).toThrow('a part of its path is not a directory');
   });
 });

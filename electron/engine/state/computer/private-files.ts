@@ -64,17 +64,6 @@ export async function createPrivateFile(path: string): Promise<FileHandle> {
   }
 }
 
-/** Like `createPrivateFile`, with its content. Leaves no half-written file. */
-export async function writePrivateFile(path: string, content: Uint8Array): Promise<void> {
-  const file = await createPrivateFile(path);
-  try {
-    await file.writeFile(content).finally(() => file.close());
-  } catch (error) {
-    await rm(path, { force: true });
-    throw error;
-  }
-}
-
 /** Files that are created in these folders inherit the folders' access rights. */
 const grantedFolders: string[] = [];
 

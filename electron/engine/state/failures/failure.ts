@@ -5,6 +5,7 @@
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import { type Failure, failureSchema } from '../../../contract/model.ts';
 import { remediesSchema } from '../../../contract/remedies.ts';
+import { errorText } from '../computer/error-text.ts';
 
 const MAX_STDERR_BYTES = 4096;
 
@@ -73,7 +74,7 @@ export function failureOf(error: unknown, place: FailureContext = {}): Failure {
   return completed({
     kind: (fields.text('kind') as FailureKind | null) ?? (isAbort(error) ? 'aborted' : 'internal'),
     // `problem` does not repeat what is in the other fields.
-    message: fields.text('problem') ?? (error instanceof Error ? error.message : String(error)),
+    message: fields.text('problem') ?? errorText(error),
     host: fields.text('host') ?? place.host ?? null,
     step: place.step ?? null,
     command: fields.text('command'),
@@ -89,6 +90,8 @@ function nextStepAfter(error: unknown): string {
   if (isAbort(error)) return 'Run it again. Completed steps are kept.';
   if (isDiskFull(error))
     return "Free some space on the disk that holds this console's state directory, then run it again.";
+  if ((error as NodeJS.ErrnoException | null)?.code === 'EACCES')
+    return 'Give your user access to it, then run it again. If root has created it, change its owner with `sudo chown -R`.';
   return 'Check the engine log, then run it again.';
 }
 

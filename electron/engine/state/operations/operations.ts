@@ -205,7 +205,7 @@ export class OperationManager {
     } catch (error) {
       step.state = at.signal.aborted && isAbort(error) ? 'unknown' : 'failed';
       step.failure = failureOf(error, at.name);
-      step.detail = step.failure.message;
+      step.detail = step.state === 'unknown' ? 'stopped before its end' : step.failure.message;
       throw isAbort(error) ? error : new FailureError(step.failure, { cause: error });
     } finally {
       step.endedAtUnixMs = this.#clock();

@@ -2,6 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { errorReason } from '../computer/error-text.ts';
 import { makePrivateFile } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import { migrateFleetFile } from './migrations.ts';
@@ -49,7 +50,7 @@ export function corruptFleetFileError(path: string, what: string, cause: unknown
   return new FailureError(
     {
       kind: 'storeCorrupt',
-      message: `The fleet file ${path} ${what}: ${cause instanceof Error ? cause.message : String(cause)}`,
+      message: `The fleet file ${path} ${what}: ${errorReason(cause)}`,
       nextStep:
         'Nothing was changed. Restore the file from a backup. If there is no backup, move the file away, add a host of each cluster, and adopt the clusters from those hosts.',
       remedies: [{ kind: 'adoptCluster' }],

@@ -8,6 +8,8 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import * as z from 'zod';
 import { tryOrNull } from '../basics/attempt.ts';
+import { errorReason } from '../computer/error-text.ts';
+import { keepFolderOwner } from '../computer/folder-owner.ts';
 import { makePrivateFile, makePrivateFolder } from '../computer/private-files.ts';
 import { FailureError, isDiskFull } from '../failures/failure.ts';
 
@@ -26,7 +28,12 @@ export function openStateFolder(path: string, nowUnixMs: number): StateFolder {
   const ownerFile = join(path, 'engine.json');
   const lock = lockFolder(path, ownerFile);
   writeFileSync(ownerFile, `${JSON.stringify({ pid: process.pid, startedAtUnixMs: nowUnixMs })}\n`, { mode: 0o600 });
-  return { path, file: (...names) => join(path, ...names), release: () => lock.close() };
+  const handBack = keepFolderOwner(path, { except: ['lab', 'engine.sock'] });
+  const release = () => {
+    handBack();
+    lock.close();
+  };
+  return { path, file: (...names) => join(path, ...names), release };
 }
 
 function prepare(path: string): void {
@@ -43,7 +50,7 @@ function unusable(path: string, error: unknown): FailureError {
   const nextStep = isDiskFull(error)
     ? 'Free some space on its disk, then try again.'
     : 'Make sure that it is a directory owned by your user, or choose another directory.';
-  const message = `The state directory ${path} cannot be used: ${(error as Error).message}`;
+  const message = `The state directory ${path} cannot be used: ${errorReason(error)}`;
   return new FailureError({ kind: 'stateFolderUnusable', message, nextStep }, { cause: error });
 }
 
