@@ -29,8 +29,9 @@ export function errorReason(error: unknown): string {
 /** Describes an error of unknown origin. */
 export function errorText(error: unknown): string {
   const fields: ErrorFields = error ?? {};
-  if (fields.name === 'AbortError') return 'It was stopped.';
-  if (fields.name === 'TimeoutError') return 'It did not finish in time.';
+  const code: unknown = fields.code;
+  if (code === 'ABORT_ERR' || code === DOMException.ABORT_ERR) return 'It was stopped.';
+  if (code === DOMException.TIMEOUT_ERR) return 'It did not finish in time.';
   const reason = fileErrorReason(fields);
   if (reason === null) return fields.message ?? String(error);
   return fields.path === undefined ? `Cannot ${fields.syscall}: ${reason}.` : `Cannot use ${fields.path}: ${reason}.`;
