@@ -279,10 +279,6 @@ export class SynodNode {
     });
   }
 
-  get leaseCount(): number {
-    return this.#state.machine.leases.size;
-  }
-
   async open(): Promise<void> {
     const { recovered, storage, snapshots, eventLog, admin, logger } = this.#parts;
     const { clientPort, peerPort } = this.#parts.loaded.self;

@@ -1,5 +1,6 @@
 /** `synod-node run`: the process around a node. It ends on SIGTERM, or when continuing would be unsafe. */
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { setNativeCrc32 } from '../shared/basics/digest.ts';
 import { setInvariantHandler } from '../shared/basics/invariant.ts';
@@ -9,7 +10,6 @@ import { DowntimeFault } from '../programs/supervisor/downtime.ts';
 import { diskErrorExitsPathOf, recordDiskErrorExit } from '../monitoring/recorder/disk-exits.ts';
 import { InjectedDiskError } from '../storage/disk-gate.ts';
 import { downtimeFaultPathOf } from '../programs/supervisor/downtime-note.ts';
-import { compileAfterStart } from './compile-after-start.ts';
 import { startNode } from './start-node.ts';
 import {
   type NodeExitStatus,
@@ -18,13 +18,17 @@ import {
   exitForStartError,
   exitForInvariantError,
 } from './exits.ts';
-import { tuneV8Heap } from '../server/process/v8-tuning.ts';
+import { tuneV8Compilers, tuneV8Heap } from '../server/process/v8-tuning.ts';
 import { createLogger } from '../server/process/logger.ts';
 import { ConfigError, type LoadedNodeConfig, loadNodeConfig } from '../server/startup/load-config.ts';
+import { warmUpElections } from '../server/startup/rehearsal.ts';
 import { serviceManagerOf } from '../server/process/service-manager.ts';
 import { VERSION } from '../shared/basics/version.ts';
 import { type SystemError, systemErrorOf } from '../shared/contract/common/system-error.ts';
 import type { FatalLogLine } from '../programs/supervisor/fatal-line.ts';
+
+/** The warm-up is delayed so that the real election and waiting clients go first. */
+const REHEARSE_AFTER_MS = 1500;
 
 /** Resolves with the exit code once the node has stopped on request. When the node cannot continue, this ends the process itself. */
 export async function runNode(configPath: string): Promise<number> {
@@ -105,9 +109,16 @@ export async function runNode(configPath: string): Promise<number> {
   // An interrupted start leaves no more behind than a crash does, and the next start handles that.
   const node = await Promise.race([starting, stopAsked.then(() => null)]);
   if (node !== null) {
-    void compileAfterStart(node, nodeLogger);
+    tuneV8Compilers();
     serviceManager.ready();
     void downtime.crashWhenDue();
+    sleep(REHEARSE_AFTER_MS, null, { ref: false })
+      .then(warmUpElections)
+      .catch((error: unknown) => nodeLogger.warn({ err: error }, 'the rehearsal of an election failed'));
+    node.warmUp.run().then(
+      (outcome) => nodeLogger.info(outcome, 'the warm-up has ended'),
+      (error: unknown) => nodeLogger.warn({ err: error }, 'the warm-up failed'),
+    );
   }
   const signal = await stopAsked;
   serviceManager.stopping();

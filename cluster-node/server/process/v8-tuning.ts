@@ -15,11 +15,6 @@ const COMPILE_THRESHOLDS = [
   '--minimum-invocations-after-ic-update=100',
 ];
 /**
- * When thousands of clients connect to a node that has just started, most of its code becomes warm at once. Compiling
- * all of it would take a fifth of the CPU time, so these thresholds select only the hottest functions.
- */
-const SPARING_THRESHOLDS = ['--invocation-count-for-maglev=800', '--invocation-count-for-turbofan=20000'];
-/**
  * These optimization passes take a large share of the compilers' time on a new node, and do not measurably speed up
  * writes. Each flag skips a whole pass, so it can be set while a compilation is running.
  */
@@ -58,9 +53,9 @@ export function tuneV8Heap(): void {
   setTimeout(() => setFlags([RARE_FULL_COLLECTIONS, EARLY_FREEING]), LOADED_AFTER_MS).unref();
 }
 
-/** Call this when the node has started. `sparing` leaves more CPU time to other work, until the next call. */
-export function tuneV8Compilers(mode: 'eager' | 'sparing'): void {
-  setFlags([...(mode === 'eager' ? COMPILE_THRESHOLDS : SPARING_THRESHOLDS), ...SKIPPED_PASSES]);
+/** Call this when the node has started. */
+export function tuneV8Compilers(): void {
+  setFlags([...COMPILE_THRESHOLDS, ...SKIPPED_PASSES]);
 }
 
 function setFlags(flags: readonly string[]): void {
