@@ -19,7 +19,7 @@ import {
 import { remoteAddressOf } from '../net/address.ts';
 import { ClientFaultFilter } from '../net/client-filter.ts';
 import { createTlsServer, type TlsPems } from '../net/current-tls.ts';
-import { queueHandshakesFor } from '../net/queued-server.ts';
+import { HandshakeQueue } from '../net/handshake-queue.ts';
 import { listenOn } from '../net/listen.ts';
 import { PendingConnectionLimiter } from '../net/pending-connections.ts';
 import { createTlsAdmission } from './admission.ts';
@@ -261,13 +261,15 @@ export function createClientServer(
     },
   });
   watchHandshakes(server, { onRefused, wasTurnedAway: (raw) => newcomers.hasClosed(raw) });
-  const handshakes = queueHandshakesFor(server, () => port.onOverload());
+  const handshakes: HandshakeQueue = new HandshakeQueue({
+    start: (socket) => server.emit('connection', socket),
+    onOverload: () => port.onOverload(),
+    nowMs: () => performance.now(),
+  });
   const listener = createServer({ ...socketOptions, pauseOnConnect: true }, (socket) => {
     meter.connections += 1;
     socket.on('close', () => (meter.connections -= 1));
-    // The queue may read from the socket. Without a listener, an error would end the process.
-    socket.on('error', () => {});
-    handshakes.add(socket, remoteAddressOf(socket));
+    handshakes.add(socket);
   });
   listener.on('drop', (remote) => onOverLimit(remoteAddressOf(remote ?? {})));
   listener.maxConnections = bounds.connections;
