@@ -185,7 +185,6 @@ export function createClientServer(
       ...keepAliveMethods(port, {
         isOverLimit: (client) => !sharing.limits.admits(client),
         paceOf: sharing.paceRenewal.bind(sharing),
-        isCrowded: () => handshakes.isCrowded,
       }),
       ...lockMethods(port, bounds.maxRequestBytes, sharing),
       healthWatchMethod(port),
@@ -240,10 +239,7 @@ export function createClientServer(
     socket.on('close', () => connections.delete(connection));
   };
   const onRefused: OnRefusedHandshake = (...refusal) => meter.onHandshakeRefused(...refusal);
-  const onOverLimit = (address: string) => {
-    onRefused(address, 'overLimit');
-    port.onOverload();
-  };
+  const onOverLimit = (address: string) => onRefused(address, 'overLimit');
   let answerReport = (socket: TLSSocket): void => void socket.destroy();
   const onReport = (socket: TLSSocket) => answerReport(socket);
   const onHttp1 = (socket: Socket) => {
@@ -261,8 +257,9 @@ export function createClientServer(
     },
   });
   watchHandshakes(server, { onRefused, wasTurnedAway: (raw) => newcomers.hasClosed(raw) });
-  const handshakes: HandshakeQueue = new HandshakeQueue({
+  const handshakes = new HandshakeQueue({
     start: (socket) => server.emit('connection', socket),
+    connectedClients: () => openConnections.size,
     onOverload: () => port.onOverload(),
     nowMs: () => performance.now(),
   });
@@ -357,7 +354,7 @@ function createSocketServer(
   });
 }
 
-/** The connections of the client port whose client is known. */
+/** The connections of the client port that were admitted. */
 class OpenConnections {
   readonly #accounts: ClientResourceAccounts;
   readonly #maxBytes: number;
@@ -370,9 +367,13 @@ class OpenConnections {
     this.#maxBytes = maxBytes;
   }
 
+  get size(): number {
+    return this.#sockets.size;
+  }
+
   add(socket: Socket): ClientConnection {
     const connection = new ClientConnection(socket, this.#accounts, this.#maxBytes);
-    this.#sockets.set(connection, socket);
+    if (connection.isWithinShare) this.#sockets.set(connection, socket);
     socket.once('close', () => this.#sockets.delete(connection));
     return connection;
   }

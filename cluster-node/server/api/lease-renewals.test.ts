@@ -7,7 +7,7 @@ import type { ClientApiBackend } from './port.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-function renewalsOnHeldLog(port: object = {}, isCrowded = false) {
+function renewalsOnHeldLog(port: object = {}) {
   const proposed: unknown[] = [];
   const decide: (() => void)[] = [];
   const propose = ({ request }: KvOperation) =>
@@ -18,7 +18,7 @@ function renewalsOnHeldLog(port: object = {}, isCrowded = false) {
   return {
     proposed,
     decide,
-    renewals: new LeaseRenewalBatcher({ propose, ...port } as unknown as ClientApiBackend, undefined, () => isCrowded),
+    renewals: new LeaseRenewalBatcher({ propose, ...port } as unknown as ClientApiBackend),
   };
 }
 
@@ -89,14 +89,4 @@ test('a full batch is proposed at once', async () => {
   for (let id = 1n; id <= 10_002n; id++) void renewals.renew(id);
   await vi.advanceTimersByTimeAsync(0);
   expect(proposed.map((ids) => (ids as bigint[]).length)).toEqual([1, 10_000]);
-});
-
-test('while a crowd connects, renewals take five proposals per second', async () => {
-  const { proposed, decide, renewals } = renewalsOnHeldLog({}, true);
-  for (let id = 1n; id <= 95n; id++) {
-    void renewals.renew(id);
-    await vi.advanceTimersByTimeAsync(10);
-    decide.at(-1)?.();
-  }
-  expect(proposed).toHaveLength(5);
 });

@@ -10,8 +10,6 @@ import type { ClientApiBackend, Requester } from './port.ts';
 
 /** How long renewals wait for the previous proposal to be answered. */
 const PATIENCE_MS = 100;
-/** Well below the 500 ms after which etcd's Go client repeats a renewal. */
-const CROWDED_INTERVAL_MS = 200;
 const LEASES_AT_ONCE = 10_000;
 const PROPOSAL_MS = 7000;
 
@@ -33,18 +31,12 @@ interface Batch {
 export class LeaseRenewalBatcher {
   readonly #port: ClientApiBackend;
   readonly #by: Requester;
-  readonly #isCrowded: () => boolean;
   /** The renewals that have not been proposed yet. */
   #next: Batch | null = null;
   /** The proposal that `#next` waits for. */
   #awaited: Batch | null = null;
 
-  /**
-   * While `isCrowded` is true, proposals are `CROWDED_INTERVAL_MS` apart, which leaves CPU time for clients that are
-   * still connecting.
-   */
-  constructor(port: ClientApiBackend, by: Requester = { isPatient: true }, isCrowded = () => false) {
-    this.#isCrowded = isCrowded;
+  constructor(port: ClientApiBackend, by: Requester = { isPatient: true }) {
     this.#by = by;
     this.#port = port;
   }
@@ -93,8 +85,7 @@ export class LeaseRenewalBatcher {
       clearTimeout(timer);
       if (this.#awaited === batch) this.#propose();
     };
-    const isCrowded = this.#isCrowded();
-    const timer = setTimeout(proposeNext, isCrowded ? CROWDED_INTERVAL_MS : PATIENCE_MS);
-    if (!isCrowded) batch.outcome.then(proposeNext, proposeNext);
+    const timer = setTimeout(proposeNext, PATIENCE_MS);
+    batch.outcome.then(proposeNext, proposeNext);
   }
 }

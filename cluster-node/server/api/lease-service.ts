@@ -114,15 +114,15 @@ function randomId(): bigint {
   return randomBytes(8).readBigUInt64BE() >> 1n || 1n;
 }
 
-type Pacing = Pick<KeepAliveDeps, 'isOverLimit' | 'paceOf'> & { readonly isCrowded: () => boolean };
+type Pacing = Pick<KeepAliveDeps, 'isOverLimit' | 'paceOf'>;
 
 export function keepAliveMethods(
   port: ClientApiBackend,
-  { isOverLimit = () => false, paceOf = () => 'immediate', isCrowded }: Partial<Pacing> = {},
+  { isOverLimit = () => false, paceOf = () => 'immediate' }: Partial<Pacing> = {},
 ): [string, BidiMethod][] {
   const headers = new EtcdResponseHeaders(port);
-  const patient = new LeaseRenewalBatcher(port, { isPatient: true }, isCrowded);
-  const impatient = new LeaseRenewalBatcher(port, { isPatient: false }, isCrowded);
+  const patient = new LeaseRenewalBatcher(port, { isPatient: true });
+  const impatient = new LeaseRenewalBatcher(port, { isPatient: false });
   const keepAlive: BidiMethod = (speaker) =>
     new KeepAliveStream({
       port,

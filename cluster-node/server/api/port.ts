@@ -129,7 +129,7 @@ export interface ClientApiBackend {
   readBarrier(timeoutMs: number, by?: Pick<Requester, 'isPatient'>): Promise<void>;
   /** A client reads without `readBarrier`, so this node should learn of decisions without delay. */
   onLocalRead(): void;
-  /** New connections wait long or are refused, so holders of leases may be unable to renew them. */
+  /** A crowd of clients waits to connect, so holders of leases may be unable to renew them. */
   onOverload(): void;
   status(): {
     readonly believedLeader: MemberSlot;

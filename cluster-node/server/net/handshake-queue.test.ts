@@ -5,12 +5,14 @@ import {
   HANDSHAKE_BATCH_SIZE,
   HandshakeQueue,
   MAX_QUEUED_HANDSHAKES,
+  OVERLOAD,
 } from './handshake-queue.ts';
 
-function setUp() {
+function setUp({ areAdmitted = true } = {}) {
   const seen = { nowMs: 0, accepted: 0, started: [] as number[], closed: 0, overloads: 0 };
   const queue = new HandshakeQueue<{ id: number; destroy(): void }>({
     start: ({ id }) => seen.started.push(id),
+    connectedClients: () => (areAdmitted ? seen.started.length : 0),
     onOverload: () => seen.overloads++,
     nowMs: () => seen.nowMs,
   });
@@ -52,16 +54,20 @@ test('the queue is bounded although connections arrive without end', async () =>
   expect(seen.accepted - seen.started.length).toBeLessThanOrEqual(MAX_QUEUED_HANDSHAKES);
 });
 
-test('overload is reported only while a connection has waited long', async () => {
+test.for([
+  { about: 'a crowd that waits for seconds is an overload', clients: 200, areAdmitted: true, overloads: 2 },
+  { about: 'a burst that is served within a second is no overload', clients: 70, areAdmitted: true, overloads: 0 },
+  { about: 'a crowd of connections that are refused is no overload', clients: 200, areAdmitted: false, overloads: 0 },
+])('$about', async ({ clients, areAdmitted, overloads }) => {
+  const { seen, accept, run } = setUp({ areAdmitted });
+  for (let client = 0; client < clients; client++) accept();
+  await run(200, () => (seen.nowMs += OVERLOAD.forMs / 40));
+  expect([seen.started.length, seen.overloads]).toEqual([clients, overloads]);
+});
+
+test('closes the connections that still wait when it is cleared', async () => {
   const { seen, queue, accept, run } = setUp();
   await run(30, accept);
-  expect(seen.overloads).toBe(0);
-  seen.nowMs = 250;
-  await run(1);
   queue.clear();
-  await run(10);
-  expect(seen).toMatchObject({ overloads: 1, closed: 30 - 1 - HANDSHAKE_BATCH_SIZE });
-  expect(queue.isCrowded).toBe(true);
-  seen.nowMs += 5000;
-  expect(queue.isCrowded).toBe(false);
+  expect(seen.closed).toBe(29);
 });

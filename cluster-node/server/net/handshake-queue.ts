@@ -12,13 +12,16 @@ export const HANDSHAKE_BATCH_SIZE = 8;
 export const HANDSHAKE_BATCH_INTERVAL = { usual: 4, whileAccepting: 64 };
 /** A longer queue is served at the usual pace, so that unauthenticated connections do not use up the connection limit. */
 export const MAX_QUEUED_HANDSHAKES = 512;
-/** A connection that has waited this long shows that the node is overloaded. */
-const OVERLOAD_MS = 250;
-/** `isCrowded` stays true this long after an overload, because handshakes and first requests continue after the queue drains. */
-const CROWDED_MS = 5000;
+/**
+ * The node is overloaded if connections have had to wait `waitMs` throughout a period of `forMs`, in which it has gained
+ * `clients`. A short burst endangers no lease, and connections that are refused or closed again hold none.
+ */
+export const OVERLOAD = { waitMs: 250, forMs: 1000, clients: 16 };
 
 interface HandshakeQueueDeps<Connection> {
   readonly start: (connection: Connection) => void;
+  /** The number of connections that have been admitted and are still open. */
+  readonly connectedClients: () => number;
   readonly onOverload: () => void;
   /** Monotonic. */
   readonly nowMs: () => number;
@@ -29,14 +32,11 @@ export class HandshakeQueue<Connection extends { destroy(): unknown } = Socket> 
   readonly #queued: { readonly connection: Connection; readonly sinceMs: number }[] = [];
   #isPacing = false;
   #hasAccepted = false;
-  #overloadedAtMs = Number.NEGATIVE_INFINITY;
+  /** The start of the current period of long waits. */
+  #backlog: { readonly sinceMs: number; readonly clients: number } | null = null;
 
   constructor(deps: HandshakeQueueDeps<Connection>) {
     this.#deps = deps;
-  }
-
-  get isCrowded(): boolean {
-    return this.#deps.nowMs() - this.#overloadedAtMs < CROWDED_MS;
   }
 
   /** A connection that arrives alone starts at once. */
@@ -59,15 +59,22 @@ export class HandshakeQueue<Connection extends { destroy(): unknown } = Socket> 
   }
 
   #afterIteration(sinceBatch: number): void {
-    const { nowMs, onOverload } = this.#deps;
-    const [oldest] = this.#queued;
-    if (oldest !== undefined && nowMs() - oldest.sinceMs >= OVERLOAD_MS) {
-      this.#overloadedAtMs = nowMs();
-      onOverload();
-    }
+    this.#checkOverload();
     const isAccepting = this.#hasAccepted && this.#queued.length < MAX_QUEUED_HANDSHAKES;
     this.#hasAccepted = false;
     if (sinceBatch >= HANDSHAKE_BATCH_INTERVAL[isAccepting ? 'whileAccepting' : 'usual']) this.#startBatch();
     else setImmediate(() => this.#afterIteration(sinceBatch + 1));
+  }
+
+  #checkOverload(): void {
+    const nowMs = this.#deps.nowMs();
+    const backlog = this.#backlog;
+    const [oldest] = this.#queued;
+    if (oldest === undefined || nowMs - oldest.sinceMs < OVERLOAD.waitMs) this.#backlog = null;
+    else if (backlog === null || nowMs - backlog.sinceMs >= OVERLOAD.forMs) {
+      const clients = this.#deps.connectedClients();
+      this.#backlog = { sinceMs: nowMs, clients };
+      if (backlog !== null && clients - backlog.clients >= OVERLOAD.clients) this.#deps.onOverload();
+    }
   }
 }

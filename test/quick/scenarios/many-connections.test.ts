@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import net from 'node:net';
 import tls from 'node:tls';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { createClientServer, defaultClientServerLimits } from '../../../cluster-node/server/api/client-server.ts';
 import { HTTP2_PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
 import {
@@ -24,15 +24,16 @@ async function serve(bounds = defaultClientServerLimits) {
   const server = createClientServer(node, { ca, cert: own.certificate, key: own.key }, bounds);
   onTestFinished(() => server.close(0));
   const port = await server.listen({ host, port: 0 });
-  async function connect(ecdhCurve = 'X25519') {
+  async function connect(options: tls.ConnectionOptions = {}) {
     const socket = tls.connect({
       host,
       port,
       ca,
       cert: user.certificate,
       key: user.key,
-      ecdhCurve,
+      ecdhCurve: 'X25519',
       ALPNProtocols: ['h2'],
+      ...options,
     });
     onTestFinished(() => void socket.destroy());
     socket.on('error', () => {}).write(HTTP2_PREFACE);
@@ -48,7 +49,7 @@ it.each([
   ['P-384:X25519', 'secp384r1'],
 ])('uses the key that a client with the groups %s has sent first', async (groups, name) => {
   const { connect } = await serve();
-  expect((await connect(groups)).getEphemeralKeyInfo()).toMatchObject({ name });
+  expect((await connect({ ecdhCurve: groups })).getEphemeralKeyInfo()).toMatchObject({ name });
 });
 
 it('accepts a whole crowd before the second handshake, and then serves all', async () => {
@@ -57,12 +58,19 @@ it('accepts a whole crowd before the second handshake, and then serves all', asy
   expect(accepted.filter((count) => count < 40).length).toBeLessThanOrEqual(1);
 });
 
-it('reports an overload when it refuses a connection for lack of room', async () => {
-  const { node, port, connect } = await serve({ ...defaultClientServerLimits, connections: 2 });
-  const onOverload = vi.spyOn(node, 'onOverload');
-  await connect();
-  expect(onOverload).not.toHaveBeenCalled();
-  const more = [1, 2].map(() => net.connect({ host, port }).on('error', () => {}));
-  await Promise.race(more.map((socket) => once(socket.resume(), 'close')));
-  expect(onOverload).toHaveBeenCalled();
+it('serves a client behind silent connections from its own address', async () => {
+  const { port, connect } = await serve({ ...defaultClientServerLimits, newcomerMs: 3_600_000 });
+  const silent = Array.from({ length: 100 }, () => net.connect({ host, port }).on('error', () => {}));
+  await Promise.all(silent.map((socket) => once(socket, 'connect')));
+  expect((await connect()).authorized).toBe(true);
 });
+
+it.each(['TLSv1.2', 'TLSv1.3'] as const)(
+  'serves a %s client that offers its last session with a full handshake',
+  async (maxVersion) => {
+    const { connect } = await serve();
+    const session = (await connect({ maxVersion })).getSession();
+    expect(session).toBeDefined();
+    expect((await connect({ maxVersion, session })).isSessionReused()).toBe(false);
+  },
+);
