@@ -1,5 +1,5 @@
 /** Connects the effects of the core with the parts of the node that carry them out. */
-import type { MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { quorumSizesOf } from '../shared/contract/cluster/configuration.ts';
 import type { PaxosCore } from '../paxos/core.ts';
 import type { PendingClientCalls } from '../server/clients/pending.ts';
@@ -19,8 +19,6 @@ export interface NodeLoopDeps extends NodeComponents, Pick<CoreLoopDeps, 'peers'
   readonly state: StateManager;
   readonly check: DivergenceMonitor;
   readonly pending: PendingClientCalls;
-  /** A member has asked for entries that are no longer in memory. */
-  readonly onLagging: (member: MemberSlot, fromSlot: Slot) => void;
   /** The machine has applied everything up to this slot. */
   readonly onApplied: (slot: Slot) => void;
 }
@@ -55,7 +53,6 @@ export function createCoreLoop(core: PaxosCore, deps: NodeLoopDeps): CoreLoop {
     onEntryDamaged: deps.onEntryDamaged,
     snapshotSlot: () => snapshots.shared?.slot ?? 0,
     offersSnapshot: (to, fromSlot) => {
-      deps.onLagging(to, fromSlot);
       const snapshot = snapshots.shared;
       if (snapshot === null || deps.audit.isDisputed(snapshot.slot)) return false;
       return offers.offers({ to, fromSlot, snapshot, logBytes: storage.bytesBetween(fromSlot, snapshot.slot) });

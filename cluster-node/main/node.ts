@@ -39,7 +39,6 @@ import { DataFileGuard } from '../server/state/file-guard.ts';
 import type { DivergenceMonitor } from '../server/state/replica-check.ts';
 import type { ReplicatedState } from '../server/state/snapshots.ts';
 import { isNearQuota, reclaimMemoryAtStart, reclaimMemoryOnTick } from '../server/state/reclaim.ts';
-import { CatchUpSnapshots } from '../server/state/snapshot-requests.ts';
 import { StateManager } from '../server/state/state-manager.ts';
 import { HealthMonitor } from '../server/telemetry/health-monitor.ts';
 import { MemoryMonitor } from '../server/telemetry/memory-monitor.ts';
@@ -146,15 +145,13 @@ export class SynodNode {
         else if ('sharing' in call) this.#sharing.onReport(from, call.sharing);
         else if ('leaseAges' in call || 'leaseGrace' in call) this.#port.leases.hear(call);
         else if ('grantors' in call) this.#port.grantors.hear(from, call.grantors);
-        else if ('lagging' in call) snapshotRequests.onLagging(call.lagging, call.fromSlot);
-        else if ('snapshotAt' in call) this.#state.takeSnapshotAt(call.snapshotAt);
         else if ('unixMs' in call) this.#port.stamper.hear(from, call.unixMs);
         else if ('shipping' in call || 'verification' in call) this.#backups?.hear(from, call);
         else this.#placement.onCall(from, call);
       },
       onGossip: (from, gossip) => this.#alerts.hear(from, gossip),
       machine: () => this.#state.machine,
-      serveSnapshot: (from, socket) => void snapshotRequests.serve(from, socket),
+      serveSnapshot: (from, socket) => parts.snapshots.serve(from, socket),
     });
     this.#state = new StateManager(recovered.machine, {
       ...parts,
@@ -162,15 +159,6 @@ export class SynodNode {
       hasOlderMember: () => this.#links.hasOlderMember,
       onConfiguration: (configuration, fromSlot) => this.#links.onConfiguration(configuration, fromSlot),
       isMemoryTight: () => isNearQuota(this.#state.machine, this.#memory, performance.now()),
-    });
-    const snapshotRequests: CatchUpSnapshots = new CatchUpSnapshots({
-      ...parts,
-      state: this.#state,
-      links: this.#links,
-      status: () => this.#loop.status(),
-      isConfirmed: () => check.logs.standing === 'agreed',
-      nowMs: () => performance.now(),
-      sleep: (ms) => sleep(ms, null, { ref: false }),
     });
     this.#ticker = new CoreTicker({ ...config, nowMs: () => performance.now(), onTick: this.#onTick.bind(this) });
     const core = createPaxosCore(loaded, recovered, this.#boot);
@@ -182,7 +170,6 @@ export class SynodNode {
       pending,
       peers: this.#links.transport,
       ticker: this.#ticker,
-      onLagging: (member, fromSlot) => snapshotRequests.onLagging(member, fromSlot),
       onApplied: (slot) => this.#port.onApplied(slot),
       // Check for lost files before exiting: if the log file was truncated, the entry's only copy is in memory.
       onEntryDamaged: (damage) => void this.#files.recheck().then((wasLost) => wasLost || parts.onEntryDamaged(damage)),

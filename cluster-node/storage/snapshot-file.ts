@@ -242,7 +242,7 @@ export interface SnapshotBuildResult<T> {
   readonly built: T;
 }
 
-/** Verifies the file and runs `build` in one pass. Throws DataDamagedError, the system's errors, and an AbortError of `build`. */
+/** Verifies the file and runs `build` in one pass. Throws DataDamagedError, and the system's errors. */
 export async function buildFromSnapshotFile<T>(
   path: string,
   build: BuildFromSnapshot<T>,
@@ -261,7 +261,6 @@ export async function buildFromSnapshotFile<T>(
     return { info: whole(), built };
   } catch (cause) {
     if (cause instanceof DataDamagedError || (cause as NodeJS.ErrnoException).syscall !== undefined) throw cause;
-    if ((cause as Error).name === 'AbortError') throw cause;
     // The file is intact, but this program cannot read it. Fall back to an older snapshot or a peer's.
     throw new DataDamagedError(`${path} cannot be used: ${(cause as Error).message}`, { cause });
   }

@@ -35,8 +35,6 @@ const TEMPORARY = 'writing.tmp';
 const DEFAULT_BYTES_PER_SECOND = 64 * 1024 * 1024;
 /** At most this many unsynced bytes stay in the page cache. */
 const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
-/** An urgent snapshot occupies the event loop for this long at a time. */
-const HURRIED_STEP_MS = 4;
 /** Size limit of one read for a peer. */
 export const MAX_SNAPSHOT_READ_BYTES = 1024 * 1024;
 
@@ -58,8 +56,6 @@ export interface SnapshotToWrite extends Omit<SnapshotHeader, 'clusterId'> {
   readonly afterBytes?: number;
   /** Gives up at once unless this many bytes fit beside the log, so that repeated attempts do not fill the disk. */
   readonly neededBytes?: number;
-  /** Once this aborts, the delay and the rate limit end, and several chunks share an event loop iteration. */
-  readonly hurry?: AbortSignal;
   /** Aborts the attempt. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -146,7 +142,7 @@ export class SnapshotStore {
     this.#isWriting = true;
     const temporary = join(this.#folder, TEMPORARY);
     try {
-      const pace = new WriteThrottle(this.#bytesPerSecond, wanted);
+      const pace = new WriteThrottle(this.#bytesPerSecond, signal);
       await pace.wrote(afterBytes);
       signal?.throwIfAborted();
       if (neededBytes !== undefined && (await this.#freeBytes()) < neededBytes + this.#reservedBytes)
@@ -299,13 +295,12 @@ export class SnapshotStore {
   async #fill(
     path: string,
     encoder: SnapshotEncoder,
-    { chunks, pace, hurry, signal }: SnapshotToWrite & { readonly pace: WriteThrottle },
+    { chunks, pace, signal }: SnapshotToWrite & { readonly pace: WriteThrottle },
   ): Promise<SnapshotInfo> {
     const handle = await open(path, 'w', 0o600);
     try {
       let offset = 0;
       let syncedTo = 0;
-      let resumedAtMs = 0;
       const write = async (bytes: Buffer) => {
         await writeFully(handle, bytes, offset);
         offset += bytes.length;
@@ -315,14 +310,10 @@ export class SnapshotStore {
         }
         await pace.wrote(bytes.length);
         signal?.throwIfAborted();
-        resumedAtMs = performance.now();
       };
       await write(encoder.start());
       for await (const chunk of chunks) {
-        if (!hurry?.aborted || performance.now() - resumedAtMs >= HURRIED_STEP_MS) {
-          await nextTurn(undefined, { signal });
-          resumedAtMs = performance.now();
-        }
+        await nextTurn(undefined, { signal });
         for (const ready of encoder.add(chunk)) await write(ready);
       }
       const { bytes, info } = encoder.finish();

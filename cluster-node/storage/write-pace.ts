@@ -6,23 +6,18 @@ const MAX_ARREARS_MS = 100;
 /** Sleeps after each write to keep the rate within the limit. */
 export class WriteThrottle {
   readonly #bytesPerMs: number;
-  readonly #hurry: AbortSignal | undefined;
-  readonly #interrupted: AbortSignal;
+  readonly #signal: AbortSignal | undefined;
   #dueAtMs = performance.now();
 
-  /** The limit applies until `hurry` aborts. A sleep that `signal` ends throws an AbortError. */
-  constructor(bytesPerSecond: number, { hurry, signal }: Partial<Record<'hurry' | 'signal', AbortSignal | undefined>>) {
+  /** A sleep that `signal` ends throws an AbortError. */
+  constructor(bytesPerSecond: number, signal: AbortSignal | undefined) {
     this.#bytesPerMs = bytesPerSecond / 1000;
-    this.#hurry = hurry;
-    this.#interrupted = AbortSignal.any([hurry, signal].filter((one) => one !== undefined));
+    this.#signal = signal;
   }
 
   async wrote(bytes: number): Promise<void> {
     const nowMs = performance.now();
     this.#dueAtMs = Math.max(this.#dueAtMs, nowMs - MAX_ARREARS_MS) + bytes / this.#bytesPerMs;
-    if (this.#dueAtMs - nowMs <= 1 || this.#hurry?.aborted) return;
-    await sleep(this.#dueAtMs - nowMs, undefined, { signal: this.#interrupted }).catch((error: unknown) => {
-      if (!this.#hurry?.aborted) throw error;
-    });
+    if (this.#dueAtMs - nowMs > 1) await sleep(this.#dueAtMs - nowMs, undefined, { signal: this.#signal });
   }
 }

@@ -178,7 +178,7 @@ test('a node whose log differs gives nobody its snapshot', () => {
   peers.onSnapshotConnection(2, socket);
   logs.isApart = true;
   peers.onSnapshotConnection(3, socket);
-  expect(serveSnapshot.mock.calls).toEqual([[2, socket]]);
+  expect(serveSnapshot.mock.calls).toEqual([[exampleMember(2).name, socket]]);
   expect(destroy).toHaveBeenCalledOnce();
 });
 

@@ -66,7 +66,7 @@ export interface PeerLinksDeps {
   readonly loaded: { readonly config: Pick<NodeConfig, 'generation'> };
   /** Tells whether the log holds entries that an older release cannot execute. */
   readonly machine: () => Pick<KeyValueMachine, 'admin' | 'stamps'>;
-  readonly serveSnapshot: (from: MemberSlot, socket: Socket) => void;
+  readonly serveSnapshot: (from: string, socket: Socket) => void;
   readonly onBackupConnection?: (socket: TLSSocket) => void;
 }
 
@@ -116,7 +116,7 @@ export class PeerLinks {
         else deps.onMemberCall(from, call);
       },
       onSnapshotConnection: (from, socket) =>
-        check.logs.isApart ? socket.destroy() : deps.serveSnapshot(from, socket),
+        check.logs.isApart ? socket.destroy() : deps.serveSnapshot(nameOf(from), socket),
       onInbound: (member) => this.#compareWith(member),
       onPlace: (nodeId, place) => membership.isAt(nodeId, place) && this.reach(performance.now()),
       onLink: (member, isUp) => this.#onLink(member, isUp),

@@ -75,7 +75,7 @@ export class KnownPeerDisks {
   follow(member: MemberSlot, syncedUpTo: number): string | null {
     const known = this.#disks.get(member);
     if (known === undefined || known.syncedUpTo === syncedUpTo) return null;
-    if (this.hasLostRecords(member, syncedUpTo))
+    if (syncedUpTo < known.syncedUpTo)
       return (
         `member ${member} comes with an older copy of its disk: its log ends with record ${syncedUpTo} and had record ` +
         `${known.syncedUpTo}. Unless it was set back, its drive has lost writes that it had confirmed. ` +
@@ -85,11 +85,6 @@ export class KnownPeerDisks {
     known.syncedUpTo = syncedUpTo;
     this.#copyDue ??= setTimeout(() => this.#copy(), COPY_AFTER_MS).unref();
     return null;
-  }
-
-  /** Whether the member once had more records on its disk than this. */
-  hasLostRecords(member: MemberSlot, syncedUpTo: number): boolean {
-    return syncedUpTo < (this.#disks.get(member)?.syncedUpTo ?? 0);
   }
 
   /** Overwrites the file in place, because replacing it makes some file systems write it out at once. */

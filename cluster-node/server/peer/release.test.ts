@@ -12,7 +12,7 @@ test.for([
   [
     '0.6.0',
     ['synod/9', 'synod/8', 'synod/7', 'synod/6', 'synod/5', 'synod/4', 'synod/3', 'synod/2'],
-    'requestedSnapshots',
+    'certificateErrors',
   ],
 ] as const)('agrees with a node of %s on the newest that it offers', ([, offered, release]) => {
   const alpnProtocol = releaseAlpnOptions.ALPNProtocols.find((own) => offered.some((one) => one === own));

@@ -5,9 +5,11 @@
 import type { TLSSocket } from 'node:tls';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 
-/** Newest first, because a server chooses the first protocol in its list that the client supports. */
+/**
+ * Newest first, because a server chooses the first protocol in its list that the client supports. The next name is
+ * `synod/10`: nodes of 0.6.0 offer `synod/9`, and send snapshot requests that only they understand to peers that accept it.
+ */
 const protocols = new Map<string, PeerRelease>([
-  ['synod/9', 'requestedSnapshots'],
   ['synod/8', 'certificateErrors'],
   ['synod/7', 'checkedWrites'],
   ['synod/6', 'stamps'],

@@ -2,19 +2,13 @@
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
-import { supportsFeature } from '../../shared/contract/cluster/peer-release.ts';
 import { connectTls } from '../net/current-tls.ts';
 import { AsyncFrameReader } from './arriving-frames.ts';
 import { decodePeerFrame, encodePeerFrame, type HelloFrame } from './codec.ts';
 import { checkNodeIdentity, type PeerTls } from './identity.ts';
-import { negotiatedRelease, releaseAlpnOptions } from './release.ts';
+import { releaseAlpnOptions } from './release.ts';
 import { helloMismatch } from './outbound-link.ts';
-import {
-  decodeSnapshotFrame,
-  encodeSnapshotFrame,
-  type SnapshotOffer,
-  type StartupLogPosition,
-} from './snapshot-frames.ts';
+import { decodeSnapshotFrame, encodeSnapshotFrame, type SnapshotOffer } from './snapshot-frames.ts';
 
 /** After this long without data the attempt ends; the received part is kept for the next attempt. */
 const SILENCE_MS = 10_000;
@@ -46,22 +40,6 @@ interface ConnectionOptions {
   readonly hello: HelloFrame;
   readonly tls: PeerTls;
   readonly signal: AbortSignal;
-}
-
-/** Whether the peer advises a node that starts at this position to fetch a snapshot. false if it does not answer. */
-export async function peerAdvisesSnapshot(position: StartupLogPosition, options: ConnectionOptions): Promise<boolean> {
-  const { socket, bodies, close } = connect(options);
-  try {
-    greet(await bodies.next(), options);
-    if (!supportsFeature(negotiatedRelease(socket), 'requestedSnapshots')) return false;
-    socket.write(encodeSnapshotFrame({ kind: 'position', ...position }));
-    const answer = decodeSnapshotFrame(await bodies.next());
-    return answer.kind === 'advice' && answer.shouldFetch;
-  } catch {
-    return false;
-  } finally {
-    close();
-  }
 }
 
 /** Resolves with the slot of the snapshot that is now kept. Rejects with SnapshotFetchError. */

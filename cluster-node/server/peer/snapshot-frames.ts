@@ -44,42 +44,9 @@ export interface NoSnapshotReply {
   readonly reason: string;
 }
 
-/** Where the log of a starting node ends. */
-export interface StartupLogPosition {
-  readonly decidedUpTo: Slot;
-  /** Number of the last record that it found on its disk. */
-  readonly foundUpTo: number;
-}
+export type SnapshotFrame = SnapshotRequest | SnapshotOffer | SnapshotAccept | SnapshotChunk | NoSnapshotReply;
 
-/** Instead of a request, from a node that is starting. Only for peers of the release `requestedSnapshots` or later. */
-interface SnapshotPosition extends StartupLogPosition {
-  readonly kind: 'position';
-}
-
-/** Answers a position, and ends the connection. */
-interface SnapshotAdvice {
-  readonly kind: 'advice';
-  readonly shouldFetch: boolean;
-}
-
-export type SnapshotFrame =
-  | SnapshotPosition
-  | SnapshotAdvice
-  | SnapshotRequest
-  | SnapshotOffer
-  | SnapshotAccept
-  | SnapshotChunk
-  | NoSnapshotReply;
-
-const types = [
-  'request',
-  'offer',
-  'take',
-  'chunk',
-  'none',
-  'position',
-  'advice',
-] as const satisfies readonly SnapshotFrame['kind'][];
+const types = ['request', 'offer', 'take', 'chunk', 'none'] as const satisfies readonly SnapshotFrame['kind'][];
 
 export function encodeSnapshotFrame(frame: SnapshotFrame): Buffer {
   const writer = new ByteWriter(FRAME_LENGTH_BYTES).u8(types.indexOf(frame.kind));
@@ -96,12 +63,6 @@ export function encodeSnapshotFrame(frame: SnapshotFrame): Buffer {
       break;
     case 'chunk':
       writer.integer(frame.offset).bytes(frame.bytes);
-      break;
-    case 'position':
-      writer.integer(frame.decidedUpTo).integer(frame.foundUpTo);
-      break;
-    case 'advice':
-      writer.u8(Number(frame.shouldFetch));
       break;
     case 'none':
       writer.text(frame.reason.slice(0, MAX_REASON_BYTES / 4));
@@ -138,10 +99,6 @@ function readFrame(reader: ByteReader, kind: SnapshotFrame['kind'] | undefined):
       return { kind, offset: reader.integer(), bytes: reader.bytes() };
     case 'none':
       return { kind, reason: reader.text(MAX_REASON_BYTES) };
-    case 'position':
-      return { kind, decidedUpTo: reader.integer(), foundUpTo: reader.integer() };
-    case 'advice':
-      return { kind, shouldFetch: reader.u8() === 1 };
     case undefined:
       throw new FrameError('the frame type is unknown');
   }

@@ -12,7 +12,6 @@ import {
   encodeSnapshotChunkHeader,
   encodeSnapshotFrame,
   type SnapshotFrame,
-  type StartupLogPosition,
 } from './snapshot-frames.ts';
 
 const CHUNK_BYTES = 128 * 1024;
@@ -34,33 +33,20 @@ export interface SnapshotFile {
   close(): Promise<void>;
 }
 
-export interface SnapshotSource {
-  /** Opens the newest snapshot up to this slot (null: no limit); resolves with null if there is none. */
-  readonly open: (maxSlot: Slot | null) => Promise<SnapshotFile | null>;
-  /** Whether a node that starts at this position should fetch a snapshot instead of rebuilding its state. */
-  readonly shouldFetch: (position: StartupLogPosition) => boolean;
-}
+/** Opens the newest snapshot up to this slot (null: no limit); resolves with null if there is none. */
+type OpenSnapshot = (maxSlot: Slot | null) => Promise<SnapshotFile | null>;
 
 /**
  * Answers the one request of this connection and ends it. Never rejects; `onEnd` receives a description of a transfer's outcome.
  */
-export async function serveSnapshot(
-  socket: Socket,
-  source: SnapshotSource,
-  onEnd: (how: string) => void,
-): Promise<void> {
+export async function serveSnapshot(socket: Socket, open: OpenSnapshot, onEnd: (how: string) => void): Promise<void> {
   socket.on('error', () => undefined);
   socket.setTimeout(STALLED_MS, () => socket.destroy());
   let file: SnapshotFile | null = null;
   try {
     const asked = frames(socket);
-    const first = await next(asked, 'request', 'position');
-    if (first.kind === 'position') {
-      socket.end(encodeSnapshotFrame({ kind: 'advice', shouldFetch: source.shouldFetch(first) }));
-      return;
-    }
-    const { minSlot, maxSlot } = first;
-    file = await source.open(maxSlot);
+    const { minSlot, maxSlot } = await next(asked, 'request');
+    file = await open(maxSlot);
     if (file === null || file.slot < minSlot) {
       const upTo = maxSlot === null ? '' : ` up to slot ${maxSlot}`;
       const has =
@@ -116,11 +102,11 @@ function sendChunk(socket: Socket, bytes: Uint8Array, offset: number): Promise<v
 
 async function next<K extends SnapshotFrame['kind']>(
   asked: AsyncGenerator<SnapshotFrame>,
-  ...kinds: K[]
+  kind: K,
 ): Promise<Extract<SnapshotFrame, { kind: K }>> {
   const { value, done } = await asked.next();
   if (done) throw new Error('the receiver hung up');
-  if (!kinds.some((kind) => kind === value.kind)) throw new Error(`a ${value.kind} came instead of a ${kinds[0]}`);
+  if (value.kind !== kind) throw new Error(`a ${value.kind} came instead of a ${kind}`);
   return value as Extract<SnapshotFrame, { kind: K }>;
 }
 

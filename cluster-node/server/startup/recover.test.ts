@@ -108,34 +108,3 @@ test('a node that stops while a snapshot waits for the log keeps the log', async
   const { storage, core } = await restart();
   expect([storage.firstSlot, core.decidedUpTo]).toEqual([1, 1]);
 });
-
-test.for([
-  { about: 'starts from the fetched state', isFetched: true, isOdd: false, decidedUpTo: 80_000, loads: 1 },
-  { about: 'falls back to its own if the fetch fails', isFetched: false, isOdd: false, decidedUpTo: 9000, loads: 2 },
-  { about: 'keeps a log that is known to differ', isFetched: true, isOdd: true, decidedUpTo: 9000, loads: 1 },
-])('a node that is far behind $about', async ({ isFetched, isOdd, decidedUpTo, loads }) => {
-  const { store, write, machine, logNotes, restart } = await nodeThatAccepted('');
-  await write({ kind: 'promised', ballot: 1 });
-  await write(...Array.from({ length: 8998 }, (_, at) => accepted(at + 3, 1, '')), { kind: 'decided', upTo: 9000 });
-  await store.write({
-    slot: 2,
-    configuration: encodeConfiguration(configuration),
-    chunks: machine.snapshot().chunks(),
-  });
-  logNotes.saveOddAt(isOdd ? 2 : null);
-  await logNotes.close();
-  while (machine.appliedUpTo < 80_000) machine.apply(machine.appliedUpTo + 1, new Uint8Array(0));
-  onTestFinished(() => void vi.restoreAllMocks());
-  vi.spyOn(SnapshotManager.prototype, 'askForAdvice').mockImplementation((_position, _signal, onAdvised) =>
-    onAdvised(self),
-  );
-  vi.spyOn(SnapshotManager.prototype, 'fetchAsAdvised').mockResolvedValue(
-    isFetched ? { machine, configuration } : null,
-  );
-  const load = vi.spyOn(SnapshotManager.prototype, 'loadNewest');
-  const { core, snapshots } = await restart();
-  expect(core).toMatchObject({ decidedUpTo, promised: 1 });
-  expect(load).toHaveBeenCalledTimes(loads);
-  // An interrupted load neither completes nor counts as damage.
-  expect(snapshots.newestSlot).toBe(decidedUpTo === 9000 ? 2 : 0);
-});

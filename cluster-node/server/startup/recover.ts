@@ -1,12 +1,11 @@
 /**
  * Recovers the machine and the core's state from disk: the newest trustworthy snapshot, then the decided part of the
  * log after it. The node sends no Paxos message before that. It fetches a peer's snapshot instead if the log begins later
- * than the newest snapshot ends (both were lost or are in doubt), or if the leader would replace its state anyway.
+ * than the newest snapshot ends (both were lost or are in doubt).
  */
 import type { Logger } from 'pino';
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { type Configuration, firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
-import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import type { RecoveredPaxosState } from '../../paxos/interface.ts';
 import { EntryDamagedError } from '../../storage/errors.ts';
@@ -20,7 +19,6 @@ import { LogChecksums } from '../state/checksums.ts';
 import type { LogComparisonFiles } from '../state/log-notes.ts';
 import { leaveQuarantine, readQuarantine } from '../state/quarantine.ts';
 import { withPreallocatedSlabs } from '../state/ready-slabs.ts';
-import { SNAPSHOT_FETCH_OVERHEAD_BYTES, logCatchUpCostBytes } from '../state/snapshot-offers.ts';
 import type { ReplicatedState, SnapshotManager } from '../state/snapshots.ts';
 
 const REPLAY_BYTES = 1024 * 1024;
@@ -55,52 +53,7 @@ interface RecoveryDeps {
   readonly onProgress: (doing: string) => void;
 }
 
-/** The peers are asked while the state is rebuilt, so that a start never waits for an absent peer. */
 export async function recoverNode(deps: RecoveryDeps): Promise<RecoveredNode> {
-  const { storage, snapshots, logger, onProgress } = deps;
-  const { decidedUpTo } = storage.recovered;
-  const position = { decidedUpTo, foundUpTo: storage.foundUpTo };
-  const settled = new AbortController();
-  const { signal } = settled;
-  const adviser = Promise.withResolvers<MemberAddress>();
-  if (await maySkipRebuild(deps))
-    snapshots.askForAdvice(position, signal, (peer) => {
-      adviser.resolve(peer);
-      settled.abort();
-    });
-  try {
-    return await rebuild(deps, { signal });
-  } catch (error) {
-    if (error !== signal.reason) throw error;
-  } finally {
-    settled.abort();
-  }
-  const peer = await adviser.promise;
-  onProgress(`it is fetching a snapshot from ${peer.name}, because it is far behind`);
-  logger.info({ decidedUpTo, peer: peer.name }, 'skipping the local state, because it is far behind');
-  return rebuild(deps, { replacement: await snapshots.fetchAsAdvised(peer, position) });
-}
-
-async function maySkipRebuild({ loaded, storage, store, logNotes }: RecoveryDeps): Promise<boolean> {
-  const { decidedUpTo } = storage.recovered;
-  const [snapshotSlot = 0] = await store.slots();
-  const replayBytes = logCatchUpCostBytes(
-    decidedUpTo - snapshotSlot,
-    storage.bytesBetween(snapshotSlot + 1, decidedUpTo),
-  );
-  if (snapshotSlot > decidedUpTo || ((await store.newestBytes()) ?? 0) + replayBytes < SNAPSHOT_FETCH_OVERHEAD_BYTES)
-    return false;
-  // Keep a log that is known to have diverged: it may hold the only copy of acknowledged writes.
-  if ((await logNotes.readOddAt()) !== null || (await logNotes.readDiffering()).size > 0) return false;
-  // Do not fetch now if a transfer was interrupted: the node resumes that transfer once it is running.
-  return (await store.begunSlot()) === 0 && (await readQuarantine(loaded.dataDir))?.isOver !== false;
-}
-
-/** `replacement` takes the place of the newest local snapshot. Throws the signal's reason. */
-async function rebuild(
-  deps: RecoveryDeps,
-  { signal, replacement }: { readonly signal?: AbortSignal; readonly replacement?: ReplicatedState | null },
-): Promise<RecoveredNode> {
   const { loaded, storage, store, snapshots, logger, onProgress } = deps;
   const quarantine = await readQuarantine(loaded.dataDir);
   if (quarantine !== null && !quarantine.isOver) {
@@ -114,7 +67,7 @@ async function rebuild(
     configuration: firstConfiguration(members),
   };
   onProgress('it is reading its newest snapshot');
-  let state: ReplicatedState = replacement ?? (await snapshots.loadNewest(signal)) ?? first;
+  let state: ReplicatedState = (await snapshots.loadNewest()) ?? first;
   if (state.machine.appliedUpTo < storage.sealed.upTo) throw new WholeLogNeededError();
   const isFromPeer = quarantine !== null && !quarantine.isOver && quarantine.count > 1;
   if (isFromPeer || state.machine.appliedUpTo + 1 < storage.firstSlot) {
@@ -133,7 +86,6 @@ async function rebuild(
     const [fromSlot, lastSlot] = [state.machine.appliedUpTo, storage.recovered.decidedUpTo];
     const work = deps.work.begin('replay', Math.max(0, lastSlot - fromSlot));
     const onSlot = (slot: Slot) => {
-      signal?.throwIfAborted();
       work.done = slot - fromSlot;
       onProgress(`it is replaying its log: slot ${slot} of ${lastSlot}`);
     };

@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 
-export const CHECKSUM_SLOTS_KEPT = 65_536;
+const CHECKSUM_SLOTS_KEPT = 65_536;
 /** The file has a CRC-32, the first slot and the checksums, each as a little-endian double. */
 const NUMBER_BYTES = 8;
 

@@ -6,7 +6,7 @@
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 
 /** What a fetch costs besides the snapshot's own bytes: a connection, several syncs, and a second machine in memory. */
-export const SNAPSHOT_FETCH_OVERHEAD_BYTES = 8 * 1024 * 1024;
+const SNAPSHOT_FETCH_OVERHEAD_BYTES = 8 * 1024 * 1024;
 /**
  * What learning from the log costs, in bytes of a snapshot. An entry passes the core, is checked five times, and is
  * synced to a segment that was first filled with zeros.

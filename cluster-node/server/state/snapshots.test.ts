@@ -1,15 +1,12 @@
-import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, connect, createServer } from 'node:net';
+import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { createHelloFrame } from '../peer/codec.ts';
-import { encodeSnapshotFrame, type SnapshotFrame } from '../peer/snapshot-frames.ts';
 import { openSnapshotStore, SnapshotStore } from '../../storage/snapshot-store.ts';
 import { AlarmRegistry } from '../events/alarms.ts';
 import { WorkProgressMeter } from '../telemetry/work-meter.ts';
@@ -46,11 +43,10 @@ async function openSnapshots() {
 test('the newest snapshot that falls due during another is written next, and an extra one trims nothing', async () => {
   const { snapshots, audit, done, dataDir } = await openSnapshots();
   const machine = new KeyValueMachine(rule);
-  const takeAt = (slot: number, isRequested = false) =>
+  const takeAt = (slot: number) =>
     new Promise((resolve) => {
       while (machine.appliedUpTo < slot) machine.apply(machine.appliedUpTo + 1, new Uint8Array(0));
       snapshots.take(machine, firstConfiguration([self]), {
-        isRequested,
         onTaken: (taken) => {
           done.push(`took ${taken.slot}`);
           setImmediate(resolve);
@@ -87,39 +83,17 @@ test('the newest snapshot that falls due during another is written next, and an 
   await takeAt(5120);
   expect(done.at(-1), 'nothing is trimmed for the damaged one').toBe('took 5120');
 
-  // A requested one waits for the one that is being written, trims nothing, and needs a majority too.
-  done.length = 0;
-  await Promise.all([takeAt(6144), takeAt(6200, true)]);
-  expect(done).toEqual(['took 6144', 'trim 5120', 'took 6200']);
-  void takeAt(6300, true);
-  expect([snapshots.shared?.slot, snapshots.isWriting]).toEqual([6144, false]);
-  for (const member of [1, 2]) audit.note(member, { slot: 6200, digest: 'ab' }, [1, 2, 3]);
-  expect(snapshots.shared?.slot).toBe(6200);
+  // A second snapshot that no schedule names would displace the shared one.
+  await takeAt(5200);
+  void takeAt(5300);
+  for (const member of [1, 2]) audit.note(member, { slot: 5200, digest: 'ab' }, [1, 2, 3]);
+  expect([snapshots.shared?.slot, snapshots.isAtRest]).toEqual([5200, true]);
 });
 
-test('a third transfer is refused, but a request for advice is still answered', async () => {
+test('a third transfer is refused while two are in progress', async () => {
   const { snapshots } = await openSnapshots();
-  const prepared = Promise.withResolvers<void>();
-  let transfers = 0;
-  const prepare = () => {
-    transfers += 1;
-    return prepared.promise;
-  };
-  const server = createServer((socket) => void snapshots.serve('node-2', socket, { shouldFetch: () => true, prepare }));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close());
-  const ask = (frame: SnapshotFrame) => {
-    const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
-    socket.write(encodeSnapshotFrame(frame));
-    return buffer(socket);
-  };
-  const transfer = () => ask({ kind: 'request', minSlot: 1, maxSlot: null });
-
-  const waiting = [transfer(), transfer()];
-  await expect.poll(() => transfers).toBe(2);
-  expect(await transfer()).toHaveLength(0);
-  const advice = await ask({ kind: 'position', decidedUpTo: 1, foundUpTo: 1 });
-  expect(advice).toEqual(Buffer.from(encodeSnapshotFrame({ kind: 'advice', shouldFetch: true })));
-  prepared.resolve();
-  await Promise.all(waiting);
+  const sockets = [new Socket(), new Socket(), new Socket()];
+  onTestFinished(() => sockets.forEach((socket) => socket.destroy()));
+  for (const socket of sockets) snapshots.serve('node-2', socket);
+  expect(sockets.map(({ destroyed }) => destroyed)).toEqual([false, false, true]);
 });

@@ -17,9 +17,8 @@ import type { SnapshotRule } from '../../kv/snapshot-schedule.ts';
 import type { MachineSnapshot } from '../../kv/snapshot-view.ts';
 import type { HelloFrame } from '../peer/codec.ts';
 import type { PeerTls } from '../peer/identity.ts';
-import { peerAdvisesSnapshot, fetchSnapshot } from '../peer/snapshot-client.ts';
-import type { StartupLogPosition } from '../peer/snapshot-frames.ts';
-import { type SnapshotSource, serveSnapshot } from '../peer/snapshot-server.ts';
+import { fetchSnapshot } from '../peer/snapshot-client.ts';
+import { serveSnapshot } from '../peer/snapshot-server.ts';
 import type { FlightRecorder } from '../../monitoring/recorder/recorder.ts';
 import { isNoSpaceError, SnapshotFailedError } from '../../storage/errors.ts';
 import type { WatchedFile } from '../../storage/file-monitor.ts';
@@ -36,9 +35,6 @@ import type { DecidedSlotWaiter } from './wait-for-log.ts';
 
 const MAX_SERVED_TRANSFERS = 2;
 const RETRY_MS = 3000;
-/** A starting node does not vote. After this long it starts from its own state, and then resumes the transfer. */
-const MAX_EARLY_FETCH_MS = 20_000;
-const ADVISER_POLL = { everyMs: 1000, timeoutMs: 2000 };
 
 /** When and whether a snapshot of about this size is written. */
 type Terms = (bytes: number) => Pick<SnapshotToWrite, 'afterBytes' | 'neededBytes'>;
@@ -48,23 +44,16 @@ export interface ReplicatedState {
   readonly configuration: Configuration;
 }
 
-interface Urgency {
-  /** A lagging member waits for this snapshot. */
-  readonly isRequested?: boolean;
-  /** While this is true, the snapshot does not wait for the load, because it keeps compacted versions in memory. */
-  readonly isMemoryTight?: (() => boolean) | undefined;
-}
-
 /** A fixed view of the state, which is waiting to be written. */
-interface FixedState extends Urgency {
+interface FixedState {
   readonly machine: KeyValueMachine;
   readonly view: MachineSnapshot;
   readonly configuration: Configuration;
   readonly onTaken?: (snapshot: SnapshotInfo) => void;
+  /** While this is true, the snapshot does not wait for the load, because it keeps compacted versions in memory. */
+  readonly isMemoryTight?: (() => boolean) | undefined;
   /** The snapshot only shortens the next start: the log is not trimmed for it. */
   readonly isExtra?: boolean;
-  /** The snapshot is taken in a pause or on request, so other nodes may not take it. */
-  readonly isUnscheduled?: boolean;
 }
 
 export interface WantedSnapshot {
@@ -81,6 +70,8 @@ interface SlotRange {
   readonly minSlot: Slot;
   /** null: no upper limit. */
   readonly maxSlot: Slot | null;
+  /** No faster peer is available. */
+  readonly isLastResort?: boolean;
 }
 
 export interface SnapshotManagerDeps {
@@ -115,14 +106,11 @@ export class SnapshotManager {
   #fetching: Promise<ReplicatedState | null> | null = null;
   /** Calls of `takeNow` that wait. Their snapshots replace `#waiting`. */
   #hurried = 0;
-  /** The last snapshot that was taken in a pause or on request, and the newest one before it. */
+  /** The last snapshot that was taken in a pause, and the newest one before it. */
   #unscheduled: { readonly slot: Slot; readonly before: SnapshotInfo | null } | null = null;
-  /** Ends the pacing of the snapshot that is being written. */
-  #hurry = new AbortController();
   /** The machine's `storedBytes` at the newest snapshot. */
   #storedBytes = 0;
-  /** The connections over which peers are fetching a snapshot. */
-  readonly #transfers = new Set<Socket>();
+  #servedTransfers = 0;
   #newest: SnapshotInfo | null = null;
 
   constructor(deps: SnapshotManagerDeps) {
@@ -149,18 +137,9 @@ export class SnapshotManager {
     return this.#taking === null && this.#fetching === null && !this.#isUncompared(this.newestSlot);
   }
 
-  get isWriting(): boolean {
-    return this.#taking !== null;
-  }
-
   /** About how much the machine has grown since the newest snapshot. A compaction can make this negative. */
   grownBytes(machine: KeyValueMachine): number {
     return machine.storedBytes - this.#storedBytes;
-  }
-
-  /** Finishes the snapshot that is being written as fast as possible. */
-  hurry(): void {
-    this.#hurry.abort();
   }
 
   /**
@@ -176,16 +155,20 @@ export class SnapshotManager {
     return newest && { path: this.#deps.store.pathOf(newest.slot), sizeBytes: newest.fileBytes };
   }
 
-  /** Snapshots the current machine, after any write in progress. An extra snapshot is queued only if requested. */
-  take(machine: KeyValueMachine, configuration: Configuration, options: Urgency & Pick<FixedState, 'onTaken'>): void {
+  /** Snapshots the current machine, after any write in progress. An extra snapshot is skipped instead of queued. */
+  take(
+    machine: KeyValueMachine,
+    configuration: Configuration,
+    options: Pick<FixedState, 'onTaken' | 'isMemoryTight'>,
+  ): void {
     const isExtra = !machine.isSnapshotDue;
-    if (options.isRequested) {
-      if (machine.appliedUpTo <= this.newestSlot) return;
-      this.hurry();
+    if (this.#taking !== null && isExtra) return;
+    if (isExtra && !machine.isExtraSnapshotDue) {
+      // Only two snapshots are kept, so a second uncompared snapshot would displace the snapshot shared with peers.
+      if (this.#isUncompared(this.newestSlot)) return;
+      this.#unscheduled = { slot: machine.appliedUpTo, before: this.#newest };
     }
-    if (this.#taking !== null && isExtra && (!options.isRequested || this.#waiting !== null)) return;
-    const isUnscheduled = isExtra && !machine.isExtraSnapshotDue;
-    const fixed = { ...fix({ machine, configuration }), ...options, isExtra, isUnscheduled };
+    const fixed = { ...fix({ machine, configuration }), ...options, isExtra };
     const terms: Terms = (bytes) => ({ afterBytes: this.#placeAmong(configuration) * bytes });
     if (this.#taking === null) return this.#takeInBackground(fixed, terms);
     this.#waiting?.view.close();
@@ -214,7 +197,6 @@ export class SnapshotManager {
   async takeNow(current: () => ReplicatedState, onBegin: (slot: Slot) => void): Promise<void> {
     while (this.#taking !== null || !current().machine.isSettled) {
       this.#hurried += 1;
-      this.hurry();
       await (this.#taking ?? current().machine.settled());
       this.#hurried -= 1;
     }
@@ -222,7 +204,6 @@ export class SnapshotManager {
     onBegin(state.machine.appliedUpTo);
     // An empty machine needs no snapshot.
     if (state.machine.appliedUpTo === 0) return;
-    this.hurry();
     const written = this.#write(fix(state), (neededBytes) => ({ neededBytes }));
     this.#await(written.catch(() => undefined));
     await written;
@@ -230,13 +211,6 @@ export class SnapshotManager {
 
   #takeInBackground(state: FixedState, terms: Terms): void {
     if (this.#stop.signal.aborted) return state.view.close();
-    if (state.isUnscheduled) {
-      // Only two snapshots are kept, so a second uncompared snapshot would displace the snapshot shared with peers.
-      if (this.#isUncompared(this.newestSlot)) return state.view.close();
-      this.#unscheduled = { slot: state.view.slot, before: this.#newest };
-    }
-    this.#hurry = new AbortController();
-    if (state.isRequested) this.hurry();
     const before = this.#trimSlot;
     const onWritten = (snapshot: SnapshotInfo) => {
       state.onTaken?.(snapshot);
@@ -263,14 +237,13 @@ export class SnapshotManager {
     const { slot, estimatedBytes } = view;
     const startedMs = performance.now();
     const wanted = { slot, configuration: encodeConfiguration(configuration), signal: this.#stop.signal };
-    const hurry = this.#hurry.signal;
-    const mayWait = () => !hurry.aborted && this.#waiting === null && !isMemoryTight?.();
+    const mayWait = () => this.#hurried === 0 && this.#waiting === null && !isMemoryTight?.();
     const chunks = throttleSnapshotChunks(view.chunks(), { machine, totalBytes: estimatedBytes, mayWait });
     // An extra snapshot must leave disk space for a required snapshot.
     const room = isExtra && { neededBytes: 2 * estimatedBytes };
     await this.#deps.grantors.save(machine);
     const snapshot = await store
-      .write({ ...wanted, chunks, hurry, ...terms(estimatedBytes), ...room })
+      .write({ ...wanted, chunks, ...terms(estimatedBytes), ...room })
       .catch((error: Error) => {
         view.close();
         const { message, cause } = error;
@@ -302,26 +275,19 @@ export class SnapshotManager {
     return members.filter(({ memberSlot }) => memberSlot < this.#deps.hello.memberSlot).length;
   }
 
-  /** Answers a peer's connection for a snapshot. `prepare` may provide a newer snapshot first. Never rejects. */
-  async serve(
-    from: string,
-    socket: Socket,
-    { shouldFetch, prepare }: Pick<SnapshotSource, 'shouldFetch'> & { readonly prepare: () => Promise<void> },
-  ): Promise<void> {
-    if (this.#stop.signal.aborted) {
+  /** Answers a peer's connection for a snapshot. */
+  serve(from: string, socket: Socket): void {
+    if (this.#servedTransfers >= MAX_SERVED_TRANSFERS || this.#stop.signal.aborted) {
       socket.destroy();
       return;
     }
+    this.#servedTransfers += 1;
     const { store, logger } = this.#deps;
     const onEnd = (how: string) => logger.info({ peer: from, how }, 'a peer requested a snapshot');
-    // Only transfers are limited. A starting node gives up its transfer if its request for advice is refused.
-    const open = async (maxSlot: Slot | null) => {
-      if (this.#transfers.size >= MAX_SERVED_TRANSFERS) throw new Error('too many transfers are in progress');
-      this.#transfers.add(socket);
-      if (maxSlot === null) await prepare();
-      return this.#openUndisputed(store, maxSlot);
-    };
-    await serveSnapshot(socket, { open, shouldFetch }, onEnd).finally(() => this.#transfers.delete(socket));
+    const open = (maxSlot: Slot | null) => this.#openUndisputed(store, maxSlot);
+    void serveSnapshot(socket, open, onEnd).finally(() => {
+      this.#servedTransfers -= 1;
+    });
   }
 
   /** A node with damaged memory must not pass its state on before the other members have noticed. */
@@ -344,36 +310,6 @@ export class SnapshotManager {
       this.#deps.work.current = null;
     });
     return this.#fetching;
-  }
-
-  /** For a starting node: asks all peers, and calls `onAdvised` if one advises fetching its snapshot. */
-  askForAdvice(position: StartupLogPosition, signal: AbortSignal, onAdvised: (peer: MemberAddress) => void): void {
-    const { hello, tls, peers } = this.#deps;
-    for (const peer of peers().filter(({ nodeId }) => nodeId !== hello.nodeId))
-      void peerAdvisesSnapshot(position, { peer, hello, tls, signal }).then(
-        (isAdvised) => isAdvised && onAdvised(peer),
-      );
-  }
-
-  /**
-   * Makes one attempt, of limited duration; null if it fails. The attempt ends when the peer stops repeating its advice,
-   * because the cluster needs this node's vote if the peer hangs or has lost its quorum.
-   */
-  async fetchAsAdvised(peer: MemberAddress, position: StartupLogPosition): Promise<ReplicatedState | null> {
-    const { hello, tls } = this.#deps;
-    const attempt = new AbortController();
-    const deadline = setTimeout(() => attempt.abort(), MAX_EARLY_FETCH_MS);
-    const polling = setInterval(async () => {
-      const signal = AbortSignal.timeout(ADVISER_POLL.timeoutMs);
-      if (!(await peerAdvisesSnapshot(position, { peer, hello, tls, signal }))) attempt.abort();
-    }, ADVISER_POLL.everyMs);
-    try {
-      const wanted = { minSlot: position.decidedUpTo + 1, maxSlot: null, signal: attempt.signal };
-      return await this.#fetchFrom(peer, wanted, () => undefined);
-    } finally {
-      clearTimeout(deadline);
-      clearInterval(polling);
-    }
   }
 
   /** Resolves when the fetch that runs now has ended, however it ends. */
@@ -404,7 +340,7 @@ export class SnapshotManager {
   /** Asks one peer after the other. */
   async #ask(
     first: MemberSlot,
-    range: SlotRange & { readonly isLastResort?: boolean },
+    range: SlotRange,
     onTrouble: WantedSnapshot['onTrouble'],
   ): Promise<ReplicatedState | null> {
     const { hello, peers, audit } = this.#deps;
@@ -413,7 +349,7 @@ export class SnapshotManager {
       .sort((left, right) => Number(right.memberSlot === first) - Number(left.memberSlot === first));
     for (const peer of inOrder) {
       if (this.#stop.signal.aborted) return null;
-      const state = await this.#fetchFrom(peer, { ...range, signal: this.#stop.signal }, onTrouble);
+      const state = await this.#fetchFrom(peer, range, onTrouble);
       if (state !== null) return state;
     }
     return null;
@@ -421,7 +357,7 @@ export class SnapshotManager {
 
   async #fetchFrom(
     peer: MemberAddress,
-    request: SlotRange & { readonly isLastResort?: boolean; readonly signal: AbortSignal },
+    range: SlotRange,
     onTrouble: WantedSnapshot['onTrouble'],
   ): Promise<ReplicatedState | null> {
     const { hello, tls, store, logger, alarms } = this.#deps;
@@ -438,7 +374,7 @@ export class SnapshotManager {
     });
     const startedMs = performance.now();
     try {
-      const slot = await fetchSnapshot({ peer, hello, tls, ...request, sink });
+      const slot = await fetchSnapshot({ peer, hello, tls, ...range, sink, signal: this.#stop.signal });
       logger.info({ slot, peer: peer.name }, 'received a snapshot');
       const text = `fetched the snapshot of slot ${slot} from ${peer.name}`;
       this.#deps.recorder.event({ kind: 'snapshotFetched', ms: Math.round(performance.now() - startedMs), text });
@@ -451,14 +387,14 @@ export class SnapshotManager {
     }
   }
 
-  /** The state of the newest snapshot that can be read; null when there is none. Throws the signal's reason. */
-  async loadNewest(signal?: AbortSignal): Promise<ReplicatedState | null> {
+  /** The state of the newest snapshot that can be read; null when there is none. */
+  async loadNewest(): Promise<ReplicatedState | null> {
     const { store, logger } = this.#deps;
     const onDamaged = (error: Error) =>
       logger.error({ err: error }, 'a snapshot is damaged; continuing with an older snapshot');
     const loaded = this.#deps.work.begin('load', await store.newestBytes());
     return store.load(async (stream, whole) => {
-      const state = await this.#build(countChunkProgress(stream, loaded, signal), whole);
+      const state = await this.#build(countChunkProgress(stream, loaded), whole);
       this.#found(whole(), state.machine.storedBytes);
       return state;
     }, onDamaged);

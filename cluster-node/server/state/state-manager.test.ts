@@ -61,15 +61,3 @@ test.for([
   );
   expect(taken).toBe(Number(isTaken));
 });
-
-test.for([
-  { requested: 4, taken: [] },
-  { requested: 5, taken: [5] },
-  { requested: 7, taken: [7] },
-])('at slot 5, a request for slot $requested leads to the snapshots $taken', ({ requested, taken }) => {
-  const slots: number[] = [];
-  const keeper = keeperAt(5, { snapshots: { take: (machine) => slots.push(machine.appliedUpTo) } });
-  keeper.takeSnapshotAt(requested);
-  for (const slot of [6, 7, 8]) keeper.apply(slot, new Uint8Array(0));
-  expect(slots).toEqual(taken);
-});

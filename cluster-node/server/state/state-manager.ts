@@ -30,7 +30,6 @@ export class StateManager {
   readonly #deps: StateManagerDeps;
   /** States built from peers' snapshots, by slot. */
   readonly #prepared = new Map<Slot, ReplicatedState>();
-  #requestedSlot: Slot = 0;
 
   constructor(machine: KeyValueMachine, deps: StateManagerDeps) {
     this.#machine = machine;
@@ -62,15 +61,9 @@ export class StateManager {
     return applied;
   }
 
-  /** Takes a snapshot of this slot for a lagging member, unless the machine has passed it. */
-  takeSnapshotAt(slot: Slot): void {
-    this.#requestedSlot = slot;
-    if (slot === this.#machine.appliedUpTo && this.#machine.isSettled && this.#isSnapshotWanted()) this.takeSnapshot();
-  }
-
   #isSnapshotWanted(): boolean {
     const machine = this.#machine;
-    if (!machine.isSnapshotDue && !machine.isExtraSnapshotDue) return machine.appliedUpTo === this.#requestedSlot;
+    if (!machine.isSnapshotDue && !machine.isExtraSnapshotDue) return false;
     // Skip intermediate snapshots while a member runs an earlier release: they would trim the log past all that such a
     // member can supply.
     return machine.isSnapshotScheduled || !this.#deps.hasOlderMember();
@@ -82,7 +75,6 @@ export class StateManager {
     check.onSnapshotDue();
     snapshots.take(this.#machine, membership.configuration, {
       onTaken: (taken) => check.onSnapshot(taken),
-      isRequested: this.#machine.appliedUpTo === this.#requestedSlot,
       isMemoryTight,
     });
   }

@@ -13,10 +13,8 @@ export class WorkProgressMeter {
 export async function* countChunkProgress(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   work: Pick<NodeWorkProgress, 'done'>,
-  signal?: AbortSignal,
 ): AsyncGenerator<Uint8Array, void, void> {
   for await (const chunk of chunks) {
-    signal?.throwIfAborted();
     work.done += chunk.length;
     yield chunk;
   }

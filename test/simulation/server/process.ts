@@ -71,7 +71,6 @@ export class ServerProcess extends VirtualProcess {
       snapshots: { shared: null },
       eventLog: { onCoreEvent: nothing },
       onApplied: (slot: number) => this.port.onApplied(slot),
-      onLagging: nothing,
       onTicked: nothing,
     } as unknown as NodeLoopDeps);
     this.port = new NodeClientApiBackend({

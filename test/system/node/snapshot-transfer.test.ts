@@ -68,7 +68,7 @@ async function open(bytes: Buffer, onSocket: (socket: Socket) => void = () => {}
       onSocket(socket);
       void serveSnapshot(
         socket,
-        { open: async (maxSlot) => (file.slot <= (maxSlot ?? file.slot) ? file : null), shouldFetch: () => false },
+        async (maxSlot) => (file.slot <= (maxSlot ?? file.slot) ? file : null),
         () => {},
       );
     },

@@ -57,10 +57,6 @@ const memberCallSchema = z.union([
   z.object({ verification: backupVerifierStateSchema }),
   z.object({ maintenance: maintenanceLockMessageSchema }),
   z.object({ sharing: fairSharingReportSchema }),
-  /** Tells the leader that the member `lagging` has asked the sender for all entries from `fromSlot` on. */
-  z.object({ lagging: z.number().int(), fromSlot: z.number().int().min(0) }),
-  /** The leader asks for a snapshot of this slot. */
-  z.object({ snapshotAt: z.number().int().min(1) }),
   z.object({ hasLocalReaders: z.boolean() }),
 ]);
 export type MemberCall = z.infer<typeof memberCallSchema>;

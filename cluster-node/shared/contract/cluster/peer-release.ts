@@ -8,7 +8,6 @@ const peerReleases = [
   'stamps',
   'checkedWrites',
   'certificateErrors',
-  'requestedSnapshots',
 ] as const;
 
 /**
@@ -17,7 +16,7 @@ const peerReleases = [
  */
 export type PeerRelease = (typeof peerReleases)[number];
 
-export const OWN_PEER_RELEASE: PeerRelease = 'requestedSnapshots';
+export const OWN_PEER_RELEASE: PeerRelease = 'certificateErrors';
 
 /** A member whose release is not known yet (null) supports nothing. */
 export function supportsFeature(release: PeerRelease | null, feature: PeerRelease): boolean {

@@ -1,0 +1,69 @@
+/** A node returns far behind peers of another release. The logs are written beforehand, which is much quicker than puts. */
+import { crc32 } from 'node:zlib';
+import { expect, onTestFinished, test } from 'vitest';
+import { encodeCommand } from '../../../cluster-node/kv/command.ts';
+import { loadNodeConfig } from '../../../cluster-node/server/startup/load-config.ts';
+import { PutRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
+import { open } from '../../../cluster-node/storage/storage-under-test.ts';
+import { COMMIT_OF, releasedBundle } from '../../fixtures/released-bundle.ts';
+import { createTestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
+import { until } from '../../fixtures/until.ts';
+
+const BALLOT = 1025;
+const KEYS = 1000;
+/** The length of the returning node's log, and of its peers' logs. A snapshot is due at slot 131,072. */
+const SLOTS = { returning: 1000, log: 70_000, snapshot: 131_000 };
+const DEADLINE_MS = 90_000;
+
+const pairAt = (slot: number) => [`key-${slot % KEYS}`, String(slot).padEnd(128)] as const;
+
+function acceptedAt(slot: number) {
+  const [key, text] = pairAt(slot);
+  const value = encodeCommand(
+    { request: { origin: 1, boot: 1, sequence: slot }, acknowledgedBelow: slot },
+    { kind: 'put', request: PutRequest.create({ key: Buffer.from(key), value: Buffer.from(text) }) },
+  );
+  return { kind: 'accepted', entry: { slot, ballot: BALLOT, value, digest: crc32(value) } } as const;
+}
+
+async function writeLog({ configPath, member: { nodeId, memberSlot } }: TestNode, slots: number): Promise<void> {
+  const { dataDir, firstStartPath, config } = loadNodeConfig(configPath);
+  const identity = { clusterId: config.clusterId, nodeId, memberSlot };
+  const { storage, write } = await open(dataDir, 0, { firstStartPath, identity });
+  await write({ kind: 'promised', ballot: BALLOT });
+  for (let done = 0; done < slots; done += KEYS) {
+    const records = Array.from({ length: KEYS }, (_, at) => acceptedAt(done + at + 1));
+    await write(...records, { kind: 'decided', upTo: done + KEYS });
+  }
+  await storage.close();
+}
+
+const mixes = (['0.5.0', '0.6.0'] as const).flatMap((release) =>
+  (['log', 'snapshot'] as const).flatMap((source) =>
+    (['the returning node', 'its peers'] as const).map((where) => ({ release, source, where })),
+  ),
+);
+
+test.for(mixes)('it catches up from the $source with $release on $where', { timeout: 240_000 }, async (mix) => {
+  const released = releasedBundle(COMMIT_OF[mix.release]);
+  const cluster = await createTestCluster(3, { heartbeatMs: 100, electionTimeoutMs: 2000 });
+  onTestFinished(() => cluster.close());
+  const returning = cluster.node(3);
+  const others = [cluster.node(1), cluster.node(2)];
+  const slots = SLOTS[mix.source];
+  await Promise.all([writeLog(returning, SLOTS.returning), ...others.map((node) => writeLog(node, slots))]);
+  for (const node of others) node.start(node.configPath, mix.where === 'its peers' ? released : undefined);
+  const writer = cluster.write(await cluster.leader(others, DEADLINE_MS), 'later');
+  await until('a write', () => writer.acknowledged.size > 0, DEADLINE_MS);
+  if (mix.source === 'snapshot')
+    for (const node of others)
+      await until('a snapshot', async () => (await node.sample()).snapshotSlot > slots, DEADLINE_MS);
+
+  returning.start(returning.configPath, mix.where === 'its peers' ? undefined : released);
+  await until('the start', () => returning.sample(), DEADLINE_MS);
+  await writer.stop();
+  await cluster.level(cluster.nodes, DEADLINE_MS);
+  if (mix.source === 'snapshot') expect(returning.log).toContain('received a snapshot');
+  const earlier = Array.from({ length: KEYS }, (_, at) => pairAt(slots - at));
+  expect(await cluster.missingWrites(returning, new Map([...earlier, ...writer.acknowledged]))).toEqual([]);
+});
