@@ -31,7 +31,7 @@ async function serve(bounds = defaultClientServerLimits) {
       ca,
       cert: user.certificate,
       key: user.key,
-      ecdhCurve: 'X25519',
+      ecdhCurve: 'X25519:P-256',
       ALPNProtocols: ['h2'],
       ...options,
     });
