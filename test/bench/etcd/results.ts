@@ -2,73 +2,84 @@
 import * as z from 'zod';
 import { figuresSchema } from '../load/measure.ts';
 import { median, short } from '../node/figures.ts';
+import { formatRatio, type PairedRatio, ratioOf, summariseRatios } from '../paired.ts';
 import type { Row } from './rows.ts';
 
 const measurementSchema = z.object({
-  contestant: z.enum(['etcd', 'synod', 'beside']),
+  /** One of the results' `contestants`. */
+  contestant: z.string(),
   round: z.number(),
   rows: z.array(z.string()),
-  /** Includes the preparation. */
+  /** Includes the preparation, and the wait for background work afterwards. */
   seconds: z.number(),
   figures: figuresSchema,
   error: z.string().optional(),
 });
 export type Measurement = z.infer<typeof measurementSchema>;
-export type Contestant = Measurement['contestant'];
 
 export const resultsSchema = z.object({
   machine: z.string(),
   scale: z.number(),
-  /** The heading of each contestant's column. */
-  titles: z.object({ etcd: z.string().optional(), synod: z.string(), beside: z.string().optional() }),
+  /** The headings of their columns. The first is compared with each of the others. */
+  contestants: z.tuple([z.string()], z.string()),
   measurements: z.array(measurementSchema),
 });
 export type Results = z.infer<typeof resultsSchema>;
 
 const UNKNOWN = 'unknown';
 
-export function markdownOf({ machine, scale, titles, measurements }: Results, rows: readonly Row[]): string {
-  const others = (['etcd', 'beside'] as const).filter((other) => titles[other] !== undefined);
+export function markdownOf(results: Results, rows: readonly Row[]): string {
+  const { machine, scale, contestants, measurements } = results;
+  const [own, ...others] = contestants;
   const rounds = new Set(measurements.map(({ round }) => round)).size;
-  const head = ['row', 'measurement', titles.synod, ...others.flatMap((other) => [titles[other], 'ratio'])];
-  const body = rows.flatMap((row) => {
-    const own = measurements.filter((one) => one.rows.includes(row.name));
-    if (own.length === 0) return [];
-    const valuesOf = (who: Contestant) =>
-      own.filter(({ contestant }) => contestant === who).flatMap(({ figures }) => figures[row.figure] ?? []);
-    const synod = valuesOf('synod');
-    const compared = others
-      .map(valuesOf)
-      .flatMap((other) => [cellOf(other, rounds), row.isHigherBetter ? ratioOf(synod, other) : ratioOf(other, synod)]);
-    return [[`\`${row.name}\``, row.description, cellOf(synod, rounds), ...compared]];
-  });
+  const head = ['row', 'measurement', own, ...others.flatMap((other) => [other, 'ratio'])];
+  const body = rows
+    .filter((row) => measurements.some((one) => one.rows.includes(row.name)))
+    .map((row) => {
+      const cell = (contestant: string) => cellOf([...figuresByRound(results, row, contestant).values()], rounds);
+      const compared = others.flatMap((other) => {
+        const ratio = pairedRatioOf(results, row, other);
+        return [cell(other), ratio === null ? UNKNOWN : formatRatio(ratio)];
+      });
+      return [`\`${row.name}\``, row.description, cell(own), ...compared];
+    });
+  const confidence = summariseRatios(Array.from({ length: rounds }, () => 1))?.confidence ?? 0;
   const failures = measurements
     .filter(({ error }) => error !== undefined)
-    .map((one) => `Failed: ${one.rows.join(', ')} on ${titles[one.contestant]} in round ${one.round}: ${one.error}`);
+    .map((one) => `Failed: ${one.rows.join(', ')} on ${one.contestant} in round ${one.round}: ${one.error}`);
   return [
     ...[head, head.map(() => '---'), ...body].map((cells) => `| ${cells.join(' | ')} |`),
     '',
-    `Rounds: ${rounds}. Machine: ${machine}.`,
+    `Rounds: ${rounds}. Confidence of the intervals: ${Math.floor(confidence * 100)} %. Machine: ${machine}.`,
     ...(scale === 1 ? [] : [`Sizes and durations were multiplied by ${scale}, so the descriptions do not apply.`]),
     ...failures,
     '',
   ].join('\n');
 }
 
-/** The median and the range. It also says if rounds are missing. */
-function cellOf(values: readonly number[], rounds: number): string {
-  if (values.length === 0) return UNKNOWN;
-  const shown = (value: number) => Number(short(value)).toLocaleString('en-US');
-  const notes = [
-    ...(values.length > 1 ? [`${shown(Math.min(...values))}–${shown(Math.max(...values))}`] : []),
-    ...(values.length < rounds ? [`${values.length} of ${rounds} rounds`] : []),
-  ];
-  return shown(median(values)) + (notes.length > 0 ? ` (${notes.join('; ')})` : '');
+/** Compares the first contestant with `other`, in the rounds in which both have a figure. */
+function pairedRatioOf(results: Results, row: Row, other: string): PairedRatio | null {
+  const others = figuresByRound(results, row, other);
+  const ratios = [...figuresByRound(results, row, results.contestants[0])].flatMap(([round, own]) => {
+    const figure = others.get(round);
+    return figure === undefined ? [] : ratioOf(own, figure, row.isHigherBetter);
+  });
+  return summariseRatios(ratios);
 }
 
-function ratioOf(dividends: readonly number[], divisors: readonly number[]): string {
-  const [dividend, divisor] = [median(dividends), median(divisors)];
-  // Counts may be zero.
-  const ratio = dividend === divisor ? 1 : dividend / divisor;
-  return Number.isFinite(ratio) ? ratio.toFixed(2) : UNKNOWN;
+function figuresByRound({ measurements }: Results, row: Row, contestant: string): Map<number, number> {
+  const byRound = new Map<number, number>();
+  for (const one of measurements) {
+    const figure = one.figures[row.figure];
+    if (one.contestant === contestant && one.rows.includes(row.name) && figure !== undefined)
+      byRound.set(one.round, figure);
+  }
+  return byRound;
+}
+
+/** The median. It also says if rounds are missing. */
+function cellOf(values: readonly number[], rounds: number): string {
+  if (values.length === 0) return UNKNOWN;
+  const shown = Number(short(median(values))).toLocaleString('en-US');
+  return values.length < rounds ? `${shown} (${values.length} of ${rounds} rounds)` : shown;
 }

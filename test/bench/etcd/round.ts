@@ -1,39 +1,85 @@
-/** One contestant's round: the rows in order, on a new cluster. */
+/** One round: every contestant gets a new cluster, and each row is measured on all of them before the next row begins. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { measureLoad } from '../load/measure.ts';
 import { atRest, type BenchCluster, leaderOf } from '../node/clusters.ts';
+import { rotated } from '../paired.ts';
 import type { Measurement } from './results.ts';
-import { INITIAL_OBJECTS, type Row } from './rows.ts';
+import { INITIAL_OBJECTS, type Row, type Workload } from './rows.ts';
 
-/** A Synod node has finished its warm-up this long after it begins to serve. etcd has no warm-up. */
-const AFTER_START_MS = { synod: 30_000, etcd: 5000 };
 const START_DEADLINE_MS = 90_000;
-const MAX_REST_MS = 450;
+/** A Synod node begins its warm-up within `beginsMs` after its start, and ends it within `endsMs`. */
+const WARM_UP = { beginsMs: 6000, endsMs: 30_000 };
+/** Idle rows are measured at least this long after a cluster's start. */
+const IDLE_AFTER_MS = 60_000;
+const REST_DEADLINE_MS = 90_000;
 
-export type Outcome = Omit<Measurement, 'contestant' | 'round'>;
+export interface Contestant {
+  readonly title: string;
+  readonly start: () => Promise<BenchCluster>;
+}
 
-/** Gives the cluster data, and then new processes that have served no read or write. */
-export async function prepare(cluster: BenchCluster, scale: number): Promise<void> {
+interface RoundOptions {
+  readonly round: number;
+  readonly rows: readonly Row[];
+  readonly scale: number;
+  /** Receives each cluster, and closes them. */
+  readonly cleanup: AsyncDisposableStack;
+}
+
+export async function* measureRound(
+  contestants: readonly Contestant[],
+  { round, rows, scale, cleanup }: RoundOptions,
+): AsyncGenerator<Measurement> {
+  const entrants: { title: string; cluster: BenchCluster; startedAtMs: number }[] = [];
+  // One after the other, because a node warms up only while its host is idle.
+  for (const { title, start } of rotated(contestants, round)) {
+    const starting = start();
+    cleanup.defer(() => starting.then((cluster) => cluster.close()).catch(() => {}));
+    const cluster = await starting;
+    entrants.push({ title, cluster, startedAtMs: await prepare(cluster, scale) });
+  }
+  let pass = 0;
+  for (const [workload, sharing] of Map.groupBy(rows, (row) => row.workload)) {
+    const isIdle = sharing.some((row) => row.isIdle);
+    for (const { title, cluster, startedAtMs } of rotated(entrants, pass++)) {
+      if (isIdle) await sleep(Math.max(0, startedAtMs + IDLE_AFTER_MS * scale - performance.now()));
+      const beganMs = performance.now();
+      const result = await measure(cluster, workload, scale);
+      const seconds = (performance.now() - beganMs) / 1000;
+      yield { contestant: title, round, rows: sharing.map(({ name }) => name), seconds, ...result };
+    }
+  }
+}
+
+/** Gives the cluster data, and then new processes that have served no read or write. Returns the time of their start. */
+async function prepare(cluster: BenchCluster, scale: number): Promise<number> {
   await measureLoad(cluster, 'create', Math.ceil(INITIAL_OBJECTS * scale));
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   for (const node of cluster.nodes) node.start();
   await leaderOf(cluster, START_DEADLINE_MS);
-  await sleep(AFTER_START_MS[cluster.name] * scale);
+  const startedAtMs = performance.now();
+  if (cluster.name === 'synod') {
+    await sleep(WARM_UP.beginsMs * scale);
+    await atRest(cluster.nodes, (WARM_UP.endsMs - WARM_UP.beginsMs) * scale);
+  }
+  return startedAtMs;
 }
 
-export async function* measureRows(
+/** Also waits for the work that the nodes do afterwards, so that no other measurement pays for it. */
+async function measure(
   cluster: BenchCluster,
-  rows: readonly Row[],
+  workload: Workload,
   scale: number,
-): AsyncGenerator<Outcome> {
-  for (const [workload, sharing] of Map.groupBy(rows, (row) => row.workload)) {
-    const beganMs = performance.now();
-    const result = await atRest(cluster.nodes, MAX_REST_MS)
-      .then(async () => ({ figures: await workload(cluster, scale) }))
-      .catch((error: Error) => ({ figures: {}, error: error.message }));
-    yield { rows: sharing.map(({ name }) => name), seconds: (performance.now() - beganMs) / 1000, ...result };
-    if ('error' in result) revive(cluster);
-  }
+): Promise<Pick<Measurement, 'figures' | 'error'>> {
+  const result = await workload(cluster, scale).then(
+    (figures) => ({ figures }),
+    (error: Error) => {
+      revive(cluster);
+      return { figures: {}, error: error.message };
+    },
+  );
+  if (await atRest(cluster.nodes, REST_DEADLINE_MS)) return result;
+  return { error: `the nodes were still busy after ${REST_DEADLINE_MS / 1000} s`, ...result };
 }
 
 /** A failed workload may have left a node killed or paused. */

@@ -16,6 +16,8 @@ export interface Row {
   readonly figure: string;
   readonly description: string;
   readonly isHigherBetter: boolean;
+  /** It waits until the nodes have run for a minute. */
+  readonly isIdle?: boolean;
 }
 
 export const INITIAL_OBJECTS = 2000;
@@ -73,10 +75,12 @@ function cost(name: string, [workload, figure = 'ms']: Source, description: stri
 }
 
 export const rows: readonly Row[] = [
-  cost('idle', [idle, 'cpuMsPerSecond'], 'CPU time just after the warm-up, ms per second'),
-  cost('idle-memory', [idle, 'mib'], 'resident memory of an idle node, MiB'),
+  { ...cost('idle', [idle, 'cpuMsPerSecond'], 'CPU time of an idle node, ms per second'), isIdle: true },
+  { ...cost('idle-memory', [idle, 'mib'], 'resident memory of an idle node, MiB'), isIdle: true },
   cost('sparse', [sparse, 'medianMs'], 'median latency at ten puts per second, ms'),
   cost('sparse-watch', [sparse, 'watchersMs'], 'until watchers on all nodes have such a put, ms'),
+  // Synod lengthens its election timeout after delays, so this precedes the rows that overload the machine.
+  cost('silence', [go('silence', 40), 'downtimeMs'], 'write downtime after the leader stops responding, ms'),
   rate('create', [go('create', CREATED_OBJECTS)], '4 kB objects created per second, 64 callers'),
   cost('list', [go('list', OBJECTS)], 'listing 12,000 objects in pages of 500, ms'),
   cost('beside-list', [go('beside-list', OBJECTS), 'slowestMs'], 'slowest put beside a list in pages of 10,000, ms'),
@@ -87,8 +91,6 @@ export const rows: readonly Row[] = [
   rate('single', [go('puts-1', 500)], 'puts per second, one caller'),
   rate('reads', [go('reads', 8000)], 'linearizable reads per second, 64 callers'),
   cost('stale-reads', [go('stale-reads', 300), 'stale'], "serializable reads of 300 that miss another node's last put"),
-  // Synod lengthens its election timeout after delays, so this precedes the rows that overload the machine.
-  cost('silence', [go('silence', 40), 'downtimeMs'], 'write downtime after the leader stops responding, ms'),
   rate('fan-out', [go('fan-out', 500)], 'events per second, 1,000 watchers of one prefix'),
   rate('prefixes', [go('prefixes', 3000)], 'puts per second, 3,000 watchers of separate prefixes'),
   rate('grant', [leases, 'grantsPerSecond'], 'lease grants per second, 64 callers'),
@@ -100,6 +102,9 @@ export const rows: readonly Row[] = [
   cost('catch-up', [go('catch-up', 100_000)], 'a node catches up on 100,000 puts while 16 callers write, ms'),
   rate('snapshot', [snapshot, 'worstPerSecond'], 'puts per second in the worst 3 s, 64 callers, 250 MB stored'),
   rate('snapshot-median', [snapshot, 'medianPerSecond'], 'the same in the median 3 s'),
+  rate('after-burst', [snapshot, 'singleWorstPerSecond'], 'then one caller: puts per second in the worst 2 s'),
+  rate('after-burst-median', [snapshot, 'singleMedianPerSecond'], 'the same in the median 2 s'),
+  cost('after-burst-slowest', [snapshot, 'singleSlowestMs'], "that caller's slowest put, ms"),
   cost('memory', [snapshot, 'mib'], 'resident memory of a node after that load, MiB'),
   rate('large', [go('large', 32)], '1 MB puts per second, 4 callers'),
   cost('rejoin', [go('rejoin', 600)], 'a node catches up after missing most of 600 MB, ms'),

@@ -1,17 +1,18 @@
 /**
- * `npm run bench -- etcd`: three Synod nodes beside three of etcd, one cluster at a time, measured with etcd's Go client.
- * Prints the table of docs/reference/performance.md. A round takes about 2.5 minutes per cluster on two cores, and needs
- * 10 GB in TMPDIR. A row that fails is shown as unknown, and the exit code is 1.
+ * `npm run bench -- etcd`: three Synod nodes beside three of etcd, measured with etcd's Go client. Each row is measured on
+ * one cluster after the other, and the ratios of these pairs are summarised over the rounds. Prints the table of
+ * docs/reference/performance.md. A round takes about two minutes per cluster on two cores, and needs 10 GB per cluster in
+ * TMPDIR. A row that fails is shown as unknown, and the exit code is 1.
  *
  *   --etcd PATH        the etcd to compare with
- *   --beside CHECKOUT  also the nodes of another built checkout
+ *   --beside OTHER     also the nodes of a release, such as 0.6.0, or of another built checkout; may be repeated
  *   --alone            without etcd
  *   --only ROWS        names from the table, separated by commas. Each row leaves data and compiled code for the
  *                      next, so leaving one out changes later figures
  *   --rounds N         (5)
  *   --scale FACTOR     multiplies sizes and durations (1); 0.02 shows quickly that every row runs
  *   --out FILE         receives all figures as JSON after each row (node_modules/.cache/bench-etcd.json)
- *   --show FILE        prints the table of such a file, and measures nothing. With --without-beside, it omits that checkout
+ *   --show FILE        prints the table of such a file, and measures nothing
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { cpus, release, totalmem } from 'node:os';
@@ -19,94 +20,82 @@ import { basename, join, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
 import { nodeBundle, root } from '../../fixtures/built.ts';
+import { COMMIT_OF, releasedCommand } from '../../fixtures/released-bundle.ts';
 import { buildLoad } from '../load/program.ts';
-import { type BenchCluster, startEtcdCluster, startSynodCluster } from '../node/clusters.ts';
+import { startEtcdCluster, startSynodCluster } from '../node/clusters.ts';
 import { short } from '../node/figures.ts';
 import { parseCount, selectRows } from '../options.ts';
 import { peerName } from '../peer-etcd.ts';
-import { type Contestant, markdownOf, type Measurement, type Results, resultsSchema } from './results.ts';
-import { measureRows, type Outcome, prepare } from './round.ts';
+import { markdownOf, type Measurement, type Results, resultsSchema } from './results.ts';
+import { type Contestant, measureRound } from './round.ts';
 import { rows as allRows } from './rows.ts';
 
 type Options = ReturnType<typeof parseOptions>;
-type StartCluster = () => Promise<BenchCluster>;
 
 export async function benchEtcd(args: readonly string[]): Promise<void> {
   const options = parseOptions(args);
   const results = options.show ? resultsSchema.parse(readJson(options.show)) : await compare(options);
-  if (options['without-beside']) {
-    delete results.titles.beside;
-    results.measurements = results.measurements.filter(({ contestant }) => contestant !== 'beside');
-  }
   process.stdout.write(markdownOf(results, options.rows));
   if (results.measurements.some(({ error }) => error !== undefined)) process.exitCode = 1;
 }
 
 async function compare(options: Options): Promise<Results> {
   const contestants = contestantsOf(options);
-  const results = emptyResults(options);
+  const [own, ...others] = contestants;
+  const results: Results = {
+    machine: describeMachine(),
+    scale: options.scale,
+    contestants: [own.title, ...others.map(({ title }) => title)],
+    measurements: [],
+  };
   await buildLoad();
-  for (let round = 1; round <= options.rounds; round++)
-    // Alternating the order cancels a drift in the machine's speed.
-    for (const [contestant, start] of round % 2 === 1 ? contestants : contestants.toReversed()) {
-      const beganMs = performance.now();
-      for await (const outcome of runRound(start, options)) {
-        const measurement = { contestant, round, ...outcome };
-        results.measurements.push(measurement);
-        writeFileSync(options.out, JSON.stringify(results));
-        process.stderr.write(progressOf(measurement));
-      }
-      process.stderr.write(`round ${round}, ${contestant}: took ${short((performance.now() - beganMs) / 1000)} s\n`);
+  for (let round = 1; round <= options.rounds; round++) {
+    await using cleanup = new AsyncDisposableStack();
+    using interruption = onInterruption(cleanup, options.out);
+    for await (const measurement of measureRound(contestants, { ...options, round, cleanup })) {
+      await interruption.exit;
+      results.measurements.push(measurement);
+      writeFileSync(options.out, JSON.stringify(results));
+      process.stderr.write(progressOf(measurement));
     }
+  }
   return results;
 }
 
-async function* runRound(start: StartCluster, { rows, scale, out }: Options): AsyncGenerator<Outcome> {
-  await using cleanup = new AsyncDisposableStack();
-  const starting = start();
-  const interruption = new AbortController();
-  const interrupt = () => {
-    interruption.abort();
+/** After a signal, `exit` closes the clusters and ends the process. */
+function onInterruption(cleanup: AsyncDisposableStack, out: string): Disposable & { exit?: Promise<void> } {
+  const signals = ['SIGINT', 'SIGTERM'] as const;
+  const interruption: ReturnType<typeof onInterruption> = {
+    [Symbol.dispose]: () => signals.forEach((signal) => process.off(signal, interrupt)),
+  };
+  function interrupt(): void {
     process.stderr.write(`Interrupted. To print the results so far: npm run bench -- etcd --show ${out}\n`);
-    void starting.then((cluster) => cluster.close()).finally(() => process.exit(130));
-  };
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    process.on(signal, interrupt);
-    cleanup.defer(() => void process.off(signal, interrupt));
+    interruption.exit ??= cleanup.disposeAsync().finally(() => process.exit(130));
   }
-  try {
-    const cluster = cleanup.adopt(await starting, (one) => one.close());
-    await prepare(cluster, scale);
-    for await (const outcome of measureRows(cluster, rows, scale)) {
-      if (interruption.signal.aborted) return;
-      yield outcome;
-    }
-  } catch (error) {
-    yield { rows: rows.map(({ name }) => name), seconds: 0, figures: {}, error: (error as Error).message };
-  }
+  for (const signal of signals) process.on(signal, interrupt);
+  return interruption;
 }
 
-function contestantsOf({ alone, beside }: Options): [Contestant, StartCluster][] {
-  const synodIn = (checkout: string): StartCluster => {
-    const bundle = resolve(checkout, relative(root, nodeBundle));
-    if (!existsSync(bundle)) throw new Error(`${bundle} is missing. Run "npm run build" in ${checkout}.`);
-    return () => startSynodCluster(3, { hasClientTls: true, isRecording: true, bundle });
-  };
-  const contestants: [Contestant, StartCluster][] = [['synod', synodIn(root)]];
-  if (!alone) contestants.push(['etcd', () => startEtcdCluster(3, { hasClientTls: true })]);
-  if (beside) contestants.push(['beside', synodIn(beside)]);
-  return contestants;
-}
-
-function emptyResults({ alone, beside, scale }: Options): Results {
+function contestantsOf({ alone, beside = [] }: Options): [Contestant, ...Contestant[]] {
   const { version } = z.object({ version: z.string() }).parse(readJson(join(root, 'package.json')));
+  const etcd = () => ({ title: peerName(), start: () => startEtcdCluster(3, { hasClientTls: true }) });
+  const others = beside.map((other) => {
+    const commit = new Map(Object.entries(COMMIT_OF)).get(other);
+    if (commit === undefined) return synodIn(other, basename(resolve(other)));
+    return synodIn(join(releasedCommand(commit), '../../..'), `Synod ${other}`);
+  });
+  return [synodIn(root, `Synod ${version}`), ...(alone ? [] : [etcd()]), ...others];
+}
+
+function synodIn(checkout: string, title: string): Contestant {
+  const bundle = resolve(checkout, relative(root, nodeBundle));
+  if (!existsSync(bundle)) throw new Error(`${bundle} is missing. Run "npm run build" in ${checkout}.`);
+  return { title, start: () => startSynodCluster(3, { hasClientTls: true, isRecording: true, bundle }) };
+}
+
+function describeMachine(): string {
   const hardware = `${cpus().length} cores (${cpus()[0]?.model}), ${Math.round(totalmem() / 2 ** 30)} GiB`;
-  return {
-    machine: `${hardware}, Linux ${release()}, Node.js ${process.versions.node}`,
-    scale,
-    titles: { synod: `Synod ${version}`, etcd: alone ? undefined : peerName(), beside: beside && basename(beside) },
-    measurements: [],
-  };
+  return `${hardware}, Linux ${release()}, Node.js ${process.versions.node}`;
 }
 
 function progressOf({ round, contestant, rows, seconds, figures, error }: Measurement): string {
@@ -123,14 +112,13 @@ function parseOptions(args: readonly string[]) {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      beside: { type: 'string' },
+      beside: { type: 'string', multiple: true },
       alone: { type: 'boolean' },
       only: { type: 'string' },
       rounds: { type: 'string', default: '5' },
       scale: { type: 'string', default: '1' },
       out: { type: 'string', default: join(root, 'node_modules/.cache/bench-etcd.json') },
       show: { type: 'string' },
-      'without-beside': { type: 'boolean' },
     },
   });
   const scale = Number(values.scale);

@@ -8,7 +8,7 @@ import { atRest, type BenchCluster, type BenchNode, caughtUp, endpointOf, leader
 import { LOAD_PROGRAM, loadArguments } from './program.ts';
 
 const DEADLINE_MS = 120_000;
-const MAX_REST_MS = 4000;
+const MAX_REST_MS = 60_000;
 
 export const figuresSchema = z.record(z.string(), z.number());
 export type Figures = z.infer<typeof figuresSchema>;

@@ -4,6 +4,7 @@ package main
 import (
 	"fmt"
 	"log"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -54,19 +55,48 @@ func revisionOf(client *clientv3.Client) int64 {
 	return must(client.Get(ctx, "revision")).Header.Revision
 }
 
-// Makes small puts until the program ends, and counts the acknowledged ones.
-func keepPutting(client *clientv3.Client, callers int) *atomic.Int64 {
-	var sent, acknowledged atomic.Int64
-	value := randomValue(smallBytes)
+// Callers that make small puts until they are stopped.
+type putters struct {
+	acknowledged, slowestNs atomic.Int64
+	isStopped               atomic.Bool
+	running                 sync.WaitGroup
+}
+
+func keepPutting(client *clientv3.Client, callers int) *putters {
+	var sent atomic.Int64
+	puts, value := &putters{}, randomValue(smallBytes)
+	puts.running.Add(callers)
 	for caller := 0; caller < callers; caller++ {
 		go func() {
-			for {
+			defer puts.running.Done()
+			for !puts.isStopped.Load() {
+				began := time.Now()
 				writeUntilAccepted(client, clientv3.OpPut(smallKey(int(sent.Add(1))), value))
-				acknowledged.Add(1)
+				puts.acknowledged.Add(1)
+				if took := int64(time.Since(began)); callers == 1 && took > puts.slowestNs.Load() {
+					puts.slowestNs.Store(took)
+				}
 			}
 		}()
 	}
-	return &acknowledged
+	return puts
+}
+
+// Returns the puts per second in sliding windows, and then stops the callers.
+func (puts *putters) rates(window, duration time.Duration) (rates []float64) {
+	const step = 100 * time.Millisecond
+	times, counts := []time.Time{time.Now()}, []int64{0}
+	for len(rates) == 0 || time.Since(times[0]) < duration {
+		time.Sleep(step)
+		times, counts = append(times, time.Now()), append(counts, puts.acknowledged.Load())
+		last := len(times) - 1
+		if first := last - int(window/step); first >= 0 {
+			rates = append(rates, float64(counts[last]-counts[first])/times[last].Sub(times[first]).Seconds())
+		}
+	}
+	puts.isStopped.Store(true)
+	puts.running.Wait()
+	return rates
 }
 
 // A follower misses small puts, and returns while 16 callers go on writing.
@@ -76,15 +106,16 @@ func catchUp(missed int) {
 	inParallel(512, missed, func(at int) { writeUntilAccepted(client, clientv3.OpPut(smallKey(at), value)) })
 	puts := keepPutting(client, 16)
 	took := elapsedMs(func() { ask("start", absent) })
-	show(figures{"ms": took, "putsPerSecond": float64(puts.Load()) * 1000 / took})
+	show(figures{"ms": took, "putsPerSecond": float64(puts.acknowledged.Load()) * 1000 / took})
 }
 
-// Measures small puts in sliding windows, immediately after the database has grown to `megabytes` including its history.
+// Measures small puts in sliding windows, immediately after the database has grown to `megabytes` including its history:
+// first from many callers, and then from one.
 //
 // Synod takes a snapshot at the next multiple of snapshotSlots once its database has grown by half. The growth
 // fits between two multiples, so a snapshot of the full size becomes due during the first puts of the measurement.
 func snapshot(megabytes int) {
-	const step, stepsPerWindow, timePerMegabyte = 100 * time.Millisecond, 30, 36 * time.Millisecond
+	duration := time.Duration(megabytes) * 36 * time.Millisecond
 	leader := connect(endpoints[:1])
 	for must(leader.Status(ctx, endpoints[0])).RaftIndex%snapshotSlots > snapshotSlots/2 {
 		inParallel(manyCallers, 2*manyCallers, func(at int) { put(leader, smallKey(at), "") })
@@ -94,17 +125,15 @@ func snapshot(megabytes int) {
 	for _, endpoint := range endpoints {
 		connect([]string{endpoint}).Close()
 	}
-	puts := keepPutting(connect(endpoints), manyCallers)
-	times, counts, rates := []time.Time{time.Now()}, []int64{0}, []float64{}
-	for len(rates) == 0 || time.Since(times[0]) < time.Duration(megabytes)*timePerMegabyte {
-		time.Sleep(step)
-		times, counts = append(times, time.Now()), append(counts, puts.Load())
-		if last := len(times) - 1; last >= stepsPerWindow {
-			first := last - stepsPerWindow
-			rates = append(rates, float64(counts[last]-counts[first])/times[last].Sub(times[first]).Seconds())
-		}
-	}
-	show(figures{"worstPerSecond": percentile(rates, 0), "medianPerSecond": percentile(rates, 50)})
+	client := connect(endpoints)
+	burst := keepPutting(client, manyCallers).rates(3*time.Second, duration)
+	caller := keepPutting(client, 1)
+	single := caller.rates(2*time.Second, duration)
+	show(figures{
+		"worstPerSecond": percentile(burst, 0), "medianPerSecond": percentile(burst, 50),
+		"singleWorstPerSecond": percentile(single, 0), "singleMedianPerSecond": percentile(single, 50),
+		"singleSlowestMs": milliseconds(time.Duration(caller.slowestNs.Load())),
+	})
 }
 
 // While a follower is down, every bulk value is written and the history is compacted.

@@ -5,7 +5,7 @@
  * since a benchmark writes more than its 2 GiB, and the snapshot interval of version 3.6.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -31,8 +31,10 @@ const SIZE = 3;
 const FIRST_LEADER_MS = 60_000;
 const TMPFS_MAGIC = 0x01021994;
 const ETCD_QUOTA_BYTES = 16 * 2 ** 30;
-/** A cluster is at rest once its nodes use less than this share of a core each. */
-const REST = { coreShare: 0.12, intervalMs: 150 };
+/** A node is at rest while it uses less than this share of a core, and writes no snapshot. */
+const REST = { coreShare: 0.08, intervalMs: 200 };
+/** Synod may begin a snapshot after a pause of 500 ms. Once one node has written a snapshot, the next may wait for its turn. */
+const QUIET_MS = { usual: 600, afterSnapshot: 1600 };
 
 export interface BenchNode {
   readonly name: string;
@@ -282,14 +284,19 @@ export async function caughtUp(cluster: BenchCluster, node: BenchNode, deadlineM
   if (node.hasEnded()) throw new Error(`${node.name} ended before it had caught up`);
 }
 
-/** Waits until the running nodes have finished their background work, or for `maxMs`. */
-export async function atRest(nodes: readonly BenchNode[], maxMs: number): Promise<void> {
+/** Waits until the running nodes have finished their background work. Returns false if that takes more than `maxMs`. */
+export async function atRest(nodes: readonly BenchNode[], maxMs: number): Promise<boolean> {
   const running = nodes.filter((node) => !node.hasEnded());
   const usedMs = () => running.reduce((total, node) => total + cpuMsOf(node.pid()), 0);
   const deadlineMs = performance.now() + maxMs;
-  while (performance.now() < deadlineMs) {
+  let restsAtMs = performance.now() + QUIET_MS.usual;
+  while (performance.now() < Math.min(restsAtMs, deadlineMs)) {
     const before = usedMs();
     await sleep(REST.intervalMs);
-    if (usedMs() - before < REST.intervalMs * REST.coreShare * running.length) return;
+    const isWriting = running.some(({ dir }) => existsSync(join(dir, 'data/snapshots/writing.tmp')));
+    const isBusy = usedMs() - before > REST.intervalMs * REST.coreShare * running.length;
+    if (isWriting || isBusy)
+      restsAtMs = Math.max(restsAtMs, performance.now() + QUIET_MS[isWriting ? 'afterSnapshot' : 'usual']);
   }
+  return restsAtMs <= performance.now();
 }
