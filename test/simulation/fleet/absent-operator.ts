@@ -16,6 +16,12 @@ const ATTEMPTS = 5;
 const ATTEMPT_MS = 4000;
 /** It runs on between the two answers. */
 const COUNTDOWN = /for up to \d+ s more/g;
+/** The name that a console gives to a host that it knows already under another address. */
+const SECOND_NAME = /\b(host-\d+)-2\b/g;
+/** The answers that depend on whether two addresses are one host. */
+const DEPEND_ON_MOVE = ['headline', 'add'];
+/** The answers that depend on whether an interrupted restore or recovery has served, and so blocks other changes. */
+const DEPEND_ON_WRITES = ['unfinished', 'apply', 'stop', 'abandon', 'remove', 'add'];
 const CHANCES = { exists: 0.5, keepsWatching: 0.25, hasKey: 0.7, returns: 0.4 };
 
 export class AbsentOperator {
@@ -83,7 +89,6 @@ export class AbsentOperator {
       const [{ found }, { found: adopted }] = await Promise.all([returned.look(), newcomer.look()]);
       // A destroyed cluster may have been created again under its name.
       if (found === null || found.clusterId !== adopted?.clusterId) return null;
-      if (this.#knowsMoreThanHosts(found)) return null;
       const remedy = found.remedies?.find(({ kind }) => kind === 'adoptCluster');
       // Only a person may make a console trust another CA.
       if (remedy !== undefined && this.#authorities !== this.#trustedNow()) {
@@ -95,17 +100,24 @@ export class AbsentOperator {
       // During a replacement, the status does not show whether she has the former key.
       if (found.keys?.authorityKey !== adopted.keys?.authorityKey || found.keys?.replacement === 'superseded')
         await shareKey(returned, newcomer).catch(unlessKeyless);
-      const [hers, his] = await Promise.all([answersOf(returned), answersOf(newcomer)]);
+      const { sawMove, sawWrites } = this.#seenOnlyByHer(found);
+      const [hers, his] = await Promise.all([answersOf(returned, sawMove), answersOf(newcomer, sawMove)]);
       this.#world.story.count('comparisons of two consoles');
-      const name = Object.keys(hers).find((one) => hers[one] !== his[one]);
+      const excused = new Set([
+        ...(sawMove ? DEPEND_ON_MOVE : []),
+        ...(sawWrites && hers['abandon'] !== his['abandon'] ? DEPEND_ON_WRITES : []),
+      ]);
+      const differing = Object.keys(hers).filter((one) => hers[one] !== his[one]);
+      for (const one of differing) if (excused.has(one)) this.#world.story.count(`answers not compared: ${one}`);
+      const name = differing.find((one) => !excused.has(one));
       if (name === undefined) return null;
       difference = `${name}: cy has ${hers[name]}, and ${newcomer.name} has ${his[name]}`;
     }
     return difference;
   }
 
-  /** Whether she has seen something that neither the record nor a running node can tell a new console. */
-  #knowsMoreThanHosts({ nodes, lifecycle, generationNumber = 1 }: ClusterView): boolean {
+  /** What she may have seen, and neither the record nor a running node can tell a new console. */
+  #seenOnlyByHer({ nodes, lifecycle, generationNumber = 1 }: ClusterView) {
     const world = this.#world;
     const running = new Set(world.nodes.running().map(({ node }) => node.self.nodeId));
     const logins = new Set(world.names.map((name) => world.loginOf(name).address));
@@ -114,7 +126,7 @@ export class AbsentOperator {
       world.hasLostDisk && nodes.some(({ nodeId, address }) => !logins.has(address) && !running.has(nodeId));
     // An interrupted restore or recovery has served, and its nodes were stopped before that was recorded.
     const sawWrites = this.#keepsWatching && lifecycle === 'incomplete' && generationNumber > 1 && running.size === 0;
-    return sawMove || sawWrites;
+    return { sawMove, sawWrites };
   }
 
   async #adopt(authority: string | null): Promise<void> {
@@ -134,13 +146,14 @@ function unlessKeyless(error: unknown): void {
 }
 
 /** The status, the plan and the refusals of some commands, with names in place of the console's own ids. */
-async function answersOf(operator: Operator): Promise<Record<string, string>> {
+async function answersOf(operator: Operator, sawMove: boolean): Promise<Record<string, string>> {
   const seat = await operator.look();
   const { found, hosts } = seat;
   const answers = found && { ...statusOf(found), ...(await operator.use(() => previewsOf(seat, found))) };
   const named = (_: string, value: unknown) => hosts.find(({ hostId }) => hostId === value)?.name ?? value;
   const shown = (answer: unknown) => JSON.stringify(answer ?? null, named).replaceAll(COUNTDOWN, 'for some time');
-  return Object.fromEntries(Object.entries(answers ?? {}).map(([name, one]) => [name, shown(one)]));
+  const withFirstNames = (text: string) => (sawMove ? text.replaceAll(SECOND_NAME, '$1') : text);
+  return Object.fromEntries(Object.entries(answers ?? {}).map(([name, one]) => [name, withFirstNames(shown(one))]));
 }
 
 function statusOf({ health, nodes, quorum, backups, ...cluster }: ClusterView) {
@@ -158,7 +171,8 @@ function statusOf({ health, nodes, quorum, backups, ...cluster }: ClusterView) {
     alerts: cluster.alerts,
     backups: backups?.settings,
     unfinished: [cluster.unfinished, cluster.remedies],
-    health: [health.level, health.headline, quorum],
+    health: [health.level, quorum],
+    headline: health.headline,
   };
 }
 
@@ -174,5 +188,5 @@ async function previewsOf({ calls, hosts }: Seat, { clusterId, nodes }: ClusterV
     refusalsOf(calls.clusters.previewMembers({ kind: 'remove', clusterId, nodeId })),
     refusalsOf(calls.clusters.previewMembers({ kind: 'add', ...place })),
   ]);
-  return { plan: [plan.refusals, plan.puts, plan.changes], stop, abandon, remove, add };
+  return { plan: plan.puts, apply: [plan.refusals, plan.changes], stop, abandon, remove, add };
 }
