@@ -16,7 +16,7 @@ import type { MemberStatus } from './member-status.ts';
 import { isBlockingFailure } from './observed-cluster.ts';
 import { type RefusedDataNames, refusedDataAdvice } from './refused-data.ts';
 import { adviceOnNodeError } from './system-errors.ts';
-import { describeUnfinishedReseed, unfinishedGenerationAdvice, unfinishedReseed } from './unfinished-order.ts';
+import { assessUnfinishedReseed, unfinishedGenerationAdvice, unfinishedReseed } from './unfinished-order.ts';
 import { undoRemedies } from './undo-remedies.ts';
 
 /** These failures do not indicate a problem with the host's power or network. */
@@ -159,7 +159,8 @@ export function adviceWhileDown(
   // An unfinished restore or recovery takes precedence: resuming it gives the node its data, and abandoning it removes the
   // fence.
   const isAbandoned = unfinishedReseed(status.cluster)?.stage === 'abandoned' && exit === 'superseded';
-  return (isAbandoned ? describeUnfinishedReseed : unfinishedGenerationAdvice)(status.cluster) ?? ofExit;
+  const isFenced = isAbandoned || unfinishedGenerationAdvice(status.cluster) !== null;
+  return (isFenced ? assessUnfinishedReseed(status)?.said : null) ?? ofExit;
 }
 
 function namesOf(status: ClusterStatus, { name, hostId }: MemberStatus): RefusedDataNames {

@@ -4,7 +4,7 @@
  */
 import type { Remedy } from '../../../contract/remedies.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
-import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import type { DesiredCluster } from './observed-cluster.ts';
 
@@ -43,13 +43,6 @@ function leftByEarlierRelease({ lifecycle, wasProvisioned, generation, beginning
   const isCutOff = lifecycle === 'incomplete' && !wasProvisioned && last.seed?.isPlanted === false;
   const isEarlierRestore = last.kind !== 'recover' && generation?.takenBackTo === undefined;
   return isCutOff && isEarlierRestore ? { ...found, stage: 'served' } : null;
-}
-
-/** Whether samples show that the current generation has served. They show it shortly before the store records it. */
-export function isGenerationSeenToServe({ cluster, members }: ClusterStatus): boolean {
-  return members.some(
-    ({ sample }) => sample?.hasServed && (sample.generation ?? Infinity) >= (cluster.generation?.number ?? 1),
-  );
 }
 
 /** True while the present generation is not known to have served. Until then, it supersedes no generation. */
@@ -105,6 +98,46 @@ export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
         abandon,
       );
   }
+}
+
+/**
+ * What the status advises, and why an abandonment is refused (null: it is not). Unlike `describeUnfinishedReseed`, this
+ * uses the samples, which show a write shortly before the store records it.
+ */
+export function assessUnfinishedReseed(status: ClusterStatus): { said: Advice; refusal: Advice | null } | null {
+  const { cluster, members, quorumSize } = status;
+  const [found, said] = [unfinishedReseed(cluster), describeUnfinishedReseed(cluster)];
+  if (found === null || said === null) return null;
+  const { stage, command } = found;
+  if (command === null)
+    return {
+      said,
+      refusal: joinAdvice([
+        'An earlier release started this change, so it can only be finished and then undone.',
+        said,
+      ]),
+    };
+  const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
+  const refusal = advice(
+    'The new data has already been served to clients, so the change cannot be abandoned. Continue the change, and then undo it.',
+    goOn,
+  );
+  if (stage !== 'begun') return { said, refusal: stage === 'served' ? refusal : null };
+  const samples = members
+    .flatMap(({ sample }) => sample ?? [])
+    .filter(({ generation = Infinity }) => generation >= (cluster.generation?.number ?? 1));
+  if (samples.some(({ hasServed }) => hasServed))
+    return {
+      said: advice(
+        'The new data has already been served to clients. Continue the change, which keeps its writes.',
+        goOn,
+      ),
+      refusal,
+    };
+  // A client may write at any moment, or may have written since the last sample, so advice to abandon would not hold.
+  const writable = samples.filter(({ activeAlarms }) => !activeAlarms.some(({ kind }) => kind === 'formerQuorum'));
+  const text = `${words[found.kind][0]} did not finish, but its nodes run with the new data. Continue it, which keeps their writes. It can be abandoned only until a client writes.`;
+  return { said: writable.length >= quorumSize ? advice(text, goOn) : said, refusal: null };
 }
 
 /** Like `describeUnfinishedReseed`, but only while nodes are kept from starting on their data. */

@@ -26,9 +26,8 @@ import type { MemberStatus } from './member-status.ts';
 import { adviceWhileMissing, nextStepsOf } from './next-steps.ts';
 import type { DesiredMember } from './observed-cluster.ts';
 import {
-  isGenerationSeenToServe,
+  assessUnfinishedReseed,
   isUnprovenGeneration,
-  describeUnfinishedReseed,
   unfinishedGenerationAdvice,
   unfinishedReseed,
   nodesAwaitingDataRollback,
@@ -157,36 +156,23 @@ const RESEEDS = { restore: 'a restore', undoRestore: 'a rollback to earlier data
 
 function reseed(status: ClusterStatus): UnfinishedWork[] {
   const { cluster, members, leaving, hosts } = status;
-  const [found, said] = [unfinishedReseed(cluster), describeUnfinishedReseed(cluster)];
-  if (found === null || said === null) return [];
+  const [found, assessed] = [unfinishedReseed(cluster), assessUnfinishedReseed(status)];
+  if (found === null || assessed === null) return [];
   const { kind, stage, command } = found;
+  const { said, refusal } = assessed;
   const clause = `${RESEEDS[kind]} did not finish`;
+  const work = { kind: 'reseed', clause, advice: said, stays: refusal ? [refusal] : [] } as const;
   const isBlocking = unfinishedGenerationAdvice(cluster) !== null;
-  if (command === null) {
-    // The original command's arguments are unknown, so an apply resumes a restore.
-    const blocks = isBlocking && (kind === 'recover' ? 'all' : 'allButApply');
-    const stays = ['An earlier release started this change, so it can only be finished and then undone.', said];
-    return [{ kind: 'reseed', clause, advice: said, blocks, stays }];
-  }
+  // The original command's arguments are unknown, so an apply resumes a restore.
+  if (command === null) return [{ ...work, blocks: isBlocking && (kind === 'recover' ? 'all' : 'allButApply') }];
   const waiting = [...members, ...leaving].filter(({ nodeId }) => nodesAwaitingDataRollback(cluster).includes(nodeId));
   if (stage === 'abandoned' && waiting.length > 0 && !waiting.some(({ hostId }) => hosts.get(hostId)?.agentConnected))
     return all('waiting', clause, [said]);
-  const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
-  const isSeen = stage === 'begun' && isGenerationSeenToServe(status);
-  const cannot = advice(
-    'The new data has already been served to clients, so the change cannot be abandoned. Continue the change, and then undo it.',
-    goOn,
-  );
   return [
     {
-      kind: 'reseed',
-      clause,
-      advice: isSeen
-        ? advice('The new data has already been served to clients. Continue the change, which keeps its writes.', goOn)
-        : said,
+      ...work,
       stored: storedAs(status, kind === 'recover' ? 'clusterRecover' : 'clusterRestore'),
       blocks: isBlocking && 'all',
-      stays: isSeen || stage === 'served' ? [cannot] : [],
       ifAbandoned:
         'The nodes start with their previous data. If a write to the new data has been accepted by then, nothing is abandoned.',
     },

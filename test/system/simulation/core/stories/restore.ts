@@ -156,6 +156,22 @@ describe('a restore in place', () => {
     expect(await ann.calls.restores.setAside({ clusterId: ann.clusterId })).toMatchObject({ generations: [] });
   });
 
+  story('is not advised to be abandoned once clients can write to the new data', async (ann, stage) => {
+    const { backup } = await backUp(ann, stage);
+    await ann.killedBefore('Check the hosts again', ann.restore(backup));
+    await ann.killedBefore('Mark the cluster as provisioning', ann.abandon());
+    const advised = async () => (await ann.view()).remedies?.map(({ kind }) => kind);
+    const refusals = async () =>
+      (await ann.calls.actions.preview({ kind: 'abandon', clusterId: ann.clusterId })).refusals;
+    expect([await advised(), await refusals()]).toEqual([['continueChange'], []]);
+    await stage.put(1, 'k', 'later');
+    // No sample shows the write yet.
+    expect(await advised()).toEqual(['continueChange']);
+    expect(await until('a refusal', async () => (await refusals())[0])).toContain('cannot be abandoned');
+    await ann.done(ann.restore(backup));
+    await expectServed(stage, 'later');
+  });
+
   story('goes back once, also when that is killed and run again', async (ann, stage) => {
     const { backup, lease } = await backUp(ann, stage);
     await ann.done(ann.restore(backup));
