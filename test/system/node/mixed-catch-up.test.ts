@@ -63,7 +63,7 @@ test.for(mixes)('it catches up from the $source with $release on $where', { time
   await until('the start', () => returning.sample(), DEADLINE_MS);
   await writer.stop();
   await cluster.level(cluster.nodes, DEADLINE_MS);
-  if (mix.source === 'snapshot') expect(returning.log).toContain('received a snapshot');
+  expect(returning.log.includes('received a snapshot')).toBe(mix.source === 'snapshot');
   const earlier = Array.from({ length: KEYS }, (_, at) => pairAt(slots - at));
   expect(await cluster.missingWrites(returning, new Map([...earlier, ...writer.acknowledged]))).toEqual([]);
 });
