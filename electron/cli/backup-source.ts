@@ -5,7 +5,7 @@ import { type S3Login, s3LoginSchema } from '../contract/scheduled-backups.ts';
 import { isLocalPath } from '../shared/local-paths.ts';
 import type { OptionValues } from './command.ts';
 import { UsageError } from './context.ts';
-import { withWaitIndicator } from './follow.ts';
+import { withWaitIndicator } from './progress.ts';
 import { resolveLocalPath } from './local-path.ts';
 import { parseOrThrow } from './options.ts';
 import type { ReadOnlyClient } from './reading-client.ts';

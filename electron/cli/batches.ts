@@ -1,5 +1,5 @@
 /** Runs work that the command line sends to the engine in batches: undo, import, export and lease revocation. */
-import { showProgress } from './follow.ts';
+import { showProgress } from './progress.ts';
 import { onFirstInterrupt } from './signals.ts';
 
 /** Returns the result of the last batch that ran, or null. Ctrl-C stops after the running batch. */

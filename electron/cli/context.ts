@@ -14,9 +14,10 @@ import { formatRerunCommand, withActualCommandName, type OptionOverrides } from 
 import type { EngineHandle } from './engine.ts';
 import { nextStepWithHints } from './hints.ts';
 import { type OutputLines, labelledLines } from './lines.ts';
-import { print, printJson } from './output.ts';
+import { printJson } from './output.ts';
 import { answerPrompts } from './prompts.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
+import { printProse, printReport, type Report } from './report.ts';
 import { wasInterrupted } from './signals.ts';
 import { isGivenStateDirMissing, resolveStateDir } from './state-dir.ts';
 import { isAtTerminal } from './terminal.ts';
@@ -24,6 +25,7 @@ import { isAtTerminal } from './terminal.ts';
 export interface GlobalOptions {
   readonly state?: string;
   readonly json?: boolean;
+  readonly verbose?: boolean;
   readonly sudoPasswordStdin?: boolean;
 }
 
@@ -215,15 +217,15 @@ function engineEnded(isOfCommand: boolean, options: OptionOverrides): CommandFai
 }
 
 /** A result is `ok` unless it says otherwise. Then the exit code is 1. */
-export function printResult(options: GlobalOptions, result: object, lines: () => OutputLines): void {
+export function printResult(options: GlobalOptions, result: object, report: () => Report | OutputLines): void {
   const whole = { ok: true, ...result };
   if (!whole.ok) process.exitCode = 1;
   if (options.json) printJson(whole);
-  else print(lines());
+  else printReport(report());
 }
 
 export function printNote(...lines: string[]): void {
-  print(
+  printProse(
     lines.map((line) => withActualCommandName(line)),
     'stderr',
   );

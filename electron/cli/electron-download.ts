@@ -7,7 +7,7 @@ import { cacheDir } from '../engine/state/computer/folders.ts';
 import { makePrivateFolder } from '../engine/state/computer/private-files.ts';
 import { printNote } from './context.ts';
 import { WINDOW_LATE_AFTER_MS } from './electron-line.ts';
-import { showProgress } from './follow.ts';
+import { showProgress } from './progress.ts';
 import { wasSignalled } from './signals.ts';
 
 /** A download that receives nothing for this long has failed. */

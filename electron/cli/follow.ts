@@ -10,18 +10,13 @@ import {
   engineStopFunctionOf,
 } from './context.ts';
 import { remedyHintsFor } from './hints.ts';
-import { splitLines } from './lines.ts';
-import { clearProgressLines, isTerminal, showProgressLines } from './output.ts';
+import { isShortForm } from './output.ts';
+import { createStepLog, describeProgress, describeRunningSteps, showProgress } from './progress.ts';
+import { addNotes } from './report.ts';
 import { markCommandInterrupted, onFirstInterrupt, wasInterrupted } from './signals.ts';
-import { isPromptOpen } from './terminal.ts';
-
-/** How often progress is redrawn at a terminal. */
-const REDRAWN_MS = 500;
-/** How often progress is printed as a new line if stderr is no terminal. */
-const SAID_AGAIN_MS = 15_000;
 
 /**
- * Follows an operation to its end and prints its steps on stderr. Throws CommandFailure unless it succeeds; an unknown
+ * Follows an operation to its end and shows its progress on stderr. Throws CommandFailure unless it succeeds; an unknown
  * outcome counts as failure. `goOn`: the command that continues the operation after Ctrl-C. `stop`: what Ctrl-C does.
  */
 export async function followOperation(
@@ -30,7 +25,7 @@ export async function followOperation(
   goOn = formatRerunCommand({}),
   stop = engineStopFunctionOf(client),
 ): Promise<Operation> {
-  const said = new Map<string, string>();
+  const logSteps = createStepLog();
   let last: Operation | null = null;
   const left = new AbortController();
   let during = '';
@@ -48,13 +43,13 @@ export async function followOperation(
   };
   // Long-running commands handle Ctrl-C themselves.
   const stopListening = stop === undefined ? null : onFirstInterrupt(onInterrupt);
-  const stopTelling = showProgress(
-    () => last?.steps.filter(({ state }) => state === 'running').map(describeRunning) ?? [],
+  const stopTelling = showProgress(() =>
+    last === null ? [] : (keepsSteps(last) ? describeRunningSteps : describeProgress)(last, Date.now()),
   );
   try {
     for await (const operation of await client.operations.watch({ operationId }, { signal: left.signal })) {
       last = operation;
-      for (const step of operation.steps) describeChange(said, step);
+      if (keepsSteps(operation)) logSteps(operation);
     }
   } catch (error) {
     if (!left.signal.aborted) throw error;
@@ -64,7 +59,10 @@ export async function followOperation(
   }
   if (left.signal.aborted) throw goesOn(last);
   const ended = last ?? (await client.operations.get({ operationId }));
-  if (ended.state === 'succeeded') return ended;
+  if (ended.state === 'succeeded') {
+    if (!keepsSteps(ended)) addNotes(ended.steps.flatMap(describeToleratedFailure));
+    return ended;
+  }
   if (wasInterrupted()) throw interruptedFailureOf(ended, { during, goOn });
   throw new CommandFailure(
     ended.failure ?? {
@@ -75,9 +73,23 @@ export async function followOperation(
   );
 }
 
+/** Whether each step leaves a line. The steps of a drill are its result. */
+const keepsSteps = ({ kind }: Operation): boolean => !isShortForm('stderr') || kind === 'drillRun';
+
+/** An operation can succeed without one of its steps. */
+function describeToleratedFailure({ host, step, state, detail, failure }: OperationStep): string[] {
+  if (state !== 'failed' && state !== 'unknown') return [];
+  const why = failure?.message ?? detail;
+  const what = state === 'failed' ? `"${step}" failed` : `the result of "${step}" is unknown`;
+  return [`${host === null ? '' : `${host}: `}${what}${why === null ? '' : `: ${why}`}`];
+}
+
 /** Prints the outcome, with the commands for what is left to do. `more`: further fields for `--json`. */
 export function printOperationOutcome(given: GlobalOptions, operation: Operation, more?: object): void {
-  printResult(given, { ...more, operation }, () => [operation.outcome ?? operation.title, remedyHintsFor(operation)]);
+  printResult(given, { ...more, operation }, () => ({
+    outcome: operation.outcome ?? operation.title,
+    next: remedyHintsFor(operation),
+  }));
 }
 
 /** Follows an operation to its end, and prints its outcome. */
@@ -119,45 +131,3 @@ export function interruptedFailureOf(
 }
 
 const whereOf = ({ host, step }: OperationStep): string => (host === null ? `"${step}"` : `"${step}" on ${host}`);
-
-/** Shows what the command is waiting for, and for how long. */
-export async function withWaitIndicator<T>(what: string, work: Promise<T>): Promise<T> {
-  const startedAtMs = performance.now();
-  const stopTelling = showProgress(() => [
-    `  ${Math.round((performance.now() - startedAtMs) / 1000)} s so far: ${what}`,
-  ]);
-  return await work.finally(stopTelling);
-}
-
-/** Shows progress: redrawn at a terminal, else as occasional lines. Stops when the returned function is called. */
-export function showProgress(lines: () => readonly string[]): () => void {
-  const isLive = isTerminal('stderr');
-  const tell = (): void => {
-    if (!isLive) printNote(...lines());
-    else if (!isPromptOpen()) showProgressLines(lines());
-  };
-  const ticking = setInterval(tell, isLive ? REDRAWN_MS : SAID_AGAIN_MS);
-  return () => {
-    clearInterval(ticking);
-    clearProgressLines();
-  };
-}
-
-function describeChange(said: Map<string, string>, step: OperationStep): void {
-  const key = `${step.hostId ?? ''}/${step.step}`;
-  if (step.state === 'pending' || said.get(key) === step.state) return;
-  said.set(key, step.state);
-  if (step.state === 'running') return;
-  const tookMs =
-    step.startedAtUnixMs !== null && step.endedAtUnixMs !== null ? step.endedAtUnixMs - step.startedAtUnixMs : null;
-  const took = tookMs === null ? '' : ` (${(tookMs / 1000).toFixed(1)} s)`;
-  const detail = step.detail === null ? '' : `, ${splitLines(step.detail).join(' · ')}`;
-  printNote(`${nameOf(step)}: ${step.state}${detail}${took}`);
-}
-
-const nameOf = ({ host, step }: OperationStep): string => `  ${(host ?? 'cluster').padEnd(10)} ${step}`;
-
-function describeRunning(step: OperationStep): string {
-  const seconds = Math.round((Date.now() - (step.startedAtUnixMs ?? Date.now())) / 1000);
-  return `${nameOf(step)}: ${step.detail ?? `${seconds} s so far`}`;
-}

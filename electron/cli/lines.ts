@@ -4,20 +4,27 @@
  */
 import { styleText } from 'node:util';
 import { escapeUnprintable } from '../../cluster-node/shared/basics/printable.ts';
+import { wrapLine } from './wrap.ts';
 
 export type Colour = 'red' | 'yellow';
 
-/** A line of which some parts have a colour. */
+/** A line of which some parts have a colour. It is never wrapped. */
 export interface ColouredLine {
   readonly parts: readonly { readonly text: string; readonly colour?: Colour | undefined }[];
 }
 
 export type OutputLines = string | ColouredLine | readonly OutputLines[];
 
-/** node:util omits colours if NO_COLOR is set or stdout is no terminal. */
-export function renderLines(lines: OutputLines): string[] {
-  if (typeof lines === 'string') return [escapeUnprintable(lines)];
-  if (!('parts' in lines)) return lines.flatMap(renderLines);
+/** For data among prose, such as a key's value or a line of a file: these lines are never wrapped. */
+export function verbatim(lines: OutputLines): OutputLines {
+  if (typeof lines === 'string') return { parts: [{ text: lines }] };
+  return 'parts' in lines ? lines : lines.map(verbatim);
+}
+
+/** Wraps plain strings at `width`. node:util omits colours if NO_COLOR is set or stdout is no terminal. */
+export function renderLines(lines: OutputLines, width = Number.POSITIVE_INFINITY): string[] {
+  if (typeof lines === 'string') return wrapLine(escapeUnprintable(lines), width);
+  if (!('parts' in lines)) return lines.flatMap((line) => renderLines(line, width));
   return [
     lines.parts
       .map(({ text, colour }) => (colour ? styleText(colour, escapeUnprintable(text)) : escapeUnprintable(text)))

@@ -19,6 +19,7 @@ import { connectToLauncher, detachIfEngineShared, waitUntilResumed } from './lau
 import { splitLines } from './lines.ts';
 import { flushOutput, tolerateClosedOutput, stdoutClosedSignal, print, printJson } from './output.ts';
 import { createCliProgram } from './program.ts';
+import { printHeldNotes } from './report.ts';
 import { exitAsInterrupted, handleLauncherCtrlC, wasInterrupted } from './signals.ts';
 import { formatUsageError } from './wrong-use.ts';
 
@@ -49,6 +50,7 @@ try {
 } catch (error) {
   process.exitCode = report(error);
 }
+printHeldNotes();
 if (helpText !== '') printJson({ ok: true, text: helpText.trimEnd() });
 await waitUntilResumed();
 await flushOutput();

@@ -11,19 +11,27 @@ const HOME = '\x1b[H';
 const CLEAR_LINE = '\x1b[K';
 const CLEAR_BELOW = '\x1b[J';
 
-type Stream = 'stdout' | 'stderr';
+export type Stream = 'stdout' | 'stderr';
 
 let isHeld = false;
 let isReleased = false;
+let isVerbose = false;
 
 export const isTerminal = (stream: Stream): boolean => process[stream].isTTY;
-export const stdoutColumns = (): number => (process.stdout.isTTY ? process.stdout.columns : Number.POSITIVE_INFINITY);
+export const setVerbose = (verbose: boolean): void => void (isVerbose = verbose);
+/** Whether the stream gets the short form of results and progress. See `report.ts`. */
+export const isShortForm = (stream: Stream = 'stdout'): boolean => isTerminal(stream) && !isVerbose;
+
+/** Some terminals report a width of 0. */
+export const columnsOf = (stream: Stream): number =>
+  isTerminal(stream) ? process[stream].columns || 80 : Number.POSITIVE_INFINITY;
 
 const joined = (lines: readonly string[], end = '\n'): string => lines.map((line) => line + end).join('');
 
-export function print(lines: OutputLines, stream: Stream = 'stdout'): void {
+/** Lines are wrapped only if `width` is given. */
+export function print(lines: OutputLines, stream: Stream = 'stdout', width?: number): void {
   clearProgressLines();
-  if (!isReleased) process[stream].write(joined(renderLines(lines)));
+  if (!isReleased) process[stream].write(joined(renderLines(lines, width)));
 }
 
 export function printJson(value: unknown): void {
@@ -39,7 +47,8 @@ export async function printRawData(data: string | Buffer): Promise<void> {
 
 /** Replaces all that the terminal shows. */
 export function redrawScreen(lines: OutputLines): void {
-  if (!isHeld) process.stdout.write(HOME + joined(renderLines(lines), `${CLEAR_LINE}\n`) + CLEAR_BELOW);
+  if (!isHeld)
+    process.stdout.write(HOME + joined(renderLines(lines, columnsOf('stdout') - 1), `${CLEAR_LINE}\n`) + CLEAR_BELOW);
 }
 
 /** Lines of progress at the bottom of the terminal. */
@@ -53,8 +62,7 @@ export function clearProgressLines(): void {
 /** Replaces the lines of progress. Each one is cut to the width of the terminal, so that it never wraps. */
 export function showProgressLines(lines: readonly string[]): void {
   if (isHeld) return;
-  // Some terminals report 0.
-  const columns = process.stderr.columns || 80;
+  const columns = columnsOf('stderr');
   const seen = renderLines(lines.slice(0, (process.stderr.rows || 24) - 2));
   clearProgressLines();
   process.stderr.write(joined(seen.map((line) => line.slice(0, columns - 1))));

@@ -37,6 +37,7 @@ import { whatIfCommands } from './commands/what-if.ts';
 import { type GlobalOptions, rememberSudoPassword, printNote, UsageError } from './context.ts';
 import { addHelpOverview } from './grammar/overview.ts';
 import { checkOptionValues } from './options.ts';
+import { setVerbose } from './output.ts';
 import { secretFromStdin } from './text-input.ts';
 import { showUsageAfterErrors } from './wrong-use.ts';
 
@@ -85,6 +86,7 @@ export function createCliProgram(version: string, output: OutputConfiguration): 
     .version(version)
     .option('--state <dir>', "state directory (default: SYNOD_STATE, or this system's standard location)")
     .option('--json', 'print one JSON object on stdout')
+    .option('--verbose', 'at a terminal, print the full output that a pipe gets')
     .option('--sudo-password-stdin', 'read the sudo password from stdin, for hosts that require it')
     .exitOverride()
     // Commander's built-in help command takes only one word, and no topics.
@@ -99,7 +101,8 @@ export function createCliProgram(version: string, output: OutputConfiguration): 
     })
     .configureOutput(output);
   program.hook('preAction', async (_program, command) => {
-    const { state, sudoPasswordStdin } = program.opts<GlobalOptions>();
+    const { state, sudoPasswordStdin, verbose = false } = program.opts<GlobalOptions>();
+    setVerbose(verbose);
     const word = command.parent === program ? command.name() : '';
     if (word === 'demo' && state !== undefined)
       throw new UsageError(

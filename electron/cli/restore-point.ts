@@ -15,7 +15,7 @@ import type { OptionOverrides } from './rerun-command.ts';
 import { resolveBackupLocation, readBackupSecrets, type backupSourceOptions } from './backup-source.ts';
 import type { OptionValues } from './command.ts';
 import { Interrupted, UsageError } from './context.ts';
-import { showProgress } from './follow.ts';
+import { showProgress } from './progress.ts';
 import { parseTimeOption, integerParser } from './options.ts';
 import { markCommandInterrupted, onFirstInterrupt } from './signals.ts';
 

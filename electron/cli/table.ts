@@ -1,7 +1,8 @@
 import type { TableCell, TableColumns } from '../contract/tables.ts';
 import { escapeUnprintable } from '../../cluster-node/shared/basics/printable.ts';
 import { type Colour, type OutputLines } from './lines.ts';
-import { stdoutColumns } from './output.ts';
+import { columnsOf } from './output.ts';
+import { wrapText } from './wrap.ts';
 
 const GAP = '  ';
 /** Columns whose values are coloured. */
@@ -20,18 +21,18 @@ export function formatTable<Row>(rows: readonly Row[], columns: TableColumns<Row
 
 /**
  * Formats rows as aligned columns. `null` is shown as "unknown". If the terminal is too narrow, long texts wrap within
- * their column, but words are never split, because they may be paths to copy.
+ * their column, but words and commands are never split, because people copy them.
  */
 export function formatGrid(
   headers: readonly string[],
   rows: readonly (readonly TableCell[])[],
-  columns = stdoutColumns(),
+  columns = columnsOf('stdout'),
 ): OutputLines {
   const cells = rows.map((row) => row.map((cell) => (cell === null ? 'unknown' : escapeUnprintable(String(cell)))));
   const widths = fit([headers, ...cells], columns);
   const isJudged = headers.map((header) => judged.has(header));
   const lines = (row: readonly string[]) => {
-    const wrapped = row.map((cell, at) => wrap(cell, widths[at] ?? 0));
+    const wrapped = row.map((cell, at) => wrapText(cell, widths[at] ?? 0));
     const height = Math.max(...wrapped.map((parts) => parts.length));
     const last = (line: number) => wrapped.findLastIndex((parts) => (parts[line] ?? '') !== '');
     return Array.from({ length: height }, (_, line) => ({
@@ -51,7 +52,7 @@ function fit(rows: readonly (readonly string[])[], columns: number): number[] {
   const longest = (lengthOf: (cell: string) => number) =>
     (rows[0] ?? []).map((_, at) => Math.max(...rows.map((row) => lengthOf(row[at] ?? ''))));
   const widths = longest((cell) => cell.length);
-  const narrowest = longest((cell) => Math.max(...cell.split(' ').map((word) => word.length)));
+  const narrowest = longest((cell) => Math.max(...wrapText(cell, 0).map((word) => word.length)));
   const room = columns - GAP.length * (widths.length - 1);
   while (widths.reduce((sum, width) => sum + width, 0) > room) {
     const spare = widths.map((width, at) => (width > (narrowest[at] ?? 0) ? width : 0));
@@ -60,17 +61,4 @@ function fit(rows: readonly (readonly string[])[], columns: number): number[] {
     widths[widest] = (widths[widest] ?? 0) - 1;
   }
   return widths;
-}
-
-function wrap(text: string, width: number): string[] {
-  if (text.length <= width) return [text];
-  const lines: string[] = [];
-  let line = '';
-  for (const word of text.split(' ')) {
-    if (line !== '' && line.length + 1 + word.length > width) {
-      lines.push(line);
-      line = word;
-    } else line = line === '' ? word : `${line} ${word}`;
-  }
-  return [...lines, line];
 }

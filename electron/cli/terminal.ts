@@ -11,6 +11,7 @@ import { ownShellJob } from '../engine/state/computer/programs.ts';
 import { commandEndedSignal, ownsSharedEngine, waitUntilResumed } from './launcher.ts';
 import { type OutputLines, renderLines } from './lines.ts';
 import { clearProgressLines } from './output.ts';
+import { printHeldNotes } from './report.ts';
 import { exitAsInterrupted, markCommandInterrupted, onFirstInterrupt, wasInterrupted } from './signals.ts';
 
 export interface TerminalQuestion {
@@ -84,7 +85,7 @@ async function inForeground(): Promise<void> {
 export function printPromptLines(lines: OutputLines): void {
   // Otherwise the question, which clears the progress lines above it, would erase these lines.
   clearProgressLines();
-  for (const line of renderLines(lines)) screen()?.write(`${line}\n`);
+  for (const line of renderLines(lines, screen()?.columns || 80)) screen()?.write(`${line}\n`);
 }
 
 /** Whether a question is open. */
@@ -115,7 +116,7 @@ export async function askUser({ text, echo, signal }: TerminalQuestion): Promise
     isOpen = false;
     reader.close();
   };
-  const lines = renderLines(text);
+  const lines = renderLines(text, output.columns || 80);
   const lastLine = lines.pop() ?? '';
   printPromptLines(lines);
   if (!echo) output.write(lastLine);
@@ -152,6 +153,7 @@ export async function askUser({ text, echo, signal }: TerminalQuestion): Promise
 
 /** Asks until the answer is yes or no. No answer counts as no. */
 export async function confirm(question: string, above: OutputLines = []): Promise<boolean> {
+  printHeldNotes();
   return await withPromptLock(async () => {
     for (let text: OutputLines = [above, `${question} [yes/no] `]; ; text = 'Type yes or no: ') {
       const answer = (await askUser({ text, echo: true }))?.trim().toLowerCase();
@@ -163,6 +165,7 @@ export async function confirm(question: string, above: OutputLines = []): Promis
 
 /** Asks the person to type `name`. true: the answer matches. */
 export async function confirmName(what: string, name: string): Promise<boolean> {
+  printHeldNotes();
   const answer = await withPromptLock(() => askUser({ text: [what, `Type ${name} to confirm: `], echo: true }));
   const typed = answer?.trim() ?? '';
   if (typed !== '' && typed !== name) printPromptLines(`That is not "${name}".`);

@@ -22,7 +22,8 @@ import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues 
 import { printPlannedSteps } from '../consent.ts';
 import { printResult, UsageError } from '../context.ts';
 import { findHost, fetchStoredCluster } from '../find.ts';
-import { followAndPrintOperation, withWaitIndicator } from '../follow.ts';
+import { followAndPrintOperation } from '../follow.ts';
+import { withWaitIndicator } from '../progress.ts';
 import type { OutputLines } from '../lines.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { commaListOption, durationParser, auditReasonOption } from '../options.ts';

@@ -35,7 +35,8 @@ import { defineCommand, defineCommandGroup, type OptionValues } from '../command
 import { printPlannedSteps } from '../consent.ts';
 import { printNote, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster, findNodeOrFormerMember, fetchStoredCluster } from '../find.ts';
-import { followAndPrintOperation, withWaitIndicator } from '../follow.ts';
+import { followAndPrintOperation } from '../follow.ts';
+import { withWaitIndicator } from '../progress.ts';
 import { resolveLocalPath } from '../local-path.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { parseOrThrow, repeatedOption, requiredOption, integerParser, auditReasonOption } from '../options.ts';

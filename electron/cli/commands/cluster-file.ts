@@ -26,8 +26,9 @@ import {
   withReadOnlyEngine,
 } from '../context.ts';
 import { fetchStoredCluster } from '../find.ts';
-import { followOperation, printOperationOutcome, withWaitIndicator } from '../follow.ts';
-import { splitLines } from '../lines.ts';
+import { followOperation, printOperationOutcome } from '../follow.ts';
+import { withWaitIndicator } from '../progress.ts';
+import { splitLines, verbatim } from '../lines.ts';
 import { resolveLocalPath } from '../local-path.ts';
 import { commaListOption, downgradeOption, auditReasonOption, yesOption } from '../options.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
@@ -58,11 +59,11 @@ export const clusterFileCommand = defineCommand('cluster file [cluster]', {
   run(given) {
     if (given.schema && given.cluster !== undefined) throw new UsageError('specify either a cluster or --schema');
     const schema = given.schema && clusterFileJsonSchema();
-    if (schema) return printResult(given, { schema }, () => splitLines(JSON.stringify(schema, null, 2)));
+    if (schema) return printResult(given, { schema }, () => verbatim(splitLines(JSON.stringify(schema, null, 2))));
     return withEngine(given, async (client) => {
       const { clusterId } = await fetchStoredCluster(client, given.cluster);
       const { text } = await client.clusterFiles.write({ clusterId });
-      printResult(given, { text }, () => splitLines(text));
+      printResult(given, { text }, () => verbatim(splitLines(text)));
     });
   },
 });

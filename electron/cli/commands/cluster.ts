@@ -15,6 +15,7 @@ import {
 import { printNote, printResult } from '../context.ts';
 import { findCluster, fetchStoredCluster } from '../find.ts';
 import { followAndPrintOperation, printOperationOutcome } from '../follow.ts';
+import { verbatim } from '../lines.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { consentOptions, auditReasonOption, yesOption } from '../options.ts';
 
@@ -27,7 +28,7 @@ export const clusterCommands = [
     async run({ user, ...given }, client) {
       const { clusterId } = await fetchStoredCluster(client, given.cluster);
       const access = await client.clusters.access({ clusterId, user });
-      printResult(given, access, () => etcdctlStatusCommand(access));
+      printResult(given, access, () => verbatim(etcdctlStatusCommand(access)));
       if (given.json) return;
       const who =
         user === undefined

@@ -74,7 +74,7 @@ function valueNow(): string {
 
 it('says that a search for deleted keys ends at the last compaction', async () => {
   expect(await failureOf('kv find --deleted')).toBeNull();
-  expect(print).toHaveBeenCalledWith('No matching key was deleted since the last compaction.');
+  expect(vi.mocked(print).mock.calls.flat(2)).toContain('No matching key was deleted since the last compaction.');
 });
 
 it('advises no command that undoes a restore whose answer was lost with the console', async () => {

@@ -12,7 +12,7 @@ import { readAgeIdentity } from '../backup-source.ts';
 import type { OptionValues } from '../command.ts';
 import { CommandFailure, toCliFailure, printNote, UsageError } from '../context.ts';
 import { findNode, fetchStoredCluster } from '../find.ts';
-import { showProgress } from '../follow.ts';
+import { showProgress } from '../progress.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { clusterOption, parseTimeOption, auditReasonOption, yesOption } from '../options.ts';
 import { recoveryHints } from '../stopped.ts';

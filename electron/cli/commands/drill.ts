@@ -3,7 +3,8 @@ import { MAX_SIMULATED_NODES, seedOfRepetition } from '../../contract/drills.ts'
 import { defineCommand, defineCommandGroup } from '../command.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
 import { fetchStoredCluster } from '../find.ts';
-import { withWaitIndicator } from '../follow.ts';
+import { verbatim } from '../lines.ts';
+import { withWaitIndicator } from '../progress.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { integerParser } from '../options.ts';
 import { printRawData, printJson } from '../output.ts';
@@ -65,7 +66,9 @@ export const drillCommands = [
     async run(given, client) {
       const drill = await client.drills.delete({ name: given.name });
       const file = drill.text.trimEnd().split(/\r?\n/);
-      printResult(given, { drill }, () => [`# Deleted the saved drill ${drill.name}. This was its file:`, file]);
+      printResult(given, { drill }, () =>
+        verbatim([`# Deleted the saved drill ${drill.name}. This was its file:`, file]),
+      );
     },
   }),
   defineCommand('drill check <drill>', {

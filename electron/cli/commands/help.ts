@@ -8,7 +8,7 @@ import { fishCompletion } from '../completion/fish.ts';
 import { commandCompletionsOf } from '../completion/words.ts';
 import { zshCompletion } from '../completion/zsh.ts';
 import { printResult, UsageError } from '../context.ts';
-import { splitLines } from '../lines.ts';
+import { splitLines, verbatim } from '../lines.ts';
 import { helpTopics } from '../topics.ts';
 
 const scripts = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion };
@@ -27,7 +27,7 @@ export const helpCommands = (program: Command) => [
       }
       // This file is bundled into dist/cli/, where the build puts the pages.
       const text = readFileSync(new URL(`runbooks/${name}.md`, import.meta.url), 'utf8');
-      printResult(given, { name, text }, () => splitLines(forTerminal(text)));
+      printResult(given, { name, text }, () => verbatim(splitLines(forTerminal(text))));
     },
   }),
   defineCommand('completion <shell>', {
@@ -38,7 +38,7 @@ export const helpCommands = (program: Command) => [
     engine: 'none',
     run(given) {
       const script = scripts[given.shell](commandCompletionsOf(program));
-      printResult(given, { script }, () => splitLines(script));
+      printResult(given, { script }, () => verbatim(splitLines(script)));
     },
   }),
   defineCommand('help [words...]', {
@@ -47,7 +47,7 @@ export const helpCommands = (program: Command) => [
     run({ words, ...given }) {
       const topic = words.join('-');
       const text = Object.hasOwn(helpTopics, topic) ? helpTopics[topic] : undefined;
-      if (text !== undefined) return printResult(given, { text }, () => splitLines(text));
+      if (text !== undefined) return printResult(given, { text }, () => verbatim(splitLines(text)));
       const found = words.reduce<Command | undefined>((above, word) => above && findSubcommand(above, word), program);
       if (!found) throw new UsageError(`no help for "${words.join(' ')}". Use a command, or one of ${TOPICS}.`);
       found.outputHelp();

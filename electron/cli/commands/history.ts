@@ -12,7 +12,7 @@ import { auditColumns } from '../../contract/tables.ts';
 import { defineCommand, defineCommandGroup } from '../command.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
 import { clusterIdsContaining } from '../find.ts';
-import { type OutputLines, joinParagraphs } from '../lines.ts';
+import { type OutputLines, joinParagraphs, verbatim } from '../lines.ts';
 import { historyPeriodFromOptions, periodFromOptions, periodOptions, integerParser } from '../options.ts';
 import { saveOutputFile } from '../output-file.ts';
 import { printRawData } from '../output.ts';
@@ -73,7 +73,7 @@ export const historyCommands = [
         .query({ keys, ...period, maxPoints, mean, source, fillsGaps: true })
         .finally(() => clearTimeout(slow));
       if (batch.notice !== null) printNote(batch.notice);
-      printResult(given, batch, () => csv(batch));
+      printResult(given, batch, () => verbatim(csv(batch)));
     },
   }),
   defineCommand('history export', {

@@ -19,7 +19,7 @@ import { defineCommand, type OptionValues } from '../command.ts';
 import { confirmPreview } from '../consent.ts';
 import { Interrupted, printResult, UsageError } from '../context.ts';
 import { fetchStoredCluster } from '../find.ts';
-import { showProgress } from '../follow.ts';
+import { showProgress } from '../progress.ts';
 import { openLargeInput } from '../large-input.ts';
 import { resolveLocalPath } from '../local-path.ts';
 import { saveOutputFile } from '../output-file.ts';

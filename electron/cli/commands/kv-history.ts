@@ -13,6 +13,7 @@ import { formatRerunCommand } from '../rerun-command.ts';
 import { defineCommand } from '../command.ts';
 import { confirmPreview } from '../consent.ts';
 import { CommandFailure, toCliFailure, printNote, printResult, setRerunOptions } from '../context.ts';
+import { verbatim } from '../lines.ts';
 import { integerParser } from '../options.ts';
 import { formatTable } from '../table.ts';
 import {
@@ -79,7 +80,7 @@ export const keyHistoryCommands = [
       const range = { from: from ?? known?.versions[1]?.readAt ?? noEarlier(key), to: to ?? known?.revision ?? 1 };
       const diff = await readClusterWithAdvice(client, at.clusterId, () => client.kv.diff({ ...at, ...range }));
       printNote(`- revision ${range.from}, + revision ${range.to}`);
-      printResult(given, { ...range, ...diff }, () => diffLines(diff));
+      printResult(given, { ...range, ...diff }, () => verbatim(diffLines(diff)));
     },
   }),
   defineCommand('kv restore <key>', {

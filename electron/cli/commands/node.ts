@@ -6,6 +6,7 @@ import { defineCommand, defineCommandGroup } from '../command.ts';
 import { printResult } from '../context.ts';
 import { findNode } from '../find.ts';
 import { printOperationOutcome } from '../follow.ts';
+import { verbatim } from '../lines.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { clusterOption, integerParser, auditReasonOption, yesOption } from '../options.ts';
 
@@ -40,7 +41,7 @@ export const nodeCommands = [
     async run(given, client) {
       const { nodeId } = findNode(await awaitObservedCluster(client, given.cluster), given.node);
       const { lines } = await client.nodes.log({ nodeId, lines: given.lines });
-      printResult(given, { nodeId, lines }, () => lines.map(readable));
+      printResult(given, { nodeId, lines }, () => verbatim(lines.map(readable)));
     },
   }),
   defineCommand('failover <node>', {

@@ -26,7 +26,8 @@ import {
 } from '../consent.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
 import { findNodeOrFormerMember, parseNewName, fetchStoredCluster } from '../find.ts';
-import { followAndPrintOperation, followOperation, printOperationOutcome, withWaitIndicator } from '../follow.ts';
+import { followAndPrintOperation, followOperation, printOperationOutcome } from '../follow.ts';
+import { withWaitIndicator } from '../progress.ts';
 import { indented, type OutputLines } from '../lines.ts';
 import {
   restorePointOptions,

@@ -16,7 +16,7 @@ import type { EngineClient } from '../../serve/engine-socket.ts';
 import { withActualCommandName, formatSynodCommand } from '../rerun-command.ts';
 import { defineCommand } from '../command.ts';
 import { printResult, UsageError } from '../context.ts';
-import { withWaitIndicator } from '../follow.ts';
+import { withWaitIndicator } from '../progress.ts';
 import { resolveLocalPath } from '../local-path.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { repeatedOption, integerParser } from '../options.ts';

@@ -27,14 +27,17 @@ export interface AtTerminal {
   readonly ended: Promise<Ended>;
 }
 
-/** `program`: what to run in its place, with its first arguments. */
+/**
+ * `program`: what to run in its place, with its first arguments. `COLUMNS` in `env` sets the terminal's width; by default,
+ * it is wide enough that no sentence is wrapped.
+ */
 export function synodAtTerminal(
   args: readonly string[],
   env: NodeJS.ProcessEnv,
   program: readonly string[] = [process.execPath, ...synodArguments()],
 ): AtTerminal {
   // The shell outlives a Ctrl-C that the terminal sends to all who are at it, to say how the command ended.
-  const session = `trap : INT; stty -g; "$@"; code=$?; echo; echo "ended $code"; stty -g`;
+  const session = `trap : INT; stty cols ${env['COLUMNS'] ?? 400} rows 50; stty -g; "$@"; code=$?; echo; echo "ended $code"; stty -g`;
   const words = ['sh', '-c', session, 'sh', ...program, ...args].map((word) => `'${word.replaceAll("'", `'\\''`)}'`);
   const child = spawn(SCRIPT, ['-qfc', words.join(' '), '-E', 'always', '/dev/null'], {
     cwd: root,

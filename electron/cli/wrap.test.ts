@@ -1,0 +1,34 @@
+import { expect, it } from 'vitest';
+import { wrapLine } from './wrap.ts';
+
+it('wraps at spaces, and indents the rest as far as the text of the first line', () => {
+  expect(wrapLine('  - node-2 has not answered for 12 s, so writes stop', 32)).toEqual([
+    '  - node-2 has not answered for',
+    '    12 s, so writes stop',
+  ]);
+  expect(wrapLine('  next:      Free some space on the disk.', 30)).toEqual([
+    '  next:      Free some space',
+    '             on the disk.',
+  ]);
+});
+
+it.each([
+  ['To start the node: ', 'synod --state /tmp/a node start node-1 --cluster orders', ''],
+  ['To confirm: ', "npm run synod -- cluster restart orders --why 'Slow. Very slow, even' --yes", ''],
+  ['First run ', 'synod cluster apply orders --yes', '. Then look at the status again.'],
+  ['Run ', '"synod cluster stop-operation orders"', ' and try again later.'],
+  ['Look at the output of ', '`smartctl -a /dev/vda | grep -i error`', ' on the host.'],
+  ['Connect a client: ', 'eval "$(synod cluster access orders --env)"', ''],
+  ['Run this on the host: ', 'sudo loginctl enable-linger deploy', ''],
+])('keeps the command in "%s%s%s" on one line at every width', (before, command, after) => {
+  for (let width = 20; width <= 100; width++) {
+    const lines = wrapLine(before + command + after, width);
+    expect(lines.filter((line) => line.includes(command))).toHaveLength(1);
+    expect(lines.filter((line) => line.length > width && !line.startsWith(command))).toEqual([]);
+    expect(lines.join(' ')).toBe(before + command + after);
+  }
+});
+
+it('keeps the space at the end of a question', () => {
+  expect(wrapLine('Writes stop. Do it? [yes/no] ', 20)).toEqual(['Writes stop. Do it?', '[yes/no] ']);
+});
