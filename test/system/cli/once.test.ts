@@ -1,4 +1,4 @@
-/** installed.test.ts runs the whole demo, with the real runtime and the default timeouts. */
+/** test/release/cli/installed.test.ts runs the whole demo, with the real runtime and the default timeouts. */
 import { describe, expect, it } from 'vitest';
 import { isBuilt, startSynod } from '../../fixtures/cli/synod.ts';
 

@@ -1,7 +1,7 @@
 /**
  * What the releases stored, on the operator's computer and on hosts, opens whole in this one.
  *
- * To keep CI quick, each group runs some older releases outside `core/`, in `earlier-releases.test.ts`. Nodes of 0.1.1
+ * To keep CI quick, each group runs some older releases in `test/release`, in `earlier-releases.test.ts`. Nodes of 0.1.1
  * are tested in a recovery. Version 0.2.1 has the same formats as 0.3.0, so only its invocations are replayed.
  */
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
@@ -87,7 +87,7 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     await run('lab down --yes');
   });
 
-  // The releases between are in ../earlier-releases.test.ts.
+  // The releases between are in test/release/cli/earlier-releases.test.ts.
   test('reads all that 0.5.0 has stored, and replaces its nodes in turn', { timeout: 300_000 }, () =>
     upgradeFrom('0.5.0', { writes: ['clients limit billing --rate 100 --ttl 1h --yes'], afterUpgrade: expectLimit }),
   );

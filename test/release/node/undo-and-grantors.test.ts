@@ -12,7 +12,7 @@ import { failOverTo } from '../../fixtures/crash/partition.ts';
 import { COMMIT_OF, hasReleased, releasedBundle } from '../../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
-import { clusterId, dataConsole } from './data-console.ts';
+import { clusterId, dataConsole } from '../../system/node/data-console.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 

@@ -15,7 +15,7 @@ import { readBackup } from '../../../electron/engine/changes/backup/backup-file.
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { GrpcChannel } from '../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import { clientOf, creation, watch } from '../../fixtures/conversation.ts';
-import { ask } from './ask.ts';
+import { ask } from '../../system/etcd/ask.ts';
 import { Random, randomRequest } from '../../fixtures/etcd/random-requests.ts';
 import { ETCDCTL, etcdReleases, hasEtcd, hasEtcdctl, startEtcd } from '../../fixtures/etcd/real-etcd.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';

@@ -6,7 +6,7 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, test } from 'vitest';
 import { sectionsOf } from '../../fixtures/runbooks/page.ts';
 import { until } from '../../fixtures/until.ts';
-import { Site } from '../runbooks/site.ts';
+import { Site } from '../../system/runbooks/site.ts';
 import { skipWithout, WAIT_MS } from './client-site.ts';
 import { startApiServer } from './kube-apiserver.ts';
 

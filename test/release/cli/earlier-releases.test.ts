@@ -1,7 +1,7 @@
 /** The releases that core/released-state.test.ts leaves out. */
 import { expect, test } from 'vitest';
 import { hasReleased } from '../../fixtures/released-bundle.ts';
-import { type Call, upgradeFrom } from './upgrade-from.ts';
+import { type Call, upgradeFrom } from '../../system/cli/upgrade-from.ts';
 
 test.runIf(hasReleased()).for([
   ['0.2.0', {}],

@@ -6,7 +6,7 @@ import { builtInDrills } from '../../../electron/engine/drills/file/library.ts';
 import { expectDrillPassed, forBusyMachine } from '../../fixtures/measured.ts';
 import type { Sabotage } from '../../fixtures/node-bundle.ts';
 import { until } from '../../fixtures/until.ts';
-import { DrilledCluster } from './drilled-cluster.ts';
+import { DrilledCluster } from '../../system/engine/drilled-cluster.ts';
 
 const STOP_WRITES = new Set(['full-disks', 'power-cut']);
 
