@@ -13,7 +13,12 @@ const native = { experimental: { viteModuleRunner: false, nodeLoader: false } };
 
 export default defineConfig({
   test: {
-    reporters: ['default', './test/run/costs/reporter.ts', './test/run/count-reporter.ts'],
+    reporters: [
+      'default',
+      './test/run/costs/reporter.ts',
+      './test/run/count-reporter.ts',
+      './test/run/results/reporter.ts',
+    ],
     fsModuleCache: true,
     fsModuleCachePath: 'node_modules/.cache/transformed',
     testTimeout: 60_000,

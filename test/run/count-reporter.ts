@@ -47,7 +47,7 @@ export default class CountReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly unknown[]): void {
     const allowsAll = process.env[ALLOW_SKIPS] === '1';
     // After a failed hook, its tests are skipped.
-    const reasons = this.#namePattern ? [] : modules.filter((module) => module.ok()).flatMap(reasonsIn);
+    const reasons = this.#namePattern ? [] : modules.filter((module) => module.ok()).flatMap(skipReasonsIn);
     const refused = allowsAll ? [] : reasons;
     for (const [reason, { length }] of Map.groupBy(reasons, String))
       say(`${allowsAll ? '' : 'FAIL '}skipped ${length}: ${reason}`);
@@ -70,7 +70,7 @@ export default class CountReporter implements Reporter {
 }
 
 /** The reason of each skipped test. One that gives none shares that of its file. */
-function reasonsIn(module: TestModule): string[] {
+export function skipReasonsIn(module: TestModule): string[] {
   const skipped = testsIn([module], 'skipped');
   const told = skipped.map(reasonOf);
   const ofFile = told.find((reason) => reason !== null);

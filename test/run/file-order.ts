@@ -1,34 +1,33 @@
-/**
- * The order of the test files that start processes. The files of each folder are spread over the run, so that those that mostly wait
- * run beside those that keep a core busy, and so are the files without a turn (turns.ts). Folders with long files end early, so that all workers end together.
- */
+/** Orders the system test files by their measured cost. */
 import { relative } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { groupOf } from './groups.ts';
+import { COMMITTED_COSTS, type Cost, readCosts } from './costs/table.ts';
 import { needsTurn } from './turns.ts';
 
-/** These take minutes, and start first. */
-const LONGEST = /\/(shipped-drills|installed|members|rolling|rotation|moved-host|site)\.test\.ts$/;
-const WITH_LONG_FILES = /^(hosts|lab|engine|cli|e2e|desktop|clients|bench|without a turn)$/;
-/** The share of the run in which they start. */
-const LONG_ONES_WITHIN = 0.7;
+/** Assumed for a file that has not been measured. It starts early, in case it is long. */
+const UNKNOWN_WALL_SECONDS = 60;
 
 export default class FileOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const sorted = await super.sort(files);
-    const { unit = [], system = [] } = Object.groupBy(sorted, ({ project }) =>
+    const { unit = [], system = [] } = Object.groupBy(await super.sort(files), ({ project }) =>
       project.name === 'system' ? 'system' : 'unit',
     );
-    const folders = Map.groupBy(system, ({ moduleId }) =>
-      needsTurn(moduleId) ? groupOf(relative(process.cwd(), moduleId)) : 'without a turn',
-    );
-    const spread = [...folders].flatMap(([folder, ofFolder]) => {
-      const within = WITH_LONG_FILES.test(folder) ? LONG_ONES_WITHIN : 1;
-      return ofFolder.map((file, at) => ({
-        file,
-        startsAt: LONGEST.test(file.moduleId) ? -1 : (within * at) / ofFolder.length,
-      }));
-    });
-    return [...unit, ...spread.toSorted((one, other) => one.startsAt - other.startsAt).map(({ file }) => file)];
+    const costs = readCosts(COMMITTED_COSTS);
+    return [...unit, ...orderByCost(system, ({ moduleId }) => costs.get(relative(this.ctx.config.root, moduleId)))];
   }
+}
+
+/**
+ * The longest files start first, so that all workers end together. The files that need no turn (turns.ts) are spread over
+ * the run, so that they wait while the others keep the cores busy.
+ */
+export function orderByCost<File>(files: readonly File[], costOf: (file: File) => Cost | undefined): File[] {
+  const secondsOf = (file: File) => costOf(file)?.wallSeconds ?? UNKNOWN_WALL_SECONDS;
+  const longestFirst = files.toSorted((one, other) => secondsOf(other) - secondsOf(one));
+  const queues = Map.groupBy(longestFirst, (file) => needsTurn(costOf(file)));
+  const placed = [...queues.values()].flatMap((queue) => {
+    const secondsBefore = (end: number) => queue.slice(0, end).reduce((sum, file) => sum + secondsOf(file), 0);
+    return queue.map((file, at) => ({ file, startRatio: secondsBefore(at) / (secondsBefore(queue.length) || 1) }));
+  });
+  return placed.sort((one, other) => one.startRatio - other.startRatio).map(({ file }) => file);
 }

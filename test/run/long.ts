@@ -2,6 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { Argument, Command } from 'commander';
 import { trials } from '../long/trials/trials.ts';
+import { SIMULATIONS, SIMULATOR } from './simulations.ts';
 import { BUILD, runScript, say, testRun, VITEST } from './test-run.ts';
 
 interface Group {
@@ -9,16 +10,6 @@ interface Group {
   readonly scripts: readonly (readonly string[])[];
 }
 
-const SIMULATOR = 'test/simulation/main.ts';
-const SIMULATIONS = [
-  { words: [], seeds: 5000 },
-  { words: ['--recovery'], seeds: 2000 },
-  { words: ['--forgetting'], seeds: 2000 },
-  { words: ['--leases'], seeds: 2000 },
-  { words: ['--server'], seeds: 2000 },
-  { words: ['--races'], seeds: 200 },
-  { words: ['fleet'], seeds: 3000 },
-];
 const firstSeed = randomInt(1e6, 1e9);
 
 const groups: Readonly<Record<string, Group>> = {

@@ -2,12 +2,10 @@
  * `npm test`: the checks, the unit tests, the simulations' fixed samples and the main job. They need only what npm installs.
  * `npm test -- FILE… [OPTIONS]` runs any test files, with vitest's options.
  */
-import { mkdtempSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join, normalize } from 'node:path';
 import { root } from '../fixtures/built.ts';
 import { testFiles } from './groups.ts';
-import { BUILD, isLinux, runScript, say, testRun, VITEST } from './test-run.ts';
+import { BUILD, isLinux, runScript, say, testRun, VITEST, withEmptyHome } from './test-run.ts';
 
 const ALL_BUT_SYSTEM = [
   '--project=!system',
@@ -15,13 +13,6 @@ const ALL_BUT_SYSTEM = [
   '--reporter=./test/run/costs/reporter.ts',
   '--reporter=./test/run/count-reporter.ts',
 ];
-const PERSONAL_VARIABLES = /^(XDG_\w+|SSH_\w+|SYNOD_STATE|(WAYLAND_)?DISPLAY|DBUS_\w+|\w+_proxy)$/i;
-
-/** The tests then cannot read or change the user's own settings, keys and clusters. */
-function withEmptyHome(): NodeJS.ProcessEnv {
-  const kept = Object.entries(process.env).filter(([name]) => !PERSONAL_VARIABLES.test(name));
-  return { ...Object.fromEntries(kept), HOME: mkdtempSync(join(tmpdir(), 'home-')) };
-}
 
 async function runAll(): Promise<boolean> {
   say(
@@ -32,8 +23,8 @@ async function runAll(): Promise<boolean> {
   const env = withEmptyHome();
   // Side by side, because each leaves a core idle at its start or end.
   const [isChecked, isTested] = await Promise.all([
-    !isLinux || runScript(['test/run/check.ts'], env),
-    runScript([...VITEST, ...ALL_BUT_SYSTEM], env),
+    !isLinux || runScript(['test/run/check.ts'], { env }),
+    runScript([...VITEST, ...ALL_BUT_SYSTEM], { env }),
   ]);
   if (isTested && !isChecked) say('A check has failed: see FAIL above. "npm run check" repeats the checks.');
   return isChecked && isTested;
@@ -49,7 +40,7 @@ async function runChosen(words: readonly string[]): Promise<boolean> {
   if (unknown.length > 0) return false;
   // System tests keep the home folder, which has the set-up's programs and npm's settings.
   const hasSystemTest = names.some((name) => isAmong(name, testFiles.system));
-  return runScript([...VITEST, ...words], hasSystemTest ? process.env : withEmptyHome());
+  return runScript([...VITEST, ...words], { env: hasSystemTest ? process.env : withEmptyHome() });
 }
 
 const chosen = process.argv.slice(2);

@@ -1,19 +1,28 @@
 /** `npm run test:system [-- GROUP…]`: the tests that need root, a browser, Electron, other programs, or much time. */
 import { Argument, Command } from 'commander';
-import { systemGroups } from './groups.ts';
-import { isLinux, runScript, testRun, VITEST } from './test-run.ts';
+import { root } from '../fixtures/built.ts';
+import { COMMITTED_COSTS, MEASURED_COSTS, readCosts, updateCosts } from './costs/table.ts';
+import { systemFiles, systemGroups, testFiles } from './groups.ts';
+import { runSystemTests } from './results/system-run.ts';
+import { TreeResults } from './results/tree-results.ts';
+import { isLinux, say, testRun } from './test-run.ts';
 
 const command = new Command('npm run test:system --')
-  .description('Runs the system tests. They need root on Debian, and "npm run test:setup" first.')
+  .description(
+    'Runs the system tests that have not passed on this tree yet. They need root on Debian, and "npm run test:setup" first.',
+  )
   .addArgument(
     new Argument('[groups...]', 'only these; "core" is the part of each group that CI runs').choices(
       [...systemGroups.keys()].sort(),
     ),
-  );
+  )
+  .option('--again', 'also run the files that have passed on this tree')
+  .option('--save-costs', `run nothing, but copy the costs measured in this checkout to ${COMMITTED_COSTS}`);
 command.addHelpText(
   'after',
   `
-Each group is a folder of test/system. Some names need explaining:
+Each group is a folder of test/system and test/release. Without a group, only test/system runs.
+Some names need explaining:
   node          real nodes, without a console
   cluster-node  parts of the node that need root
   engine        the engine, with real clusters over SSH
@@ -24,7 +33,16 @@ Each group is a folder of test/system. Some names need explaining:
   cli, demo     the command line`,
 );
 if (!isLinux) command.error('The system tests need Linux.');
-const groups = command.parse().args;
+const { again, saveCosts } = command.parse().opts<{ again?: true; saveCosts?: true }>();
 
-const files = groups.flatMap((group) => systemGroups.get(group) ?? []);
-await testRun(() => runScript([...VITEST, '--project=system', ...files]));
+if (saveCosts) {
+  const rows = [...readCosts(MEASURED_COSTS)].filter(([file]) => testFiles.system?.includes(file));
+  updateCosts(COMMITTED_COSTS, rows);
+  say(`Updated ${rows.length} of ${testFiles.system?.length} files in ${COMMITTED_COSTS}.`);
+} else {
+  const chosen = new Set(command.args.flatMap((group) => systemGroups.get(group) ?? []));
+  const files = command.args.length === 0 ? systemFiles : [...chosen];
+  const results = new TreeResults(root);
+  if (again) results.forgetPasses(files);
+  await testRun(() => runSystemTests(results, files, ['--project=system']));
+}

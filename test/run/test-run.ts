@@ -1,7 +1,7 @@
 /** What the test commands share: a temporary folder, programs that run in it, and an end that leaves nothing behind. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, realpathSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
 import { constants, tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -11,6 +11,7 @@ import { newRunId, ownProcessesFromNow } from './process-marks.ts';
 
 /** The nodes' unix sockets lie deep below the run's folder, and their paths may have 100 bytes. */
 const LONGEST_PARENT_BYTES = 16;
+const PERSONAL_VARIABLES = /^(XDG_\w+|SSH_\w+|SYNOD_STATE|(WAYLAND_)?DISPLAY|DBUS_\w+|\w+_proxy)$/i;
 
 export const isLinux = process.platform === 'linux';
 export const say = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -71,16 +72,33 @@ function startSweeper(folder: string): () => Promise<number> {
   };
 }
 
-/** Runs a script of this tree, and says whether it has succeeded. */
-export async function runScript(words: readonly string[], env = process.env): Promise<boolean> {
-  if (isInterrupted) return false;
+interface ScriptOptions {
+  readonly env?: NodeJS.ProcessEnv;
+  /** Receives what the script passes to `process.send`. */
+  readonly onMessage?: (message: unknown) => void;
+}
+
+/**
+ * Runs a script of this tree, and says whether it has succeeded. After an interruption it never answers and passes on no
+ * message, because tests then fail through no fault of their own.
+ */
+export async function runScript(words: readonly string[], { env, onMessage }: ScriptOptions = {}): Promise<boolean> {
+  const never = new Promise<never>(() => {});
+  if (isInterrupted) return never;
   const child = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', ...words], {
     cwd: root,
     env,
-    stdio: ['ignore', 'inherit', 'inherit'],
+    stdio: ['ignore', 'inherit', 'inherit', ...(onMessage ? (['ipc'] as const) : [])],
   });
-  await once(child, 'exit');
-  return child.exitCode === 0;
+  child.on('message', (message) => isInterrupted || onMessage?.(message));
+  await once(child, 'close');
+  return isInterrupted ? never : child.exitCode === 0;
+}
+
+/** The tests then cannot read or change the user's own settings, keys and clusters. */
+export function withEmptyHome(): NodeJS.ProcessEnv {
+  const kept = Object.entries(process.env).filter(([name]) => !PERSONAL_VARIABLES.test(name));
+  return { ...Object.fromEntries(kept), HOME: mkdtempSync(join(tmpdir(), 'home-')) };
 }
 
 export const BUILD = ['electron/cli/launch.js', '--prepare-only'];

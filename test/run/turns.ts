@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { availableParallelism } from 'node:os';
 import type { TestProject } from 'vitest/node';
+import type { Cost } from './costs/table.ts';
 
 declare module 'vitest' {
   interface ProvidedContext {
@@ -15,32 +16,12 @@ declare module 'vitest' {
 
 export const CORES = Math.min(availableParallelism(), 4);
 
-/** These work at a low priority, or mostly wait and have at most a few nodes. */
-const WITHOUT_TURN = [
-  'cli/installed',
-  'cli/restore-moment',
-  'clients/patroni',
-  'released/released',
-  'node/recovery-point',
-  'run/test-run',
-  'runbooks/runbooks',
-  'agent/pause',
-  'agent/supervisor',
-  'desktop/graphics',
-  'hosts/home-unit',
-  'hosts/logins',
-  'hosts/strict-hosts',
-  'hosts/system-unit',
-  'lab/lab',
-  'lab/variations',
-  'ssh/exec',
-  'ssh/failures',
-  'ssh/openssh-login',
-  'ssh/shell',
-];
+/** A file that uses less of a core than this mostly waits. */
+const MIN_CORE_RATIO = 0.3;
 
-export const needsTurn = (path: string): boolean =>
-  !WITHOUT_TURN.some((name) => path.endsWith(`/test/system/${name}.test.ts`));
+/** A file whose cost is unknown needs a turn. */
+export const needsTurn = (cost: Cost | undefined): boolean =>
+  cost === undefined || cost.cpuSeconds >= MIN_CORE_RATIO * cost.wallSeconds;
 
 /** A worker connects, has its turn when it receives a line, and keeps it until the connection ends. */
 export async function setup(project: TestProject): Promise<() => void> {

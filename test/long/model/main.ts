@@ -1,9 +1,8 @@
 /** Model-checks the protocol: every search must hold, and must fail for each rule that is switched off. */
-import { spawnSync } from 'node:child_process';
 import { Command, Option } from 'commander';
 import { say } from '../../run/test-run.ts';
 import { CONTROLS, SEARCHES } from './searches.ts';
-import { type Outcome, search } from './spin.ts';
+import { modelObstacle, type Outcome, search } from './spin.ts';
 
 const names = [...Object.keys(SEARCHES), ...Object.keys(CONTROLS)];
 const { only = names, trace = false } = new Command('npm run test:long -- model')
@@ -13,9 +12,9 @@ const { only = names, trace = false } = new Command('npm run test:long -- model'
   .parse()
   .opts<{ only?: string[]; trace?: boolean }>();
 
-for (const program of ['spin', 'gcc']) {
-  if (spawnSync(program, ['--version']).error === undefined) continue;
-  say(`${program} is not installed. Run "npm run test:setup", or install Debian's packages spin, gcc and libc6-dev.`);
+const obstacle = modelObstacle();
+if (obstacle !== null) {
+  say(obstacle);
   process.exit(1);
 }
 

@@ -1,5 +1,5 @@
 /** Compiles and runs one search of paxos.pml, and reads what SPIN's verifier prints. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,6 +13,14 @@ export type Outcome =
   | { readonly kind: 'holds'; readonly states: number }
   | { readonly kind: 'counterexample'; readonly property: string; readonly steps: readonly string[] }
   | { readonly kind: 'incomplete'; readonly output: string };
+
+/** Why the model cannot be checked on this machine. null: it can. */
+export function modelObstacle(): string | null {
+  const missing = ['spin', 'gcc'].find((program) => spawnSync(program, ['--version']).error !== undefined);
+  return missing === undefined
+    ? null
+    : `${missing} is not installed. Run "npm run test:setup", or install Debian's packages spin, gcc and libc6-dev.`;
+}
 
 /** `off`: the rule to switch off. */
 export function search(bounds: Bounds, off?: string): Outcome {

@@ -1,10 +1,6 @@
 /** Measures what a test file costs, from before its imports to after its last hook. reporter.ts collects the figures. */
 import { afterAll, TestRunner } from 'vitest';
-
-export interface Cost {
-  readonly cpuSeconds: number;
-  readonly wallSeconds: number;
-}
+import type { Cost } from './table.ts';
 
 declare module 'vitest' {
   interface TaskMeta {

@@ -1,50 +1,38 @@
 /** Closes a run with the cost of each group of tests, and keeps each file's latest figures in a table. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import type { Reporter, TestModule } from 'vitest/node';
-import { root } from '../../fixtures/built.ts';
 import { groupOf } from '../groups.ts';
-import type { Cost } from './meter.ts';
-
-const TABLE = 'node_modules/.cache/test-costs.tsv';
-
-type Row = readonly [file: string, cost: Cost];
+import { type Cost, type CostRow, formatCosts, MEASURED_COSTS, updateCosts } from './table.ts';
 
 export default class CostReporter implements Reporter {
+  /** A run of the system tests is long, and may be interrupted. */
+  onTestModuleEnd(module: TestModule): void {
+    if (module.project.name === 'system') keepCosts([module]);
+  }
+
   onTestRunEnd(modules: readonly TestModule[]): void {
-    const rows = modules.flatMap((module): Row[] => {
-      const { cost } = module.meta();
-      return cost === undefined ? [] : [[module.relativeModuleId, cost]];
-    });
+    const rows = modules.flatMap(costRowOf);
     if (rows.length === 0) return;
-    const groups = [...Map.groupBy(rows, ([file]) => groupOf(file))].map(([group, own]): Row => [group, totalOf(own)]);
-    const all: Row = [`all test files; ${TABLE} has each file`, totalOf(rows)];
-    process.stdout.write(`\n${tableOf([...costliestFirst(groups), all])}`);
-    const path = join(root, TABLE);
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, tableOf(costliestFirst([...new Map([...readTable(path), ...rows])])));
+    const groups = [...Map.groupBy(rows, ([file]) => groupOf(file))]
+      .map(([group, own]): CostRow => [group, totalOf(own)])
+      .sort(([, one], [, other]) => other.cpuSeconds - one.cpuSeconds);
+    const all: CostRow = [`all test files; ${MEASURED_COSTS} has each file`, totalOf(rows)];
+    process.stdout.write(`\n${formatCosts([...groups, all])}`);
+    keepCosts(modules);
   }
 }
 
-function totalOf(rows: readonly Row[]): Cost {
+/** A file that has failed or has run only in part says nothing about its usual cost. */
+function keepCosts(modules: readonly TestModule[]): void {
+  const whole = modules.filter((module) => module.ok() && [...module.children.allTests('skipped')].length === 0);
+  updateCosts(MEASURED_COSTS, whole.flatMap(costRowOf));
+}
+
+function costRowOf(module: TestModule): CostRow[] {
+  const { cost } = module.meta();
+  return cost === undefined ? [] : [[module.relativeModuleId, cost]];
+}
+
+function totalOf(rows: readonly CostRow[]): Cost {
   const sumOf = (key: keyof Cost) => rows.reduce((sum, [, cost]) => sum + cost[key], 0);
   return { cpuSeconds: sumOf('cpuSeconds'), wallSeconds: sumOf('wallSeconds') };
-}
-
-function costliestFirst(rows: readonly Row[]): Row[] {
-  return rows.toSorted(([, one], [, other]) => other.cpuSeconds - one.cpuSeconds);
-}
-
-function tableOf(rows: readonly Row[]): string {
-  const lines = rows.map(([file, cost]) => `${cost.cpuSeconds.toFixed(2)}\t${cost.wallSeconds.toFixed(2)}\t${file}\n`);
-  return `CPU s\twall s\ttests\n${lines.join('')}`;
-}
-
-/** Without the files that no longer exist. */
-function readTable(path: string): Row[] {
-  const lines = existsSync(path) ? readFileSync(path, 'utf8').trimEnd().split('\n').slice(1) : [];
-  return lines
-    .map((line) => line.split('\t'))
-    .map(([cpu, wall, file = '']): Row => [file, { cpuSeconds: Number(cpu), wallSeconds: Number(wall) }])
-    .filter(([file]) => existsSync(join(root, file)));
 }

@@ -1,0 +1,115 @@
+/** `npm run test:system` and `npm run test:release` on sample tests, with the results of a small repository. */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { root } from '../../fixtures/built.ts';
+import { until } from '../../fixtures/until.ts';
+import { TreeResults } from '../../run/results/tree-results.ts';
+import { ALLOW_SKIPS } from '../../run/skips.ts';
+
+const PASSES = 'test/run/samples/passes.sample.ts';
+const TROUBLED = 'test/run/samples/troubled.sample.ts';
+let tree: string;
+
+beforeEach(() => {
+  tree = mkdtempSync(join(tmpdir(), 'tree-'));
+  execFileSync('git', ['init', '--quiet'], { cwd: tree });
+  writeFileSync(join(tree, '.gitignore'), 'node_modules');
+});
+
+function start(words: string, env: NodeJS.ProcessEnv = {}) {
+  const run = spawn(process.execPath, ['test/run/samples/resumable.ts', tree, ...words.split(' ')], {
+    cwd: root,
+    env: { ...process.env, [ALLOW_SKIPS]: undefined, ...env },
+    detached: true,
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  const ended = Promise.all([text(run.stdout), once(run, 'exit')]);
+  return { pid: Number(run.pid), ended: ended.then(([printed]) => ({ printed, exitCode: run.exitCode })) };
+}
+
+const run = (words: string, env?: NodeJS.ProcessEnv) => start(words, env).ended;
+
+describe('the system tests', () => {
+  it.for([
+    ['SIGKILL', 'its process group'],
+    ['SIGINT', 'its process group'],
+    ['SIGTERM', 'its own process'],
+  ] as const)('continue after %s to %s, which is no failure', async ([signal, target]) => {
+    const { pid, ended } = start('system', { TROUBLE: 'hangs' });
+    await until('the first pass', () => new TreeResults(tree).pending([PASSES]).length === 0);
+    process.kill(target === 'its own process' ? pid : -pid, signal);
+    await ended;
+    const { printed, exitCode } = await run('system');
+    expect(printed).toContain('1 of 2 files have passed on this tree');
+    expect(printed).toContain('\n1 passed, 0 failed, 0 skipped\nFiles on this tree: 2 passed, 0 failed, 0 not run\n');
+    expect(exitCode).toBe(0);
+  });
+
+  it.for([
+    ['fails', "meets its trouble: expected 'fails' not to be 'fails'"],
+    ['throws', 'unhandled error: database is not open'],
+    ['dies', 'unhandled error: '],
+  ])('keep the failure of a file that %s, although its rerun passes', async ([trouble, detail]) => {
+    expect((await run('system', { TROUBLE: trouble })).exitCode).toBe(1);
+    const { printed, exitCode } = await run('system');
+    expect(printed).toMatch(new RegExp(`FAIL ${TROUBLED}: ${detail}.*passed when it was run again`));
+    expect(printed).toContain('Files on this tree: 1 passed, 1 failed, 0 not run');
+    expect(exitCode).toBe(1);
+  });
+
+  it('do not remember a skipped file as passed, even if skips are allowed', async () => {
+    expect((await run('system', { TROUBLE: 'skips', [ALLOW_SKIPS]: '1' })).exitCode).toBe(0);
+    const { printed, exitCode } = await run('system', { TROUBLE: 'skips' });
+    expect(printed).toContain(`not run ${TROUBLED}: skipped: a program is missing`);
+    expect(exitCode).toBe(1);
+  });
+});
+
+describe('the release run', () => {
+  const lastLines = async (words: string, trouble?: string) => {
+    const { printed, exitCode } = await run(words, { TROUBLE: trouble });
+    return [...printed.trimEnd().split('\n').slice(-4), exitCode];
+  };
+  const notNeeded = 'model   not needed  nothing has changed';
+
+  it('passes only when every stage has run', async () => {
+    const incomplete = expect.stringMatching(/^Verdict: INCOMPLETE/);
+    expect(await lastLines('release script', 'obstacle')).toEqual([
+      'tests   not run     0 passed, 0 failed, 2 not run',
+      'script  not run     spin is not installed',
+      notNeeded,
+      incomplete,
+      1,
+    ]);
+    expect(await lastLines('release', 'skips')).toEqual([
+      'tests   not run     1 passed, 0 failed, 1 not run',
+      'script  passed      one script',
+      notNeeded,
+      incomplete,
+      1,
+    ]);
+    // The script has passed, so it does not run again.
+    expect(await lastLines('release', 'exits')).toEqual([
+      'tests   passed      2 passed, 0 failed, 0 not run',
+      'script  passed      one script',
+      notNeeded,
+      'Verdict: PASSED. This tree can be released.',
+      0,
+    ]);
+  });
+
+  it.for([
+    ['system', 'fails', 'tests   FAILED      1 passed, 1 failed, 0 not run'],
+    ['release script', 'exits', 'script  FAILED      node -e process.exit(1)'],
+  ] as const)('fails for an earlier failure of "%s"', async ([words, trouble, line]) => {
+    await run(words, { TROUBLE: trouble });
+    const lines = await lastLines('release');
+    expect(lines).toContain(line);
+    expect(lines.slice(-2)).toEqual(['Verdict: FAILED. This tree cannot be released.', 1]);
+  });
+});

@@ -1,0 +1,69 @@
+/** Everything that a release needs, with the quick stages first. */
+import { spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { root } from '../../fixtures/built.ts';
+import { PREVIOUS_RELEASE } from '../../fixtures/released-bundle.ts';
+import { modelObstacle } from '../../long/model/spin.ts';
+import { releaseFiles, systemFiles, testFiles } from '../groups.ts';
+import { resumeScript, resumeTestFiles } from '../results/resume.ts';
+import { SIMULATIONS, SIMULATOR } from '../simulations.ts';
+import { withEmptyHome } from '../test-run.ts';
+import type { Stage } from './verdict.ts';
+
+/** The share of the seeds of `npm run test:long -- seeds`. */
+const SEEDS_RATIO = 1 / 3;
+const PROTOCOL_AND_MODEL = ['cluster-node/paxos', 'test/long/model', ':!*.test.ts'];
+
+/** `scripts` are keyed by the names of their steps. */
+function scriptStage(name: string, about: string, scripts: Readonly<Record<string, readonly string[]>>): Stage {
+  return {
+    name,
+    about,
+    steps: Object.keys(scripts),
+    async resume(results) {
+      for (const [step, words] of Object.entries(scripts)) await resumeScript(results, step, words);
+    },
+  };
+}
+
+function systemStage(name: string, about: string, files: readonly string[]): Stage {
+  const resume: Stage['resume'] = (results) => resumeTestFiles(results, files, { options: ['--project=system'] });
+  return { name, about, steps: files, resume };
+}
+
+function unitStage(): Stage {
+  const files = Object.entries(testFiles).flatMap(([project, own]) => (project === 'system' ? [] : own));
+  return {
+    name: 'unit',
+    about: 'the test files of "npm test"',
+    steps: files,
+    resume: (results) => resumeTestFiles(results, files, { options: ['--project=!system'], env: withEmptyHome() }),
+  };
+}
+
+function seedsStage(): Stage {
+  const firstSeed = randomInt(1e6, 1e9);
+  const scripts = SIMULATIONS.map(({ words, seeds }): [string, string[]] => [
+    ['seeds', ...words].join(' '),
+    [SIMULATOR, ...words, `--seed=${firstSeed}`, `--seeds=${Math.round(seeds * SEEDS_RATIO)}`],
+  ]);
+  return scriptStage('seeds', 'fresh seeds of both simulators', Object.fromEntries(scripts));
+}
+
+function modelStage(): Stage {
+  // If git cannot compare, the model is checked.
+  const diff = spawnSync('git', ['diff', '--quiet', PREVIOUS_RELEASE, '--', ...PROTOCOL_AND_MODEL], { cwd: root });
+  if (diff.status === 0)
+    return scriptStage('model', 'the protocol and its model are those of the previous release', {});
+  const stage = scriptStage('model', "the protocol's model", { model: ['test/long/model/main.ts'] });
+  return { ...stage, obstacle: modelObstacle };
+}
+
+export const releaseStages = (): Stage[] => [
+  scriptStage('checks', 'types, lint, format, layers and dead code', { checks: ['test/run/check.ts'] }),
+  unitStage(),
+  systemStage('system', 'the test files of "npm run test:system"', systemFiles),
+  systemStage('release', 'older releases, packages, third-party programs and the test tools', releaseFiles),
+  seedsStage(),
+  modelStage(),
+];

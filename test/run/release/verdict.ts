@@ -1,0 +1,58 @@
+/** Runs the stages of a release, and closes with one line for each and one verdict. */
+import { countsOf, noticeLines, problemLines } from '../results/resume.ts';
+import type { Summary, TreeResults } from '../results/tree-results.ts';
+import { say } from '../test-run.ts';
+
+export interface Stage {
+  readonly name: string;
+  /** The names of its results. Without any, this tree does not need the stage. */
+  readonly steps: readonly string[];
+  /** What the stage covers, or why it is not needed. */
+  readonly about: string;
+  /** Why it cannot run on this machine. null: it can. */
+  obstacle?(): string | null;
+  /** Runs the steps that have not passed. */
+  resume(results: TreeResults): Promise<void>;
+}
+
+type StageOutcome = 'passed' | 'FAILED' | 'not run' | 'not needed';
+
+/** Runs the `chosen` stages, but judges all. Says whether the tree can be released. */
+export async function runRelease(
+  results: TreeResults,
+  stages: readonly Stage[],
+  chosen: readonly Stage[],
+): Promise<boolean> {
+  for (const stage of chosen) {
+    const pending = results.pending(stage.steps);
+    if (pending.length === 0) continue;
+    say(`\n=== ${stage.name}: ${stage.about}`);
+    const detail = stage.obstacle?.() ?? null;
+    if (detail === null) await stage.resume(results);
+    else results.add(...pending.map((name) => ({ name, outcome: 'notRun' as const, detail })));
+  }
+  const all = results.summarize(stages.flatMap(({ steps }) => steps));
+  for (const line of ['', ...problemLines(all), ...noticeLines(results, all), '']) say(line);
+  const width = Math.max(...stages.map(({ name }) => name.length));
+  const outcomes = new Set<StageOutcome>();
+  for (const { name, steps, about } of stages) {
+    const summary = results.summarize(steps);
+    const outcome = steps.length === 0 ? 'not needed' : outcomeOf(summary);
+    const [only] = [...summary.failures, ...summary.notRun, ...summary.passed];
+    const detail = steps.length > 1 ? countsOf(summary) : only?.detail || about;
+    say(`${name.padEnd(width)}  ${outcome.padEnd(10)}  ${detail}`);
+    outcomes.add(outcome);
+  }
+  const isFailed = outcomes.has('FAILED');
+  const isComplete = !outcomes.has('not run') && !results.isIncomplete;
+  if (isFailed) say('Verdict: FAILED. This tree cannot be released.');
+  else if (!isComplete)
+    say('Verdict: INCOMPLETE. Run "npm run test:release" again, as root after "npm run test:setup".');
+  else say('Verdict: PASSED. This tree can be released.');
+  return isComplete && !isFailed;
+}
+
+function outcomeOf({ failures, notRun }: Summary): StageOutcome {
+  if (failures.length > 0) return 'FAILED';
+  return notRun.length > 0 ? 'not run' : 'passed';
+}

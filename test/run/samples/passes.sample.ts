@@ -1,0 +1,3 @@
+import { expect, test } from 'vitest';
+
+test('passes', () => expect(process.pid).toBeGreaterThan(0));

@@ -1,0 +1,12 @@
+/** Passes, unless the variable TROUBLE names what goes wrong. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+
+test('meets its trouble', async ({ skip }) => {
+  const trouble = process.env['TROUBLE'];
+  skip(trouble === 'skips', 'a program is missing');
+  if (trouble === 'dies') process.kill(process.pid, 'SIGKILL');
+  if (trouble === 'throws') void Promise.reject(new Error('database is not open'));
+  await pause(trouble === 'hangs' ? 600_000 : 0);
+  expect(trouble).not.toBe('fails');
+}, 600_000);
