@@ -183,20 +183,14 @@ test('an accepted snapshot replaces the oldest, and its digest cannot name anoth
   expect(await store.slots()).toEqual([5, 2]);
 });
 
-test('a delayed snapshot waits for its turn, and can be aborted meanwhile or while it is paced', async () => {
+test('a snapshot can be aborted while it waits to keep its rate', async () => {
   store = await openSnapshotStore({ dataDir, clusterId: 'c', bytesPerSecond: 0.001 });
-  for (const afterBytes of [1, 0]) {
-    const abort = new AbortController();
-    const taking = take(1, { afterBytes, signal: abort.signal });
-    await expect(take(2)).rejects.toThrow('another snapshot');
-    await expect.poll(names).toEqual(afterBytes > 0 ? [] : ['writing.tmp']);
-    abort.abort();
-    await expect(taking).rejects.toMatchObject(failure('ABORT_ERR'));
-  }
-  store = await openSnapshotStore({ dataDir, clusterId: 'c', bytesPerSecond: 1e6 });
-  const sinceMs = performance.now();
-  await take(1, { afterBytes: 200_000 });
-  expect(performance.now() - sinceMs).toBeGreaterThan(150);
+  const abort = new AbortController();
+  const taking = take(1, { signal: abort.signal });
+  await expect(take(2)).rejects.toThrow('another snapshot');
+  await expect.poll(names).toEqual(['writing.tmp']);
+  abort.abort();
+  await expect(taking).rejects.toMatchObject(failure('ABORT_ERR'));
 });
 
 test('a snapshot is synced every 4 MiB and at its end, and reports each duration', async () => {

@@ -52,8 +52,6 @@ export interface SnapshotStoreOptions {
 export interface SnapshotToWrite extends Omit<SnapshotHeader, 'clusterId'> {
   /** The machine's stream; abandoned if writing fails. One chunk is requested per event loop iteration. */
   readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
-  /** Delays the start by the time that writing this many bytes would take; 0 by default. */
-  readonly afterBytes?: number;
   /** Gives up at once unless this many bytes fit beside the log, so that repeated attempts do not fill the disk. */
   readonly neededBytes?: number;
   /** Aborts the attempt. */
@@ -132,23 +130,26 @@ export class SnapshotStore {
     return (await stat(this.pathOf(slot)).catch(() => null))?.size ?? null;
   }
 
+  /** How long a snapshot of this size takes at the full rate. */
+  writingTimeMs(bytes: number): number {
+    return (bytes * 1000) / this.#bytesPerSecond;
+  }
+
   /**
    * Writes a snapshot durably and removes all but the newest two. Throws SnapshotFailedError, whose cause is the system's
    * error (see `isNoSpaceError`) or the signal's reason; nothing is left of the attempt then.
    */
   async write(wanted: SnapshotToWrite): Promise<SnapshotInfo> {
-    const { slot, configuration, afterBytes = 0, neededBytes, signal } = wanted;
+    const { slot, configuration, neededBytes, signal } = wanted;
     if (this.#isWriting) throw new SnapshotFailedError('another snapshot is being written');
     this.#isWriting = true;
     const temporary = join(this.#folder, TEMPORARY);
     try {
-      const pace = new WriteThrottle(this.#bytesPerSecond, signal);
-      await pace.wrote(afterBytes);
       signal?.throwIfAborted();
       if (neededBytes !== undefined && (await this.#freeBytes()) < neededBytes + this.#reservedBytes)
         throw Object.assign(new Error('ENOSPC: no space left beside the log'), { code: 'ENOSPC' });
       const encoder = new SnapshotEncoder({ clusterId: this.#clusterId, slot, configuration });
-      const info = await this.#fill(temporary, encoder, { ...wanted, pace });
+      const info = await this.#fill(temporary, encoder, wanted);
       await renameDurably(temporary, this.pathOf(slot));
       await this.#keep(info);
       return info;
@@ -292,13 +293,10 @@ export class SnapshotStore {
     return bavail * bsize;
   }
 
-  async #fill(
-    path: string,
-    encoder: SnapshotEncoder,
-    { chunks, pace, signal }: SnapshotToWrite & { readonly pace: WriteThrottle },
-  ): Promise<SnapshotInfo> {
+  async #fill(path: string, encoder: SnapshotEncoder, { chunks, signal }: SnapshotToWrite): Promise<SnapshotInfo> {
     const handle = await open(path, 'w', 0o600);
     try {
+      const pace = new WriteThrottle(this.#bytesPerSecond, signal);
       let offset = 0;
       let syncedTo = 0;
       const write = async (bytes: Buffer) => {

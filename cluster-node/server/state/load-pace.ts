@@ -1,6 +1,9 @@
 /**
- * Spreads a large snapshot over time while many writes arrive, so that it takes a small, steady share of the node. The
- * snapshot advances with the log, and therefore ends before the next one is due, however fast the log grows.
+ * Decides how fast a node writes a snapshot, which all nodes take at the same slot.
+ *
+ * Under load, a large snapshot advances with the log. It then takes a small, steady share of each node, and ends before
+ * the next one is due, however fast the log grows. Otherwise the nodes take turns at full speed, so that a majority is
+ * free to answer. All nodes apply the same log, so they see a load end together, and the turns begin again from there.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KeyValueMachine } from '../../kv/machine.ts';
@@ -11,45 +14,60 @@ const MIN_PACED_BYTES = 16 * 1024 * 1024;
 const LOAD = { slots: 250, ms: 500 };
 /** Snapshot bytes for each applied slot or byte: 1.5 times what kv/snapshot-schedule.ts requires. */
 const EARNED = { perSlot: 768, perByte: 3 };
-/** An open snapshot keeps compacted versions in memory, so pacing never stretches it beyond this. */
+/** An open snapshot keeps compacted versions in memory, so it never takes longer than this under load. */
 const MAX_DURATION_MS = 60_000;
 const WAIT_MS = 20;
 
 type AppliedLog = Pick<KeyValueMachine, 'appliedUpTo' | 'appliedBytes'>;
 
+export interface SnapshotPace {
+  readonly machine: AppliedLog;
+  readonly totalBytes: number;
+  /** The time that the nodes before this one need at full speed. */
+  readonly turnAfterMs: number;
+  /** The snapshot follows another at once. The nodes finished that one at different times, so they already take turns. */
+  readonly isInTurn: boolean;
+  /** While this is true, the snapshot does not advance with the log, but takes its turn. */
+  readonly isUrgent: () => boolean;
+}
+
 export class SnapshotThrottle {
-  readonly #machine: AppliedLog;
-  readonly #totalBytes: number;
+  readonly #pace: SnapshotPace;
   #last: AppliedLog & { readonly atMs: number };
   /** When the machine last completed `LOAD.slots`. */
   #loaded: { readonly slot: number; readonly atMs: number };
   #wasUnderLoad = false;
   #allowedBytes = 0;
+  #turnAtMs: number;
 
-  constructor(machine: AppliedLog, totalBytes: number, nowMs: number) {
-    const { appliedUpTo, appliedBytes } = machine;
-    this.#machine = machine;
-    this.#totalBytes = totalBytes;
+  constructor(pace: SnapshotPace, nowMs: number) {
+    const { appliedUpTo, appliedBytes } = pace.machine;
+    this.#pace = pace;
     this.#last = { appliedUpTo, appliedBytes, atMs: nowMs };
     this.#loaded = { slot: appliedUpTo, atMs: nowMs };
+    this.#turnAtMs = pace.isInTurn ? nowMs : nowMs + pace.turnAfterMs;
   }
 
   /** Whether a snapshot that has written this much must wait. */
   isAhead(writtenBytes: number, nowMs: number): boolean {
-    const { appliedUpTo, appliedBytes } = this.#machine;
+    const { machine, totalBytes, turnAfterMs, isUrgent } = this.#pace;
+    const { appliedUpTo, appliedBytes } = machine;
     this.#allowedBytes += Math.max(
       EARNED.perSlot * (appliedUpTo - this.#last.appliedUpTo),
       EARNED.perByte * (appliedBytes - this.#last.appliedBytes),
-      (this.#totalBytes * (nowMs - this.#last.atMs)) / MAX_DURATION_MS,
+      (totalBytes * (nowMs - this.#last.atMs)) / MAX_DURATION_MS,
     );
     this.#last = { appliedUpTo, appliedBytes, atMs: nowMs };
-    if (this.#totalBytes >= MIN_PACED_BYTES && this.#isUnderLoad(nowMs)) return writtenBytes > this.#allowedBytes;
+    if (totalBytes >= MIN_PACED_BYTES && this.#isUnderLoad(nowMs) && !isUrgent()) {
+      this.#turnAtMs = nowMs + turnAfterMs;
+      return writtenBytes > this.#allowedBytes;
+    }
     this.#allowedBytes = writtenBytes;
-    return false;
+    return nowMs < this.#turnAtMs;
   }
 
   #isUnderLoad(nowMs: number): boolean {
-    const slot = this.#machine.appliedUpTo;
+    const slot = this.#pace.machine.appliedUpTo;
     const isRecent = nowMs - this.#loaded.atMs <= LOAD.ms;
     if (slot - this.#loaded.slot >= LOAD.slots) {
       this.#wasUnderLoad = isRecent;
@@ -61,13 +79,14 @@ export class SnapshotThrottle {
 
 export async function* throttleSnapshotChunks(
   chunks: Iterable<Uint8Array>,
-  { machine, totalBytes, mayWait }: { machine: AppliedLog; totalBytes: number; mayWait: () => boolean },
+  pace: SnapshotPace,
+  mayWait: () => boolean,
 ): AsyncGenerator<Uint8Array, void, void> {
-  const pace = new SnapshotThrottle(machine, totalBytes, performance.now());
+  const throttle = new SnapshotThrottle(pace, performance.now());
   let writtenBytes = 0;
   for (const chunk of chunks) {
     yield chunk;
     writtenBytes += chunk.length;
-    while (pace.isAhead(writtenBytes, performance.now()) && mayWait()) await sleep(WAIT_MS);
+    while (throttle.isAhead(writtenBytes, performance.now()) && mayWait()) await sleep(WAIT_MS);
   }
 }

@@ -23,7 +23,7 @@ import type { FlightRecorder } from '../../monitoring/recorder/recorder.ts';
 import { isNoSpaceError, SnapshotFailedError } from '../../storage/errors.ts';
 import type { WatchedFile } from '../../storage/file-monitor.ts';
 import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
-import type { SnapshotReader, SnapshotStore, SnapshotToWrite } from '../../storage/snapshot-store.ts';
+import type { SnapshotReader, SnapshotStore } from '../../storage/snapshot-store.ts';
 import type { AlarmRegistry } from '../events/alarms.ts';
 import { countChunkProgress, type WorkProgressMeter } from '../telemetry/work-meter.ts';
 import type { LeaseGrantorFile } from './grantor-file.ts';
@@ -35,9 +35,6 @@ import type { DecidedSlotWaiter } from './wait-for-log.ts';
 
 const MAX_SERVED_TRANSFERS = 2;
 const RETRY_MS = 3000;
-
-/** When and whether a snapshot of about this size is written. */
-type Terms = (bytes: number) => Pick<SnapshotToWrite, 'afterBytes' | 'neededBytes'>;
 
 export interface ReplicatedState {
   readonly machine: KeyValueMachine;
@@ -54,6 +51,12 @@ interface FixedState {
   readonly isMemoryTight?: (() => boolean) | undefined;
   /** The snapshot only shortens the next start: the log is not trimmed for it. */
   readonly isExtra?: boolean;
+  /** The other nodes take a snapshot now too, so this node waits for its turn. */
+  readonly isSimultaneous?: boolean;
+  /** The node waits for this snapshot, so it is not paced. */
+  readonly isAwaited?: boolean;
+  /** The snapshot is given up at once unless the disk has room for this many copies of it. */
+  readonly neededCopies?: number;
 }
 
 export interface WantedSnapshot {
@@ -168,9 +171,9 @@ export class SnapshotManager {
       if (this.#isUncompared(this.newestSlot)) return;
       this.#unscheduled = { slot: machine.appliedUpTo, before: this.#newest };
     }
-    const fixed = { ...fix({ machine, configuration }), ...options, isExtra };
-    const terms: Terms = (bytes) => ({ afterBytes: this.#placeAmong(configuration) * bytes });
-    if (this.#taking === null) return this.#takeInBackground(fixed, terms);
+    // An extra snapshot must leave disk space for a required snapshot.
+    const fixed = { ...fix({ machine, configuration }), ...options, isExtra, ...(isExtra && { neededCopies: 2 }) };
+    if (this.#taking === null) return this.#takeInBackground({ ...fixed, isSimultaneous: true });
     this.#waiting?.view.close();
     this.#waiting = fixed;
   }
@@ -180,7 +183,7 @@ export class SnapshotManager {
     if (nowMs < this.#retryAtMs || this.#taking !== null || !state().machine.isSettled) return;
     // Rewriting the newest snapshot's file would be mistaken for the loss of that file.
     if (this.#retryAtMs === 0 && state().machine.appliedUpTo === this.newestSlot) return;
-    this.#takeInBackground(fix(state()), (neededBytes) => ({ neededBytes }));
+    this.#takeInBackground({ ...fix(state()), neededCopies: 1 });
   }
 
   /** Makes `retry` write a snapshot as soon as a slot after the newest snapshot is applied. */
@@ -204,19 +207,19 @@ export class SnapshotManager {
     onBegin(state.machine.appliedUpTo);
     // An empty machine needs no snapshot.
     if (state.machine.appliedUpTo === 0) return;
-    const written = this.#write(fix(state), (neededBytes) => ({ neededBytes }));
+    const written = this.#write({ ...fix(state), neededCopies: 1, isAwaited: true });
     this.#await(written.catch(() => undefined));
     await written;
   }
 
-  #takeInBackground(state: FixedState, terms: Terms): void {
+  #takeInBackground(state: FixedState): void {
     if (this.#stop.signal.aborted) return state.view.close();
     const before = this.#trimSlot;
     const onWritten = (snapshot: SnapshotInfo) => {
       state.onTaken?.(snapshot);
       if (before > 0 && !state.isExtra) this.#deps.trim(before);
     };
-    const written = this.#deps.waitForLog(state.view.slot, this.#stop.signal).then(() => this.#write(state, terms));
+    const written = this.#deps.waitForLog(state.view.slot, this.#stop.signal).then(() => this.#write(state));
     this.#await(written.then(onWritten, (error: Error) => state.isExtra || this.#onFailed(error)));
   }
 
@@ -225,25 +228,20 @@ export class SnapshotManager {
       const next = this.#waiting;
       this.#taking = this.#waiting = null;
       if (next === null || next.view.slot <= this.newestSlot || this.#hurried > 0) next?.view.close();
-      else this.#takeInBackground(next, () => ({}));
+      else this.#takeInBackground(next);
     });
   }
 
-  async #write(
-    { machine, view, configuration, isExtra, isMemoryTight }: FixedState,
-    terms: Terms,
-  ): Promise<SnapshotInfo> {
+  async #write(state: FixedState): Promise<SnapshotInfo> {
+    const { machine, view, configuration, isExtra, neededCopies } = state;
     const { store, logger, alarms } = this.#deps;
     const { slot, estimatedBytes } = view;
     const startedMs = performance.now();
     const wanted = { slot, configuration: encodeConfiguration(configuration), signal: this.#stop.signal };
-    const mayWait = () => this.#hurried === 0 && this.#waiting === null && !isMemoryTight?.();
-    const chunks = throttleSnapshotChunks(view.chunks(), { machine, totalBytes: estimatedBytes, mayWait });
-    // An extra snapshot must leave disk space for a required snapshot.
-    const room = isExtra && { neededBytes: 2 * estimatedBytes };
+    const room = neededCopies !== undefined && { neededBytes: neededCopies * estimatedBytes };
     await this.#deps.grantors.save(machine);
     const snapshot = await store
-      .write({ ...wanted, chunks, ...terms(estimatedBytes), ...room })
+      .write({ ...wanted, chunks: this.#pacedChunks(state), ...room })
       .catch((error: Error) => {
         view.close();
         const { message, cause } = error;
@@ -267,12 +265,19 @@ export class SnapshotManager {
     this.#deps.alarms.raise({ kind: 'snapshotFailed', text });
   }
 
-  /**
-   * How many members write their snapshots before this node. All are due at the same slot, and writing slows a node
-   * down. Writing one after the other leaves a fast quorum.
-   */
-  #placeAmong({ members }: Configuration): number {
-    return members.filter(({ memberSlot }) => memberSlot < this.#deps.hello.memberSlot).length;
+  #pacedChunks(state: FixedState): AsyncIterable<Uint8Array> {
+    const { machine, view, configuration, isMemoryTight } = state;
+    const { hello, store } = this.#deps;
+    const nodesBefore = configuration.members.filter(({ memberSlot }) => memberSlot < hello.memberSlot).length;
+    const pace = {
+      machine,
+      totalBytes: view.estimatedBytes,
+      turnAfterMs: nodesBefore * store.writingTimeMs(view.estimatedBytes),
+      isInTurn: !state.isSimultaneous,
+      isUrgent: () => this.#waiting !== null || isMemoryTight?.() === true,
+    };
+    const mayWait = () => !state.isAwaited && this.#hurried === 0 && !this.#stop.signal.aborted;
+    return throttleSnapshotChunks(view.chunks(), pace, mayWait);
   }
 
   /** Answers a peer's connection for a snapshot. */
