@@ -65,25 +65,30 @@ import { CaStore } from './state/certificates/ca-store.ts';
 import { OperationManager } from './state/operations/operations.ts';
 import { auditHandlers, operationHandlers } from './state/routes.ts';
 import type { StateFolder } from './state/store/state-folder.ts';
+import { BackgroundWork } from './state/operations/background.ts';
 
 type Given = 'store' | 'hosts' | 'privileges' | 'port' | 'agents' | 'history' | 'resources' | 'log' | 'clock';
 
 export interface EngineEnvironment extends Pick<ApplyContext, Given | 'lockSeconds' | 'timeouts'> {
   readonly folder: Pick<StateFolder, 'file'>;
   readonly probes: Pick<PortProbes, 'paths'>;
-  readonly prompts: Pick<PromptQueue, 'isAsking'>;
+  readonly prompts: Pick<PromptQueue, 'isAsking' | 'close'>;
 }
+
+/** How long a closing engine keeps its connections for operations that clean up, and then waits for other work. */
+const PARTING_MS = 2000;
 
 /** Creates the parts and their handlers. Nothing is watched before `start`. */
 export function composeControlPlane(outside: EngineEnvironment) {
   const { folder, store, hosts, privileges, agents, resources, log, clock } = outside;
   const operations = new OperationManager({ store, log, clock });
+  const background = new BackgroundWork(log);
   const audit = new AuditLog({ store, clock });
   audit.follow(operations);
   const observations: ObservationStore = new ObservationStore((clusterId, ended) =>
     pollBriefSamples(store.listMembers(clusterId), { agents, observations, clock }, ended),
   );
-  const ledger = new FaultLedger({ store, agents, natureOf: faultTraitsOf, log, clock });
+  const ledger = new FaultLedger({ store, agents, natureOf: faultTraitsOf, log, clock, background });
   const leaders = new LeaderChanges(clock);
   const timeline = new TimelineRecorder({ store, leaders });
   const clustersDir = folder.file('clusters');
@@ -95,6 +100,7 @@ export function composeControlPlane(outside: EngineEnvironment) {
   const shared: ProvisioningDeps = createProvisioningDeps({
     ...outside,
     operations,
+    background,
     audit,
     clustersDir,
     keysOf,
@@ -116,7 +122,7 @@ export function composeControlPlane(outside: EngineEnvironment) {
   const follower = new ClusterRecordSyncer({ ...shared, auditCopies }, () => outside.prompts.isAsking());
   const otherConsoles = (clusterId: string) => follower.otherConsoles(clusterId);
   const fleet = new LiveFleet({ ...shared, health, otherConsoles, probes: outside.probes });
-  const formerWatch = new FormerMemberMonitor(shared, follower);
+  const formerMembers = new FormerMemberMonitor(shared, follower);
   for (const { clusterId } of store.listClusters()) markChangesInterrupted(store, clusterId);
   monitorReturningHosts(shared);
   const scheduled = { ...shared, dutiesOf: (clusterId: string) => storedDuties(shared, clusterId) };
@@ -171,31 +177,32 @@ export function composeControlPlane(outside: EngineEnvironment) {
     operations: operationHandlers(operations),
     audit: auditHandlers(audit, () => auditCopies.readAll()),
   };
-  /** Connects to the hosts that have nodes. Returns a function that stops watching them. */
-  const start = ({ isOnDemand = false } = {}): (() => void) => {
+  /** Connects to the hosts that have nodes. */
+  const start = ({ isOnDemand = false } = {}): void => {
+    formerMembers.start();
     fleet.start({ isOnDemand });
     follower.start();
-    const stopHolding = suspendLeaderPlacement(shared);
-    const stopSending = auditCopies.start();
-    return () => {
-      stopSending();
-      fleet.stop();
-      stopHolding();
-    };
+    suspendLeaderPlacement(shared);
+    auditCopies.start();
+    commands.start();
   };
-  return {
-    handlers,
-    start,
-    shared,
-    changing,
-    data,
-    faults,
-    fleet,
-    follower,
-    formerWatch,
-    health,
-    fetched,
-    archives,
-    auditCopies,
+  /** Ends all work and closes the connections. Afterwards nothing uses the store. */
+  const close = async (): Promise<void> => {
+    // Do not await the operations yet: some wait for calls that end only when the connections close below.
+    const ended = operations.close();
+    outside.prompts.close();
+    await background.stop();
+    // Give operations time to delete a drill's keys and to release locks on hosts.
+    await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, PARTING_MS).unref())]);
+    await auditCopies.settle();
+    commands.close();
+    await agents.close();
+    hosts.close();
+    await Promise.all([ended, archives.close()]);
+    await background.settle(PARTING_MS);
+    // A call that was under way may have begun another.
+    await operations.close();
+    fetched.clear();
   };
+  return { handlers, start, close, shared, changing, data, faults, fleet, health, archives };
 }

@@ -87,9 +87,6 @@ export interface Engine {
   close(): Promise<void>;
 }
 
-const PARTING_MS = 2000;
-const STAND_DOWN_MS = 10_000;
-
 /** Throws FailureError: `stateFolderInUse`, `stateFolderUnusable`, `storeCorrupt`, `storeTooNew`. */
 export async function createEngine(options: EngineOptions): Promise<Engine> {
   installValidationMessages();
@@ -158,7 +155,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const judging = { ...shared, incidents: new IncidentStore(store), fleet, health };
   const drills = new DrillService({ ...shared, faults });
   const watch = new IncidentMonitor(judging);
-  const crashes = new CrashMonitor(judging);
+  new CrashMonitor(judging).start();
   const postMortems = new PostMortems({
     ...judging,
     gather: (period) => probes.settle(period.clusterId).then(() => gatherIncidentFacts(judging, period)),
@@ -200,32 +197,13 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     lab: labHandlers({ ...shared, root: labRoot }),
   };
   const clusterFiles = clusterFileHandlers({ ...control.changing, world, calls: createRouterClient(handlers) });
-  const router = createRouter({ ...handlers, clusterFiles });
-  const stopWatching = control.start(options);
-  faults.commands.start();
+  const router = createRouter({ ...handlers, clusterFiles }, shared.background);
+  control.start(options);
   return {
     router,
     callers: new EngineCallers({ operations, prompts, fleet }),
     close: async () => {
-      // Aborts running operations. Do not await them yet: some wait for calls that end only when the connections close
-      // below.
-      const ended = Promise.all([operations.close(), control.follower.close()]);
-      stopWatching();
-      probes.stop();
-      gaps.stop();
-      watch.stop();
-      crashes.stop();
-      prompts.close();
-      await Promise.all([postMortems.close(), drills.close(), control.formerWatch.close(STAND_DOWN_MS)]);
-      // Give operations time to delete a drill's keys and to release locks on hosts. Closing the connections ends the rest.
-      await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, PARTING_MS).unref())]);
-      await control.auditCopies.settle();
-      faults.commands.close();
-      await agents.close();
-      hosts.close();
-      await ended;
-      await control.archives.close();
-      control.fetched.clear();
+      await control.close();
       await history.store?.close();
       store.close();
       folder.release();

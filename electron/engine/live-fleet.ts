@@ -53,7 +53,6 @@ export class LiveFleet {
   readonly #runningChanges = new Map<string, Pick<Operation, 'clusterId' | 'title'>>();
   /** Clusters that no caller has needed yet. Their hosts are not connected, and their state is unknown. */
   readonly #unmonitored = new Set<string>();
-  readonly #stops: (() => void)[] = [];
   #tickedAtUnixMs: number | null = null;
   #slowUntilUnixMs = 0;
 
@@ -63,10 +62,10 @@ export class LiveFleet {
 
   /** Monitors all clusters. `isOnDemand`: monitors a cluster only once one of its hosts is contacted. */
   start({ isOnDemand = false } = {}): void {
-    const { store, hosts, agents, operations, observations, ledger, timeline, health } = this.#options;
+    const { store, hosts, agents, operations, observations, ledger, timeline, health, background } = this.#options;
     const changed = () => this.#changed();
     this.#noticeMembers();
-    this.#stops.push(
+    const stops = [
       store.onChange(() => {
         this.#noticeMembers();
         changed();
@@ -100,9 +99,9 @@ export class LiveFleet {
           changed();
         },
       }),
-    );
-    const second = setInterval(() => this.#everySecond(), SECOND_MS);
-    this.#stops.push(() => clearInterval(second));
+    ];
+    for (const stop of [...stops, () => this.#unmonitored.clear()]) background.onStop(stop);
+    background.every(SECOND_MS, 'record the metrics for this second', () => this.#everySecond());
     if (isOnDemand) for (const { clusterId } of store.listClusters()) this.#unmonitored.add(clusterId);
     else for (const host of store.listHosts()) this.#attach(host.hostId);
   }
@@ -122,11 +121,6 @@ export class LiveFleet {
     return this.#options.store.listClusters().filter(({ clusterId }) => !this.#unmonitored.has(clusterId));
   }
 
-  stop(): void {
-    this.#unmonitored.clear();
-    for (const stop of this.#stops.splice(0)) stop();
-  }
-
   /**
    * Attaches the agent at once, without waiting for the next retry, if the host is reachable again or its key or secret
    * was just given.
@@ -143,7 +137,7 @@ export class LiveFleet {
     for (const { hostId } of store.listHosts()) {
       if (agents.stateOf(hostId)?.kind !== 'lost') continue;
       if (!hosts.forgetRefusal(hostId) && this.#silenceOf(hostId)?.kind !== 'sudoPasswordNeeded') continue;
-      void agents.detach(hostId);
+      agents.detachSoon(hostId);
       this.#attach(hostId);
     }
   }

@@ -1,5 +1,5 @@
 /** Joins the handlers of all parts into the whole contract, and routes the calls that belong to no single part. */
-import { implement, type Router } from '@orpc/server';
+import { implement, os as base, type Router } from '@orpc/server';
 import { type ConsoleInfo, consoleCalls } from '../contract/about.ts';
 import { toJsonDiffs } from '../contract/json-diff.ts';
 import { type Contract, contract } from '../contract/contract.ts';
@@ -8,11 +8,17 @@ import type { ClusterRecordSyncer } from './changes/adoption/follower.ts';
 import type { LiveFleet } from './live-fleet.ts';
 import { failureMiddleware } from './state/failures/failed-calls.ts';
 import type { FleetStore } from './state/store/store.ts';
+import type { BackgroundWork } from './state/operations/background.ts';
 
 export type EngineRouter = ReturnType<typeof createRouter>;
 
-export function createRouter(handlers: Router<Contract, object>) {
-  return implement(contract).use(failureMiddleware).router(handlers);
+export function createRouter(handlers: Router<Contract, object>, background: BackgroundWork) {
+  return implement(contract).use(failureMiddleware).use(trackCalls(background)).router(handlers);
+}
+
+/** A call goes on when its caller has left, so the engine must wait for it. */
+export function trackCalls(background: BackgroundWork) {
+  return base.middleware(({ next, path }) => background.track(`answer ${path.join('.')}`, Promise.resolve(next())));
 }
 
 export function consoleHandlers(about: ConsoleInfo) {

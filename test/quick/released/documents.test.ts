@@ -11,6 +11,7 @@ import { PostMortems } from '../../../electron/engine/incidents/tracking/post-mo
 import { IncidentSearchProgress } from '../../../electron/engine/incidents/tracking/search-progress.ts';
 import type { StoredCluster } from '../../../electron/engine/state/store/records.ts';
 import { FleetStore } from '../../../electron/engine/state/store/store.ts';
+import { backgroundForTest } from '../../../electron/engine/state/operations/background-under-test.ts';
 
 const CLUSTER_ID = 'c-pidob5v1';
 const rows = readFileSync(new URL('../../fixtures/released/stored/5a75b3c8-documents.jsonl', import.meta.url), 'utf8')
@@ -33,11 +34,12 @@ test("an incident's post-mortem is read whole, without the flight records", asyn
     store,
     clock,
     log: pino({ enabled: false }),
+    background: backgroundForTest(),
     incidents: new IncidentStore(store),
     gather: () => expect.unreachable('the flight records were read'),
     isReachable: () => true,
   });
-  const found = await postMortems.get(4, 'UTC').finally(() => postMortems.close());
+  const found = await postMortems.get(4, 'UTC');
   const { explanation, history } = written('postMortem') as PostMortem;
   expect(found?.history).toEqual(history);
   // The stored texts have placeholders for the reader's time zone.

@@ -1,6 +1,7 @@
 /** A console: the engine's real store, status, runner and changes on a state folder, reaching only simulated hosts. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createRouterClient, os } from '@orpc/server';
 import { pino } from 'pino';
 import { VERSION } from '../../../cluster-node/shared/basics/version.ts';
@@ -18,6 +19,7 @@ import { PromptQueue } from '../../../electron/engine/hosts/registry/prompts.ts'
 import { memorySecretStore } from '../../../electron/engine/hosts/registry/secrets.ts';
 import { localSshConfigEnvironment } from '../../../electron/engine/hosts/ssh/config/world.ts';
 import { MetricHistory } from '../../../electron/engine/monitoring/telemetry/history.ts';
+import { trackCalls } from '../../../electron/engine/routes.ts';
 import type { EngineResources } from '../../../electron/engine/state/computer/resources.ts';
 import { failureMiddleware } from '../../../electron/engine/state/failures/failed-calls.ts';
 import { FleetStore } from '../../../electron/engine/state/store/store.ts';
@@ -43,6 +45,9 @@ interface ConsoleDeps {
   /** Tells the nodes' programs apart. Release 0 loads certificates only at its start. The others behave alike. */
   readonly release: number;
 }
+
+/** Longer than any interval or retry delay of the engine. */
+const WATCHED_AFTER_CLOSE_MS = 35_000;
 
 export class ConsoleKilled extends Error {}
 
@@ -91,6 +96,22 @@ export class SimulatedConsole {
     });
   }
 
+  /** Closes the engine, lets its process run on, and returns the work that has outlived the engine. */
+  async close(): Promise<string[]> {
+    const { store, close, outlived } = this.#engine;
+    await this.#process.run(close);
+    const methods = Object.getOwnPropertyNames(FleetStore.prototype).filter((name) => name !== 'close');
+    for (const name of methods)
+      Reflect.set(store, name, () => {
+        const error = new Error(`the closed store was asked for ${name}`);
+        outlived.push(String(error.stack));
+        throw error;
+      });
+    await sleep(WATCHED_AFTER_CLOSE_MS);
+    this.kill();
+    return outlived;
+  }
+
   /** Its timers, files and hosts never answer again, and its store takes nothing more. */
   kill(): void {
     if (!this.isAlive) return;
@@ -105,12 +126,19 @@ function startEngine({ name, world, watcher, release }: ConsoleDeps, process: Vi
   mkdirSync(path, { recursive: true });
   const folder = { file: (...names: string[]) => join(path, ...names) };
   const clock = Date.now;
-  const log = logTo(watcher, process);
+  const outlived: string[] = [];
+  const log = logTo(watcher, process, outlived);
   const store = new FleetStore({ path: folder.file('fleet.db'), clock });
   const asking = { secrets: memorySecretStore(), prompts: new PromptQueue() };
   const link = world.transportFor(process, watcher.onScript);
   const sshConfig = localSshConfigEnvironment({ home: path, files: [], addresses: [] });
-  const hosts = new HostRegistry({
+  class Hosts extends HostRegistry {
+    override close(): void {
+      super.close();
+      link.end();
+    }
+  }
+  const hosts = new Hosts({
     ...asking,
     store,
     link,
@@ -147,9 +175,14 @@ function startEngine({ name, world, watcher, release }: ConsoleDeps, process: Vi
     world: sshConfig,
     calls: createRouterClient(handlers),
   });
-  const calls = createRouterClient(os.use(failureMiddleware).router({ ...handlers, clusterFiles }));
+  const calls = createRouterClient(
+    os
+      .use(failureMiddleware)
+      .use(trackCalls(control.shared.background))
+      .router({ ...handlers, clusterFiles }),
+  );
   const { operations, observations } = control.changing;
-  return { calls, store, fleet: control.fleet, operations, observations };
+  return { calls, store, fleet: control.fleet, operations, observations, close: control.close, outlived };
 }
 
 function noSsh(): never {
@@ -161,13 +194,14 @@ class Unrecorded extends MetricHistory {
   override record(): void {}
 }
 
-function logTo(watcher: Watcher, process: VirtualProcess) {
+function logTo(watcher: Watcher, process: VirtualProcess, outlived: string[]) {
   const write = (line: string) => {
-    const { level, change, step, steps, err } = JSON.parse(line) as Record<string, unknown>;
+    const { level, change, step, steps, err, outlived: left } = JSON.parse(line) as Record<string, unknown>;
     if (!process.isAlive) return;
     if (typeof change === 'string' && Array.isArray(steps))
       for (const title of steps) watcher.onPlanned(`${change}: ${title}`);
     if (typeof change === 'string' && typeof step === 'string') inWorld(() => watcher.onStep(`${change}: ${step}`));
+    if (Array.isArray(left)) outlived.push(...left.map(String));
     if (level === pino.levels.values['error']) watcher.onError(err);
     // The step must not begin.
     if (!process.isAlive) throw new ConsoleKilled();

@@ -28,6 +28,7 @@ import type { FaultAccess } from './fault-port.ts';
 import { healAllFaults, healFault } from './healing.ts';
 import { faultTraitsOf } from './registry.ts';
 import { runActionInDrill } from './steps.ts';
+import { backgroundForTest } from '../../state/operations/background-under-test.ts';
 
 const clusterId = 'c-00000001';
 const links = isolateMember(1, [1, 2, 3]);
@@ -115,14 +116,15 @@ describe('faults', () => {
     for (const slot of [1, 2, 3])
       agents.attach(agentTarget({ hostId: `h-0000000${slot}`, name: `host-${slot}` }, versions));
     await ready;
-    const ledger = new FaultLedger({ store, agents, natureOf: faultTraitsOf, log, clock });
+    const background = backgroundForTest();
+    const ledger = new FaultLedger({ store, background, agents, natureOf: faultTraitsOf, log, clock });
     const observed = () => ({
       ...observedExample({ voters: 3 }),
       nowUnixMs: now,
       observations: observedAt(now, stopped),
       faults: ledger.list(clusterId),
     });
-    const commands = new CommandFaults({ store, ledger, clock, hosts: {} as never });
+    const commands = new CommandFaults({ store, background, ledger, clock, hosts: {} as never });
     port = { agents, ledger, commands, observations: new ObservationStore(), clock, observed };
   });
 
@@ -259,7 +261,14 @@ describe('faults', () => {
   it('are history for an hour, the last fifty, also for the next engine', async () => {
     await inject();
     const next = () =>
-      new FaultLedger({ ...port, agents, store, natureOf: faultTraitsOf, log: pino({ level: 'silent' }) });
+      new FaultLedger({
+        ...port,
+        agents,
+        store,
+        background: backgroundForTest(),
+        natureOf: faultTraitsOf,
+        log: pino({ level: 'silent' }),
+      });
     const view = port.ledger.get(faultId)!;
     for (let at = 0; at < 60; at++)
       store.putFault({ ...view, faultId: `f-000001${at + 10}`, state: 'healed', endedAtUnixMs: now - 1000 * at });

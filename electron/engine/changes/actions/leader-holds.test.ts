@@ -4,6 +4,7 @@ import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import type { RunningOperation } from '../../state/operations/operations.ts';
 import { suspendLeaderPlacement } from './leader-holds.ts';
+import { backgroundForTest } from '../../state/operations/background-under-test.ts';
 
 it('holds the nodes that prefer a site for as long as a drill runs, but not for a backup', async () => {
   vi.useFakeTimers();
@@ -15,7 +16,8 @@ it('holds the nodes that prefer a site for as long as a drill runs, but not for 
     ({ kind, clusterId: 'c-00000001', endedAtUnixMs: null }) as RunningOperation;
   let running = [operation('clusterBackup')];
   let changed: (operation: Operation) => void = () => undefined;
-  const stop = suspendLeaderPlacement({
+  suspendLeaderPlacement({
+    background: backgroundForTest(),
     operations: {
       running: () => running,
       onChange: (listener) => {
@@ -32,6 +34,5 @@ it('holds the nodes that prefer a site for as long as a drill runs, but not for 
   await vi.advanceTimersByTimeAsync(4000);
   running = [];
   await vi.advanceTimersByTimeAsync(4000);
-  stop();
   expect(call).toHaveBeenCalledTimes(3);
 });

@@ -5,6 +5,7 @@
 import type { Operation } from '../../../contract/model.ts';
 import type { NodeAccess } from '../../monitoring/live/node-port.ts';
 import type { OperationManager } from '../../state/operations/operations.ts';
+import type { BackgroundWork } from '../../state/operations/background.ts';
 
 const HOLD_MS = 10_000;
 const RENEW_MS = 2000;
@@ -21,10 +22,10 @@ const UNHELD = new Set<Operation['kind']>([
 export interface LeaderPlacementHoldDeps {
   readonly operations: Pick<OperationManager, 'running' | 'onChange'>;
   readonly nodes: Pick<NodeAccess, 'agents' | 'status'>;
+  readonly background: BackgroundWork;
 }
 
-/** Returns a function that stops suspending leader placement. */
-export function suspendLeaderPlacement({ operations, nodes }: LeaderPlacementHoldDeps): () => void {
+export function suspendLeaderPlacement({ operations, nodes, background }: LeaderPlacementHoldDeps): void {
   const held = new Set<string>();
   const hold = async ({ kind, clusterId }: Operation) => {
     if (clusterId === null || UNHELD.has(kind) || held.has(clusterId)) return;
@@ -35,14 +36,12 @@ export function suspendLeaderPlacement({ operations, nodes }: LeaderPlacementHol
     );
   };
   // Errors are ignored: the operation reports unreachable nodes and a deleted cluster. A hold on one node is enough.
-  const holdFor = (running: readonly Operation[]) => void Promise.allSettled(running.map(hold));
-  const renewal = setInterval(() => {
+  const holdFor = (running: readonly Operation[]) => Promise.allSettled(running.map(hold));
+  background.every(RENEW_MS, 'hold the leaders', () => {
     held.clear();
-    holdFor(operations.running());
-  }, RENEW_MS);
-  const unsubscribe = operations.onChange((operation) => holdFor(operation.endedAtUnixMs === null ? [operation] : []));
-  return () => {
-    clearInterval(renewal);
-    unsubscribe();
-  };
+    return holdFor(operations.running());
+  });
+  operations.onChange((operation) => {
+    if (operation.endedAtUnixMs === null) background.start('hold the leader', () => holdFor([operation]));
+  });
 }

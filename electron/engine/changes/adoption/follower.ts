@@ -5,7 +5,6 @@
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { Failure } from '../../../contract/model.ts';
 import type { OtherConsoleActivity } from '../../monitoring/status/observed-cluster.ts';
-import { abortableSleep } from '../../state/basics/pause.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { knownClusterRecord } from '../../state/store/known-records.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
@@ -13,12 +12,11 @@ import type { ApplyContext } from '../install/host/context.ts';
 import type { AuditLogReplicator } from '../cluster-record/audit-copies.ts';
 import { clusterRecordCheckContextOf } from '../cluster-record/read-host-records.ts';
 import { staleClusterRecordFailure } from '../cluster-record/record-view.ts';
+import { HOSTS_ANSWER_WITHIN_MS, waitForHosts } from '../cluster-record/wait-for-hosts.ts';
 import { syncClusterRecord } from './follow-record.ts';
 import { HostRecordCache, type PendingHostRecordRead } from './host-readings.ts';
 import { runningOperationOn } from './take-record.ts';
 
-/** A call waits this long for hosts that do not answer. It then answers from the copy. */
-const WAIT_MS = 3000;
 /** Once a majority has answered, the others get this long. */
 const GRACE_MS = 250;
 const RETRY_MS = 5000;
@@ -41,8 +39,6 @@ export class ClusterRecordSyncer {
   readonly #deps: RecordSyncerDeps;
   readonly #isAsking: () => boolean;
   readonly #followed = new Map<string, Followed>();
-  readonly #closed = new AbortController();
-  readonly #stops: (() => void)[] = [];
 
   /** `isAsking`: a person is being asked for a password. That time does not count as waiting. */
   constructor(deps: RecordSyncerDeps, isAsking: () => boolean) {
@@ -51,9 +47,9 @@ export class ClusterRecordSyncer {
   }
 
   start(): void {
-    const { store, agents, hosts } = this.#deps;
+    const { store, agents, hosts, background } = this.#deps;
     const clustersOn = (hostId: string) => new Set(store.listMembersOnHost(hostId).map(({ clusterId }) => clusterId));
-    this.#stops.push(
+    background.onStop(
       agents.listen({
         onSample: ({ hostId, sample }) => {
           for (const clusterId of clustersOn(hostId)) {
@@ -65,17 +61,13 @@ export class ClusterRecordSyncer {
         onState: (hostId, { kind }) => kind === 'lost' && clustersOn(hostId).forEach((one) => this.#refreshIfDue(one)),
         onNodeEvents: ignore,
       }),
+    );
+    background.onStop(
       // The added or changed host may be the host that a record's import was missing.
       hosts.onChange(() => {
         for (const followed of this.#followed.values()) if (followed.behind) followed.dueAtUnixMs = 0;
       }),
     );
-  }
-
-  async close(): Promise<void> {
-    for (const stop of this.#stops.splice(0)) stop();
-    this.#closed.abort();
-    await Promise.all([...this.#followed.values()].map(({ judging }) => judging));
   }
 
   otherConsoles(clusterId: string): OtherConsoleActivity {
@@ -92,11 +84,11 @@ export class ClusterRecordSyncer {
    * whose last sample, which may be a second old, showed no change. Never throws.
    */
   async follow(clusterId: string, { isForced = false } = {}): Promise<boolean> {
-    const { store, auditCopies } = this.#deps;
+    const { store, auditCopies, background } = this.#deps;
     for (;;) {
       const cluster = store.getCluster(clusterId);
       const known = cluster && knownClusterRecord(store, clusterId);
-      if (cluster === null || this.#closed.signal.aborted || runningOperationOn(this.#deps, cluster)) return true;
+      if (cluster === null || background.signal.aborted || runningOperationOn(this.#deps, cluster)) return true;
       const followed = this.#of(clusterId);
       const { readings } = followed;
       if (isForced && (followed.behind || known?.unread?.length)) followed.dueAtUnixMs = 0;
@@ -105,7 +97,7 @@ export class ClusterRecordSyncer {
       followed.judging = followed.judging.then(() => this.#judge(clusterId, followed));
       await followed.judging;
       // A new record may name hosts that have a still newer record.
-      if (this.#closed.signal.aborted || knownClusterRecord(store, clusterId)?.digest === known?.digest)
+      if (background.signal.aborted || knownClusterRecord(store, clusterId)?.digest === known?.digest)
         return readings.answering().length > 0;
       isForced = false;
     }
@@ -113,7 +105,7 @@ export class ClusterRecordSyncer {
 
   #of(clusterId: string): Followed {
     const followed = this.#followed.get(clusterId) ?? {
-      readings: new HostRecordCache(this.#deps, clusterId, this.#closed.signal),
+      readings: new HostRecordCache(this.#deps, clusterId),
       behind: null,
       dueAtUnixMs: 0,
       judging: Promise.resolve(),
@@ -128,36 +120,37 @@ export class ClusterRecordSyncer {
     const isDue = followed.dueAtUnixMs <= this.#deps.clock() || followed.readings.isDue();
     if (!isDue || followed.isRefreshing) return;
     followed.isRefreshing = true;
-    void this.follow(clusterId).finally(() => (followed.isRefreshing = false));
+    this.#deps.background.start("follow a cluster's record", () =>
+      this.follow(clusterId).finally(() => (followed.isRefreshing = false)),
+    );
   }
 
   async #wait(readings: HostRecordCache, reads: readonly PendingHostRecordRead[]): Promise<void> {
     if (reads.length === 0) return;
-    const { clock } = this.#deps;
-    const waited = new AbortController();
-    const signal = AbortSignal.any([waited.signal, this.#closed.signal]);
+    const { clock, background } = this.#deps;
     const majority = Promise.withResolvers<void>();
     const count = () => isMajority(readings.answering().length, readings.hostCount) && majority.resolve();
     count();
-    const limit = async () => {
-      await abortableSleep(
-        Math.max(0, Math.max(...reads.map(({ sinceUnixMs }) => sinceUnixMs)) + WAIT_MS - clock()),
-        signal,
-      );
-      while (this.#isAsking() && !signal.aborted) await abortableSleep(WAIT_MS, signal);
-    };
-    await Promise.race([
-      Promise.all(reads.map(({ done }) => done.then(count))),
-      majority.promise.then(() => abortableSleep(GRACE_MS, signal)),
-      limit(),
-    ]);
-    waited.abort();
+    const asked = reads.map(({ done }) => ({
+      done: background.track("read a cluster's record", done.then(count)),
+      graceMs: GRACE_MS,
+    }));
+    const withinMs = Math.max(
+      0,
+      Math.max(...reads.map(({ sinceUnixMs }) => sinceUnixMs)) + HOSTS_ANSWER_WITHIN_MS - clock(),
+    );
+    await waitForHosts(asked, {
+      enough: majority.promise,
+      withinMs,
+      isAsking: this.#isAsking,
+      signal: background.signal,
+    });
   }
 
   /** Never throws. */
   async #judge(clusterId: string, followed: Followed): Promise<void> {
-    const { store, clock, log } = this.#deps;
-    if (this.#closed.signal.aborted || followed.dueAtUnixMs > clock()) return;
+    const { store, clock, log, background } = this.#deps;
+    if (background.signal.aborted || followed.dueAtUnixMs > clock()) return;
     const cluster = store.getCluster(clusterId);
     if (cluster === null) return void this.#followed.delete(clusterId);
     if (runningOperationOn(this.#deps, cluster)) return;
@@ -201,7 +194,7 @@ export class ClusterRecordSyncer {
         hostIds: asked,
         silent,
         isChanging,
-        signal: this.#closed.signal,
+        signal: this.#deps.background.signal,
       });
     } catch (error) {
       if (!['noRecord', 'recordNotOurs'].includes(failureOf(error).kind)) throw error;

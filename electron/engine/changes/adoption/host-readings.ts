@@ -37,16 +37,14 @@ export interface PendingHostRecordRead {
 export class HostRecordCache {
   readonly #deps: ClusterContext;
   readonly #clusterId: string;
-  readonly #signal: AbortSignal;
   /** All three are keyed by host id. */
   readonly #readings = new Map<string, Reading>();
   readonly #samples = new Map<string, Sampled>();
   readonly #inFlight = new Map<string, PendingHostRecordRead>();
 
-  constructor(deps: ClusterContext, clusterId: string, signal: AbortSignal) {
+  constructor(deps: ClusterContext, clusterId: string) {
     this.#deps = deps;
     this.#clusterId = clusterId;
-    this.#signal = signal;
   }
 
   get #hostIds(): string[] {
@@ -103,9 +101,9 @@ export class HostRecordCache {
   }
 
   async #readHost(at: MemberHost, onNews: () => void): Promise<void> {
-    const { store, clock } = this.#deps;
+    const { store, clock, background } = this.#deps;
     const { hostId, name: host } = at.host;
-    const ask = { holder: consoleLockHolderId(store), signal: this.#signal, log: null };
+    const ask = { holder: consoleLockHolderId(store), signal: background.signal, log: null };
     // Ignore the error: the status already says why a host does not answer.
     const { kept } = await readHostRecord(this.#deps, at, ask).catch(() => ({ kept: null }));
     const digest = kept?.recordText ? clusterRecordDigestOf(kept.recordText) : null;

@@ -91,7 +91,7 @@ export async function importClusterRecord(
       });
     },
   );
-  for (const { hostId } of before) if (store.listMembersOnHost(hostId).length === 0) void deps.agents.detach(hostId);
+  for (const { hostId } of before) if (store.listMembersOnHost(hostId).length === 0) deps.agents.detachSoon(hostId);
   attachAgents(deps, clusterId, isChanging);
 }
 

@@ -82,7 +82,7 @@ export class FetchedBackups {
     const discard = () => rm(folder, { recursive: true, force: true }).catch(() => undefined);
     try {
       const result = await work(folder);
-      setTimeout(() => void discard(), KEPT_MS).unref();
+      this.#deps.background.after(KEPT_MS, 'delete a fetched backup', discard);
       return result;
     } catch (error) {
       await discard();

@@ -3,7 +3,6 @@
  * only a change does, gives each host all the entries that it lacks, whoever wrote them. So a host that was away or is
  * new catches up, and the log outlives the hosts on which it began.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { loginForInstallMode } from '../../hosts/port/host-port.ts';
@@ -28,6 +27,7 @@ import {
 } from './audit-script.ts';
 import { clusterRecordDigestOf } from './cluster-record.ts';
 import { caSignatureOf, createSignatureVerifier } from './signature.ts';
+import { waitForHosts } from './wait-for-hosts.ts';
 
 /** A document for each cluster: what this console last saw on the hosts. */
 const COPIES = 'auditCopies';
@@ -49,8 +49,6 @@ const copiesSchema = z.object({
 type Copies = z.infer<typeof copiesSchema>;
 const EMPTY: Copy = { state: auditLogStateOf(''), lines: [] };
 
-/** The longest wait for the first host. */
-const ANSWER_WITHIN_MS = 3000;
 /**
  * How long to wait for other hosts once one has answered. `ready`: a host that sends samples. `connecting`: one that is
  * still connecting.
@@ -92,9 +90,9 @@ export class AuditLogReplicator {
     this.#deps = deps;
   }
 
-  /** Starts sending this console's entries, and reading logs that samples show as changed. Returns a stop function. */
-  start(): () => void {
-    const { audit, agents, log } = this.#deps;
+  /** Starts sending this console's entries, and reading logs that samples show as changed. */
+  start(): void {
+    const { audit, agents, background } = this.#deps;
     const ignore = () => undefined;
     const unsubscribe = agents.listen({
       onSample: (one) => this.#takeSample(one),
@@ -104,15 +102,11 @@ export class AuditLogReplicator {
     const send = (clusterId: string) => {
       const sent = this.#exchange(clusterId, 'write', () => true).finally(() => this.#sending.delete(sent));
       this.#sending.add(sent);
-      return sent;
+      return background.track('send audit entries', sent);
     };
     audit.connect({ send, read: (clusterId) => this.read(clusterId) });
-    const keepAlive = () => void audit.keepAlive().catch((err: unknown) => log.warn({ err }, 'audit log not renewed'));
-    const timer = setInterval(keepAlive, KEEP_ALIVE_MS).unref();
-    return () => {
-      unsubscribe();
-      clearInterval(timer);
-    };
+    background.every(KEEP_ALIVE_MS, 'renew the audit log', () => audit.keepAlive());
+    background.onStop(unsubscribe);
   }
 
   #takeSample({ hostId, sample, atUnixMs }: ReceivedSample): void {
@@ -130,7 +124,10 @@ export class AuditLogReplicator {
           ? now.pid !== before.pid
           : now.bytes !== before.bytes || atUnixMs - before.checkedAtUnixMs >= RETRY_MS);
       this.#sampled.set(nodeId, { ...now, checkedAtUnixMs: isDue ? atUnixMs : before.checkedAtUnixMs });
-      if (isDue && !this.#isCurrent(member)) void this.#exchange(clusterId, 'read', (one) => one.nodeId === nodeId);
+      if (isDue && !this.#isCurrent(member))
+        this.#deps.background.start('read an audit log', () =>
+          this.#exchange(clusterId, 'read', (one) => one.nodeId === nodeId),
+        );
     }
   }
 
@@ -156,7 +153,7 @@ export class AuditLogReplicator {
   }
 
   async #exchange(clusterId: string, how: 'read' | 'write', isAsked: (member: StoredMember) => boolean): Promise<void> {
-    const { store, log } = this.#deps;
+    const { store, log, background } = this.#deps;
     const waiting = new AbortController();
     try {
       const cluster = store.getCluster(clusterId);
@@ -166,16 +163,15 @@ export class AuditLogReplicator {
         .listMembers(clusterId)
         .filter(isAsked)
         .flatMap((member) => {
-          const lagMs = this.#lagOf(member);
-          return lagMs === null ? [] : { lagMs, done: this.#ask({ cluster, member, patience: waiting.signal }, how) };
+          const graceMs = this.#lagOf(member);
+          if (graceMs === null) return [];
+          const done = this.#ask({ cluster, member, patience: waiting.signal }, how);
+          return { graceMs, done: background.track('exchange an audit log', done) };
         });
       if (asked.length === 0) return;
-      const wait = (ms: number) => sleep(ms, undefined, { signal: waiting.signal }).catch(() => undefined);
-      const first = Promise.any(asked.map(({ done }) => done)).catch(() => undefined);
-      const all = asked.map(({ done, lagMs }) =>
-        Promise.race([done.catch(() => undefined), first.then(() => wait(lagMs))]),
-      );
-      await Promise.race([Promise.all(all), wait(ANSWER_WITHIN_MS)]);
+      // A closing engine still sends the ends of its operations.
+      const signal = how === 'read' ? background.signal : undefined;
+      await waitForHosts(asked, { enough: Promise.any(asked.map(({ done }) => done)), signal });
     } catch (error) {
       log.warn({ err: error, clusterId }, 'audit log not exchanged with the hosts');
     } finally {

@@ -8,6 +8,7 @@ import type { StoredHost, StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { HostRecordReply, LockAndClusterRecord, MemberHost } from './ask-host.ts';
 import { HostLocks } from './host-locks.ts';
+import { backgroundForTest } from '../../state/operations/background-under-test.ts';
 
 const TTL_SECONDS = 90;
 const free: LockAndClusterRecord = { lock: 'free', leftSeconds: 0, owner: null, recordText: null };
@@ -39,6 +40,7 @@ beforeEach(() => {
     lock: { lines: '', ttlSeconds: TTL_SECONDS },
     store: { getMember: () => ({}) } as unknown as FleetStore,
     log: pino({ level: 'silent' }),
+    background: backgroundForTest(),
     mayVanish: false,
     onLost: (failure) => expect.fail(failure.message),
   });

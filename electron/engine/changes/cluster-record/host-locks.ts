@@ -10,6 +10,7 @@ import { progressTimeoutsMs } from '../../state/failures/limits.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { HostRecordReply, MemberHost, HostRecordChange } from './ask-host.ts';
 import { lockedByOtherError, lockLostError, type ClusterRecordOnHost } from './judge.ts';
+import type { BackgroundWork } from '../../state/operations/background.ts';
 
 interface AskOptions {
   readonly signal?: AbortSignal;
@@ -27,6 +28,7 @@ export interface HostLocksOptions {
   readonly lock: { readonly lines: string; readonly ttlSeconds: number };
   readonly store: FleetStore;
   readonly log: Logger;
+  readonly background: BackgroundWork;
   /** The operation itself removes the lock from a host, together with everything else. */
   readonly mayVanish: boolean;
   readonly onLost: (failure: FailureError) => void;
@@ -50,7 +52,7 @@ export class HostLocks {
   readonly #held: Held[] = [];
   /** Hosts that were asked for the lock but did not answer. They may have granted the lock. */
   readonly #unsure: Held[] = [];
-  #renewing: NodeJS.Timeout | null = null;
+  #stopRenewing: (() => void) | null = null;
 
   constructor(options: HostLocksOptions) {
     this.#options = options;
@@ -82,7 +84,8 @@ export class HostLocks {
       }
     };
     // Start renewing as soon as the first lock is taken, because waiting for another host may outlast that lock.
-    this.#renewing ??= setInterval(this.#renewer(), (this.#options.lock.ttlSeconds * 1000) / 4);
+    const { background, lock } = this.#options;
+    this.#stopRenewing ??= background.every((lock.ttlSeconds * 1000) / 4, 'renew the operation lock', this.#renewer());
     const rest = [...all];
     for (let next = rest.shift(); next !== undefined; next = said.length === 0 ? rest.shift() : undefined)
       await takeOn(next);
@@ -111,15 +114,13 @@ export class HostLocks {
   }
 
   /** Renews each host's lock separately, so that one slow host does not delay the others. */
-  #renewer(): () => void {
+  #renewer(): () => Promise<unknown> {
     const inFlight = new Set<Held>();
-    return () => {
-      for (const held of this.held) {
-        if (inFlight.has(held)) continue;
-        inFlight.add(held);
-        void this.#renewOn(held).finally(() => inFlight.delete(held));
-      }
+    const renew = (held: Held) => {
+      inFlight.add(held);
+      return this.#renewOn(held).finally(() => inFlight.delete(held));
     };
+    return () => Promise.all(this.held.filter((held) => !inFlight.has(held)).map(renew));
   }
 
   /** A host that does not answer is retried later. Only a reply from the host can mark the lock as lost. */
@@ -139,7 +140,7 @@ export class HostLocks {
   /** Always call this at the end. Never throws. */
   async release(): Promise<void> {
     const { ask, log } = this.#options;
-    if (this.#renewing !== null) clearInterval(this.#renewing);
+    this.#stopRenewing?.();
     // On hosts that the cluster has left, the lock was deleted with the other files.
     const left = [...this.held, ...this.#unsure.filter((one) => this.#isMember(one))];
     const signal = AbortSignal.timeout(progressTimeoutsMs.parting);

@@ -29,6 +29,7 @@ export class OperationLock implements ChangeSequenceLock {
     this.hosts = new HostLocks({
       store,
       log: deps.log,
+      background: deps.background,
       lock: { lines: lockFileLines({ ttlSeconds, holder, token, owner }), ttlSeconds },
       ask: (at, what, change, { signal = stopped, isLogged = true } = {}) =>
         changeHostRecord(deps, at, { what, change, holder, token, signal, log: isLogged ? log : null }),

@@ -77,7 +77,7 @@ async function findForeignLock(
     if (members.includes(at)) answers += 1;
     if (answers >= majorityOf(members.length)) resolve(null);
   });
-  void Promise.allSettled(asked).then(() => resolve(null));
+  const answered = deps.background.track('look for a lock', Promise.allSettled(asked));
   signal.addEventListener('abort', () => resolve(null), { once: true });
-  return promise;
+  return Promise.race([promise, answered.then(() => null)]);
 }

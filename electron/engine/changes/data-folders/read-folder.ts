@@ -81,14 +81,14 @@ export async function downloadFromDataFolder(
   const file = createWriteStream(to, { mode: 0o600 });
   const written = finished(file);
   written.catch(() => undefined);
-  const progress = setInterval(() => at.onBytes(file.bytesWritten), 500);
+  const stopReporting = deps.background.every(500, 'report progress', () => at.onBytes(file.bytesWritten));
   try {
     const call = { ...callFor(folder, at), stdoutTo: file };
     if ('file' in what) await deps.port.read(readHostFile, `${folder.path}/${what.file}`, call);
     else await deps.port.read(readPaxosLogEntries, { ...inputOf(deps, folder), slots: what.slots }, call);
     await written;
   } finally {
-    clearInterval(progress);
+    stopReporting();
     file.destroy();
   }
 }

@@ -15,13 +15,14 @@ import type { ProvisioningDeps } from '../install/cluster/rollout.ts';
 import { findConflictingOperation, conflictsWithOperation } from '../runner/conflicts.ts';
 
 const AGAIN_AFTER_MS = 10_000;
+/** How long a closing engine waits for fencing, because a command may exit right after it has seen a former member. */
+const STAND_DOWN_MS = 10_000;
 const ignore = () => undefined;
 
 export class FormerMemberMonitor {
   readonly #deps: ProvisioningDeps;
   readonly #follower: ClusterRecordSyncer;
   readonly #closed = new AbortController();
-  readonly #stops: readonly (() => void)[];
   /** Both are keyed by node id. */
   readonly #inFlight = new Map<string, Promise<void>>();
   readonly #notBeforeUnixMs = new Map<string, number>();
@@ -29,19 +30,19 @@ export class FormerMemberMonitor {
   constructor(deps: ProvisioningDeps, follower: ClusterRecordSyncer) {
     this.#follower = follower;
     this.#deps = deps;
-    this.#stops = [
-      deps.hosts.onChange((hostId) => this.#inspect(hostId)),
-      deps.agents.listen({ onSample: ({ hostId }) => this.#inspect(hostId), onNodeEvents: ignore, onState: ignore }),
-    ];
   }
 
-  /**
-   * Starts no new work, and waits up to `patienceMs` for fencing that is under way, because a command may exit right
-   * after it has seen a former member.
-   */
-  async close(patienceMs: number): Promise<void> {
-    for (const stop of this.#stops) stop();
-    const late = setTimeout(() => this.#closed.abort(), patienceMs);
+  start(): void {
+    const { hosts, agents, background } = this.#deps;
+    background.onStop(hosts.onChange((hostId) => this.#inspect(hostId)));
+    background.onStop(
+      agents.listen({ onSample: ({ hostId }) => this.#inspect(hostId), onNodeEvents: ignore, onState: ignore }),
+    );
+    background.onStop(() => this.#finish());
+  }
+
+  async #finish(): Promise<void> {
+    const late = setTimeout(() => this.#closed.abort(), STAND_DOWN_MS);
     await Promise.all(this.#inFlight.values());
     clearTimeout(late);
   }
@@ -77,15 +78,13 @@ export class FormerMemberMonitor {
   }
 
   #servedOf(cluster: StoredCluster): number {
-    const { store, nodes, log } = this.#deps;
+    const { store, nodes, background } = this.#deps;
     const samples = store
       .listMembers(cluster.clusterId)
       .flatMap(({ nodeId }) => nodes.observations.node(nodeId)?.sample ?? []);
     const generation = newestServedGeneration(cluster, samples);
     if (isUnprovenGeneration(cluster) && generation === generationOf(cluster))
-      this.#noteServed(cluster).catch((err: unknown) =>
-        log.warn({ err }, 'could not record that the generation has served clients'),
-      );
+      background.start('record that the generation has served clients', () => this.#noteServed(cluster));
     return generation;
   }
 

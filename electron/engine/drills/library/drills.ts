@@ -69,10 +69,11 @@ export class DrillService {
       abandon: noStepOfDrills,
       disarm: noStepOfDrills,
     };
+    options.background.onStop(() => this.#finish());
   }
 
   /** Called when the engine closes, after it stopped the operations. Waits for healing, but not for recovery. */
-  async close(): Promise<void> {
+  async #finish(): Promise<void> {
     const isHealed = () => [...this.#running.values()].every(({ watch }) => watch.heldFaults.length === 0);
     await waitUntil(isHealed, AbortSignal.timeout(HEALING_MS)).catch(() => undefined);
     setTimeout(() => this.#closed.abort(), PARTING_MS).unref();

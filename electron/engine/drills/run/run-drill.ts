@@ -128,9 +128,11 @@ async function runSteps(running: RunningDrill, run: OperationRun) {
   const record = (step: string, work: () => Promise<string>, verb?: string) =>
     run.step({ ...clusterStepName(step), verb }, async (report) => {
       const startedAtMs = log.elapsedMs;
-      const telling = setInterval(() => tell(running, report, steps.length), TELL_INTERVAL_MS);
+      const stopTelling = running.port.background.every(TELL_INTERVAL_MS, "report a drill's progress", () =>
+        tell(running, report, steps.length),
+      );
       const result = await work().catch(endedBy);
-      clearInterval(telling);
+      stopTelling();
       const outcome = result instanceof Ended ? result.message : result;
       steps.push({ step, startedAtMs, endedAtMs: log.elapsedMs, outcome });
       if (result instanceof Ended)
@@ -216,14 +218,14 @@ function startGuard({
       if (met) abort.abort(new Ended('aborted', met.text));
       if (foreignHeals.found !== null) abort.abort(healedElsewhere(foreignHeals.found));
       for (const { ended } of [ownFaults, disks]) if (ended !== null) abort.abort(ended);
-      void doubts.seekProofs();
-      void foreignHeals.poll();
+      port.background.start("verify a drill's faults", () => doubts.seekProofs());
+      port.background.start('look for healed faults', () => foreignHeals.poll());
     } catch (error) {
       // The cluster may have been destroyed meanwhile.
       abort.abort(new Ended('aborted', failureOf(error).message));
     }
   };
-  const timer = setInterval(check, GUARD_INTERVAL_MS);
+  const stopChecking = port.background.every(GUARD_INTERVAL_MS, 'guard a drill', check);
   // Abort if an operator clears faults. Otherwise the drill would pass with shortened faults, and inject more against the
   // operator's will.
   const unsubscribe = port.operations.onChange(({ kind, title, clusterId }) => {
@@ -232,7 +234,7 @@ function startGuard({
       abort.abort(new Ended('aborted', `an operator ran "${title}" during the drill`));
   });
   const stop = () => {
-    clearInterval(timer);
+    stopChecking();
     unsubscribe();
   };
   return { signal: abort.signal, check, stop };

@@ -17,12 +17,14 @@ import type { DrillCaveats } from './doubts.ts';
 import type { ExternalHealDetector } from './foreign-heals.ts';
 import type { CustomFaults } from './custom-faults.ts';
 import type { SharedHostLocks } from './shared-hosts.ts';
+import type { BackgroundWork } from '../../state/operations/background.ts';
 
 const POLL_INTERVAL_MS = 100;
 
 export interface DrillDeps extends ActionDeps {
   readonly store: FleetStore;
   readonly operations: OperationManager;
+  readonly background: BackgroundWork;
   readonly changeMembers: (request: MembershipChangeRequest) => Promise<{ readonly operationId: string }>;
   readonly probedNodes: (clusterId: string) => Promise<ProbedNode[]>;
 }

@@ -53,6 +53,9 @@ export class AgentPool {
   readonly #sessions = new Map<string, AgentSession>();
   readonly #listeners = new Set<AgentListener>();
   readonly #fanOut: AgentListener;
+  /** Sessions that are being closed. */
+  readonly #ending = new Set<Promise<unknown>>();
+  #isClosed = false;
 
   constructor(options: AgentPoolOptions) {
     this.#options = options;
@@ -87,9 +90,10 @@ export class AgentPool {
 
   /** Keeps an agent running on this host. If the command has changed, the old agent is replaced. */
   attach(target: AgentTarget): void {
+    if (this.#isClosed) return;
     const known = this.#sessions.get(target.hostId);
     if (known?.target.command === target.command) return known.retryNow();
-    void known?.close();
+    this.detachSoon(target.hostId);
     this.#sessions.set(target.hostId, new AgentSession({ ...this.#options, target, listener: this.#fanOut }));
   }
 
@@ -107,6 +111,12 @@ export class AgentPool {
     const session = this.#sessions.get(hostId);
     this.#sessions.delete(hostId);
     await session?.close();
+  }
+
+  /** Like `detach`, but only `close` waits for the agent's end. */
+  detachSoon(hostId: string): void {
+    const ended: Promise<unknown> = this.detach(hostId).finally(() => this.#ending.delete(ended));
+    this.#ending.add(ended);
   }
 
   /** null: this host needs no agent. */
@@ -146,6 +156,8 @@ export class AgentPool {
 
   /** Ends all agents. Nodes keep running. */
   async close(): Promise<void> {
-    await Promise.all([...this.#sessions.keys()].map((hostId) => this.detach(hostId)));
+    this.#isClosed = true;
+    for (const hostId of this.#sessions.keys()) this.detachSoon(hostId);
+    await Promise.all(this.#ending);
   }
 }

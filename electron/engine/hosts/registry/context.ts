@@ -16,6 +16,7 @@ import type { AgentPool } from '../agents/agents.ts';
 import type { ClientRoutes } from './client-routes.ts';
 import type { HostRegistry } from './hosts.ts';
 import type { HostPrivileges } from './privileges.ts';
+import type { BackgroundWork } from '../../state/operations/background.ts';
 
 export interface HostContext {
   readonly store: FleetStore;
@@ -24,6 +25,7 @@ export interface HostContext {
   readonly clock: () => number;
   readonly resources: EngineResources;
   readonly operations: OperationManager;
+  readonly background: BackgroundWork;
   readonly audit: AuditLog;
   /** `clusters/` in the state folder. */
   readonly clustersDir: string;

@@ -20,21 +20,18 @@ export class CrashMonitor {
   readonly #seen = new Map<string, { readonly run: number | null; readonly atUnixMs: number }>();
   /** Keyed by node id: the nodes whose last exit has not been read yet. */
   readonly #unread = new Map<string, { readonly sinceUnixMs: number; dueAtUnixMs: number }>();
-  readonly #timer = setInterval(() => this.#check(), CHECK_MS).unref();
-  #isStopped = false;
 
   constructor(deps: IncidentDeps) {
     this.#deps = deps;
-    deps.agents.listen({
+  }
+
+  start(): void {
+    this.#deps.agents.listen({
       onSample: (received) => this.#onSample(received),
       onNodeEvents: () => {},
       onState: () => {},
     });
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-    clearInterval(this.#timer);
+    this.#deps.background.every(CHECK_MS, 'look for crashes', () => this.#check());
   }
 
   #onSample({ sample, atUnixMs }: ReceivedSample): void {
@@ -54,14 +51,14 @@ export class CrashMonitor {
   }
 
   #check(): void {
-    const { clock, log } = this.#deps;
+    const { clock, background } = this.#deps;
     for (const [nodeId, unread] of this.#unread) {
       if (clock() < unread.dueAtUnixMs) continue;
       unread.dueAtUnixMs = clock() + RETRY_MS;
-      this.#read(nodeId, unread.sinceUnixMs).then(
-        (isRead) => isRead && this.#unread.get(nodeId) === unread && this.#unread.delete(nodeId),
-        (err: unknown) => this.#isStopped || log.warn({ err, nodeId }, 'could not determine why a node exited'),
-      );
+      background.start('determine why a node exited', async () => {
+        const isRead = await this.#read(nodeId, unread.sinceUnixMs);
+        if (isRead && this.#unread.get(nodeId) === unread) this.#unread.delete(nodeId);
+      });
     }
   }
 
@@ -76,7 +73,7 @@ export class CrashMonitor {
       readClusterFlightRecords(this.#deps, asked),
       this.#deps.audit.refresh(cluster.clusterId),
     ]);
-    if (this.#isStopped) return true;
+    if (this.#deps.background.signal.aborted) return true;
     const crashes = crashesIn({ nodes, acts: operatorActionsDuring(this.#deps, asked), ...period }, cluster);
     incidents.change((log) => log.merge(crashes, period.toUnixMs));
     return (

@@ -42,18 +42,12 @@ export class IncidentMonitor {
   readonly #deps: IncidentMonitorDeps;
   readonly #trends = new Map<string, ClusterTrend>();
   readonly #sights = new Map<string, Sight>();
-  readonly #timer = setInterval(() => this.#poll(), 1000).unref();
   /** The latest search, by cluster id. The searches of a cluster run one at a time. */
   readonly #searches = new Map<string, { readonly done: Promise<void>; readonly atUnixMs: number }>();
-  readonly #stopping = new AbortController();
 
   constructor(deps: IncidentMonitorDeps) {
     this.#deps = deps;
-  }
-
-  stop(): void {
-    this.#stopping.abort();
-    clearInterval(this.#timer);
+    deps.background.every(1000, 'update incidents', () => this.#poll());
   }
 
   /** Resolves when the recordings of all unobserved periods have been searched, as far as the hosts answer. `only`: the id of one cluster. */
@@ -67,7 +61,7 @@ export class IncidentMonitor {
     );
     // The monitor may have started a search of the last seconds meanwhile.
     for (const { clusterId } of behind) await this.#searches.get(clusterId)?.done;
-    if (behind.length > 0 && !this.#stopping.signal.aborted) this.#poll();
+    if (behind.length > 0 && !this.#deps.background.signal.aborted) this.#poll();
   }
 
   unsearched(): UnsearchedPeriod[] {
@@ -138,13 +132,14 @@ export class IncidentMonitor {
     if (sight.isCaughtUp)
       this.#progress(cluster).update({ upToUnixMs: nowUnixMs, usualMs: this.#trendOf(cluster).usualMs });
     const isRetryDue = nowUnixMs - (this.#searches.get(clusterId)?.atUnixMs ?? 0) > RETRY_AFTER_MS;
-    if (!sight.isCaughtUp || (isRetryDue && this.#hasGaps(cluster))) void this.#replay(cluster);
+    if (!sight.isCaughtUp || (isRetryDue && this.#hasGaps(cluster)))
+      this.#deps.background.start('search flight records for incidents', () => this.#replay(cluster));
   }
 
   async #replay(cluster: ClusterView): Promise<void> {
     const { clock, log } = this.#deps;
     const { clusterId } = cluster;
-    const { signal } = this.#stopping;
+    const { signal } = this.#deps.background;
     const sight = this.#sights.get(clusterId);
     const isUpToNow = !sight?.isCaughtUp;
     const earlier = this.#searches.get(clusterId)?.done;

@@ -9,6 +9,7 @@ import { FleetStore } from '../../state/store/store.ts';
 import { explainIncident } from '../causes/explain.ts';
 import { at, calmDown, facts, hear, node, nothing, suffer } from '../causes/records-under-test.ts';
 import { type PostMortemDeps, PostMortems } from './post-mortems.ts';
+import { backgroundForTest } from '../../state/operations/background-under-test.ts';
 
 let deps: PostMortemDeps;
 let saver: PostMortems;
@@ -36,6 +37,7 @@ beforeEach(() => {
   deps = {
     store,
     clock: () => now,
+    background: backgroundForTest(),
     log: pino({ enabled: false }),
     incidents: { list: () => incidents },
     isReachable: (hostId) => hostId !== unreachable,
@@ -51,7 +53,7 @@ beforeEach(() => {
 });
 
 afterEach(async () => {
-  await saver.close();
+  await deps.background.stop();
   deps.store.close();
 });
 
@@ -60,8 +62,9 @@ const loseRecords = () => facts.nodes.forEach(({ samples }) => samples.splice(0)
 
 test("outlasts the records, with the incident's times in the reader's time zone, and with its charts", async () => {
   await saver.saveDue();
-  await saver.close();
+  await deps.background.stop();
   loseRecords();
+  deps = { ...deps, background: backgroundForTest() };
   saver = new PostMortems(deps);
   const { explanation, history } = (await saver.get(1, 'Asia/Tokyo'))!;
   expect(explanation.sentence).toMatch(/^Commits took up to 2 s for 9 s from 23:02:21: node-2's disk/);

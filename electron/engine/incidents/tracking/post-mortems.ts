@@ -57,7 +57,7 @@ const SAME_SAMPLES_RATIO = 0.8;
  */
 const CLOSING_MS = 1500;
 
-export interface PostMortemDeps extends Pick<IncidentDeps, 'store' | 'clock' | 'log'> {
+export interface PostMortemDeps extends Pick<IncidentDeps, 'store' | 'clock' | 'log' | 'background'> {
   readonly incidents: Pick<IncidentDeps['incidents'], 'list'>;
   readonly gather: (period: ClusterPeriod) => Promise<IncidentFacts>;
   readonly isReachable: (hostId: string) => boolean;
@@ -70,7 +70,6 @@ export class PostMortems {
   readonly #bases: Map<number, Basis>;
   readonly #closedAtStart: ReadonlySet<number>;
   readonly #retryAtUnixMs = new Map<number, number>();
-  readonly #timer = setInterval(() => void this.saveDue(), 5000).unref();
   /** One reading at a time, which bounds the memory and the load on the hosts. */
   #queue: Promise<unknown> = Promise.resolve();
   #saving: Promise<void> | null = null;
@@ -80,6 +79,8 @@ export class PostMortems {
     this.#deps = deps;
     this.#bases = new Map(deps.store.listDocuments(BASIS, basisSchema, Infinity).map((one) => [one.incidentId, one]));
     this.#closedAtStart = new Set(this.#closedIds());
+    deps.background.every(5000, 'store post-mortems', () => this.saveDue());
+    deps.background.onStop(() => this.#finish());
   }
 
   /** null: there is no such incident, or the flight records cannot explain it. */
@@ -121,10 +122,12 @@ export class PostMortems {
     return this.#saving;
   }
 
-  async close(): Promise<void> {
-    clearInterval(this.#timer);
+  async #finish(): Promise<void> {
     if (this.#closedIds().some((id) => !this.#closedAtStart.has(id)))
-      await Promise.race([this.saveDue(), sleep(CLOSING_MS, null, { ref: false })]);
+      await Promise.race([
+        this.#deps.background.track('store post-mortems', this.saveDue()),
+        sleep(CLOSING_MS, null, { ref: false }),
+      ]);
     this.#isClosed = true;
   }
 

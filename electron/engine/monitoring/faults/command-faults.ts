@@ -36,7 +36,7 @@ const ANSWER_WITHIN_MS = 15_000;
 /** How long listing or healing waits for an unresponsive host that has no known faults. */
 const SEARCH_MS = 3000;
 
-interface CommandDeps extends Pick<HostContext, 'store' | 'hosts' | 'clock'> {
+interface CommandDeps extends Pick<HostContext, 'store' | 'hosts' | 'clock' | 'background'> {
   readonly ledger: FaultLedger;
 }
 
@@ -103,13 +103,14 @@ export class CommandFaults {
 
   /** Rereads the known faults, and searches for other consoles' faults on hosts where the login is likely to work. */
   async search(): Promise<void> {
-    const { store, hosts } = this.#deps;
+    const { store, hosts, background } = this.#deps;
     const open = store.listHosts().filter(({ hostId, facts, auth }) => {
       const { state, failure } = hosts.view(hostId).reachability;
       return state === 'reachable' || (failure === null && facts !== null && auth.kind !== 'password');
     });
     const known = [...this.#followed.keys()].map((faultId) => this.poll(faultId));
-    const found = Promise.allSettled(open.map(({ hostId, name }) => this.#searchOn(hostId, name)));
+    const searches = open.map(({ hostId, name }) => this.#searchOn(hostId, name));
+    const found = background.track('search for faults', Promise.allSettled(searches));
     await Promise.all([...known, Promise.race([found, delay(SEARCH_MS, undefined, { ref: false })])]);
   }
 
@@ -133,7 +134,8 @@ export class CommandFaults {
         });
       this.#followed.delete(faultId);
     };
-    poll().catch(() => undefined);
+    // It outlasts the engine's abort, because a drill still heals its faults then.
+    this.#deps.background.track('follow a fault', poll()).catch(() => undefined);
     return followed;
   }
 

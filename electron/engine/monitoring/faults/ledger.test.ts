@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { NOW, nodeIdOf } from '../status/observed-under-test.ts';
 import { storeWithCluster } from '../telemetry/store-under-test.ts';
 import { FaultLedger } from './ledger.ts';
+import { backgroundForTest } from '../../state/operations/background-under-test.ts';
 
 const [clusterId, faultId, nodeId] = ['c-00000001', 'f-00000001', nodeIdOf(1)];
 const nature = { kind: 'partition' as const, title: 'cut', links: [], pausesNodes: false };
@@ -13,7 +14,14 @@ function injected() {
   const clock = () => now;
   const store = storeWithCluster(clock);
   const open = () =>
-    new FaultLedger({ store, clock, agents: {} as never, natureOf: () => nature, log: pino({ level: 'silent' }) });
+    new FaultLedger({
+      store,
+      clock,
+      background: backgroundForTest(),
+      agents: {} as never,
+      natureOf: () => nature,
+      log: pino({ level: 'silent' }),
+    });
   let ledger = open();
   const answer = (asked: number, arrived: number, remainingMs: number | null) => {
     now = NOW + arrived * 1000;

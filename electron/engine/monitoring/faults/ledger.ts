@@ -37,7 +37,7 @@ const TIMED_FAULTS = 200;
  */
 const CLOCK_DOUBT_MS = 250;
 
-export interface FaultLedgerOptions extends Pick<HostContext, 'store' | 'agents' | 'log' | 'clock'> {
+export interface FaultLedgerOptions extends Pick<HostContext, 'store' | 'agents' | 'log' | 'clock' | 'background'> {
   /** Describes a fault that was found on a node. */
   readonly natureOf: (fault: Fault, at: FaultLocation) => FaultTraits;
 }
@@ -223,7 +223,8 @@ export class FaultLedger {
       const isGone = ['stopped', 'failed', 'restarting'].includes(service.state);
       if (node !== null || isGone)
         this.#forgetWhatIsGone({ nodeId: service.nodeId, held, atUnixMs: received.atUnixMs });
-      if (held.length > 0) void this.#ask(received.hostId, service.nodeId);
+      if (held.length > 0)
+        this.#options.background.start('list faults', () => this.#ask(received.hostId, service.nodeId));
     }
   }
 

@@ -4,6 +4,7 @@ import { devNull } from 'node:os';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { LiveFleetContext } from '../live/context.ts';
 import { PortProbes } from './port-probes.ts';
+import { backgroundForTest } from '../../state/operations/background-under-test.ts';
 
 it.for([
   { roundTripMs: 0, isBlamed: true },
@@ -16,6 +17,7 @@ it.for([
   const documents = new Map<string, unknown>([['watchedPorts', [`n-test0001 127.0.0.1:${clientPort}`]]]);
   const parts = {
     clock: () => 0,
+    background: backgroundForTest(),
     store: {
       listClusters: () => [{ clusterId: 'c' }],
       getCluster: () => ({ electionTimeoutMs: 300 }),
@@ -31,11 +33,12 @@ it.for([
   vi.useFakeTimers();
   const context = parts as unknown as LiveFleetContext;
   const probes = new PortProbes(context, () => context.store.listClusters());
-  onTestFinished(() => {
-    probes.stop();
+  onTestFinished(async () => {
+    await parts.background.stop();
     silent.close();
     vi.useRealTimers();
   });
   await vi.advanceTimersByTimeAsync(30_000);
+  expect(probes.paths('c')).toHaveLength(1);
   expect(documents.has('brokenPaths')).toBe(isBlamed);
 });

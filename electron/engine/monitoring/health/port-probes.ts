@@ -42,19 +42,15 @@ export class PortProbes {
   readonly #contexts = new Map<string, { readonly texts: string; readonly context: tls.SecureContext }>();
   /** The probes that are under way, each with the id of its cluster. */
   readonly #sockets = new Map<tls.TLSSocket, string>();
-  readonly #timer = setInterval(() => this.#poll(), POLL_MS).unref();
-  readonly #stopped = new AbortController();
+  readonly #stopped: AbortSignal;
   #checkedAtMs = 0;
 
   constructor(deps: LiveFleetContext, monitored: () => readonly StoredCluster[]) {
     this.#monitored = monitored;
     this.#deps = deps;
-  }
-
-  stop(): void {
-    this.#stopped.abort();
-    clearInterval(this.#timer);
-    for (const socket of this.#sockets.keys()) socket.destroy();
+    this.#stopped = deps.background.signal;
+    deps.background.every(POLL_MS, 'probe client ports', () => this.#poll());
+    deps.background.onStop(() => this.#sockets.forEach((_, socket) => socket.destroy()));
   }
 
   paths(clusterId: string): ConsoleProbePath[] {
@@ -72,7 +68,7 @@ export class PortProbes {
    */
   async settle(only?: string): Promise<void> {
     const startedAtMs = performance.now();
-    while (!this.#stopped.signal.aborted) {
+    while (!this.#stopped.aborted) {
       this.#poll();
       const waitedMs = performance.now() - startedAtMs;
       const isOpen = (clusterId: string) =>
@@ -132,7 +128,7 @@ export class PortProbes {
     const prober =
       this.#relayed.get(clusterId) ??
       new Prober({
-        call: (target) => this.#callThroughSsh(clusterId, target),
+        call: (target) => this.#deps.background.track('probe a client port', this.#callThroughSsh(clusterId, target)),
         nowMs: () => performance.now(),
         retryMs: RELAYED_RETRY_MS,
         watched: [],
@@ -147,7 +143,7 @@ export class PortProbes {
     const prober =
       this.#probers.get(clusterId) ??
       new Prober({
-        call: (target) => this.#callDirectly(clusterId, target),
+        call: (target) => this.#deps.background.track('probe a client port', this.#callDirectly(clusterId, target)),
         nowMs: () => performance.now(),
         watched: store.getDocument(WATCHED, clusterId, z.array(z.string())) ?? [],
         onChange: () => this.#noteBroken(clusterId),
@@ -166,7 +162,7 @@ export class PortProbes {
   #noteBroken(clusterId: string): void {
     const { store, clock, log } = this.#deps;
     try {
-      if (!this.#stopped.signal.aborted && store.getCluster(clusterId) !== null)
+      if (!this.#stopped.aborted && store.getCluster(clusterId) !== null)
         recordProbeOutages(store, { clusterId, paths: this.paths(clusterId), nowUnixMs: clock() });
     } catch (error) {
       log.warn({ err: error }, 'could not save the list of unreachable client ports');
@@ -181,7 +177,7 @@ export class PortProbes {
       return result;
     const askedAtMs = performance.now();
     await agents.call(store.getMember(target.nodeId)?.hostId ?? '', 'clock', {}).catch(() => null);
-    return performance.now() - askedAtMs > SOUND_LINE_MS || this.#stopped.signal.aborted ? null : result;
+    return performance.now() - askedAtMs > SOUND_LINE_MS || this.#stopped.aborted ? null : result;
   }
 
   /** A relay that does not open may be SSH's fault, so it says nothing about the port. */
@@ -190,7 +186,7 @@ export class PortProbes {
     const cluster = store.getCluster(clusterId);
     const member = store.listMembers(clusterId).find(({ nodeId }) => nodeId === target.nodeId);
     if (cluster === null || member === undefined || this.#contextOf(clusterId) === null) return null;
-    const relay = await routes.fromHost(cluster, member, this.#stopped.signal).catch(() => null);
+    const relay = await routes.fromHost(cluster, member, this.#stopped).catch(() => null);
     return relay && this.#call(clusterId, target, relay.stream).finally(() => relay.stream.destroy());
   }
 
@@ -200,7 +196,7 @@ export class PortProbes {
     through?: Duplex,
   ): ReturnType<typeof probeOverSocket> {
     const secureContext = this.#contextOf(clusterId);
-    if (secureContext === null) return null;
+    if (secureContext === null || this.#stopped.aborted) return null;
     const timeoutMs = probeTimeoutMs(this.#deps.store.getCluster(clusterId)?.electionTimeoutMs ?? 0);
     const socket = tls.connect({
       host: address,
@@ -213,7 +209,7 @@ export class PortProbes {
     this.#sockets.set(socket, clusterId);
     const result = await probeOverSocket(socket, { isTls: true, timeoutMs });
     this.#sockets.delete(socket);
-    return this.#stopped.signal.aborted ? null : result;
+    return this.#stopped.aborted ? null : result;
   }
 
   /** null: this console has no certificate for clients, or the files are being replaced. */

@@ -9,6 +9,7 @@ import { MetricHistory } from '../telemetry/history.ts';
 import { HistoryStore } from '../telemetry/store/history-store.ts';
 import { storeWithCluster } from '../telemetry/store-under-test.ts';
 import { HistoryGapFiller } from './gap-filler.ts';
+import { backgroundForTest } from '../../state/operations/background-under-test.ts';
 
 const HOUR_MS = 3_600_000;
 const program = join(import.meta.dirname, '../telemetry/store/thread-main.ts');
@@ -37,11 +38,19 @@ test('a gap stays in the backlog until a file has it, and returns when that file
     };
     const file = new HistoryStore({ program, path, nowUnixMs: clock(), onNotice: () => {} });
     const nodes = { status: () => ({ voters: 3 }) };
-    const parts = { store, clock, log, agents, nodes, history: new MetricHistory(file) };
+    const parts = {
+      store,
+      clock,
+      log,
+      background: backgroundForTest(),
+      agents,
+      nodes,
+      history: new MetricHistory(file),
+    };
     const filler = new HistoryGapFiller(parts as unknown as LiveFleetContext);
     await file.facts().catch(() => {});
     await filler.fill(clusterId);
-    filler.stop();
+    await parts.background.stop();
     await file.close();
     expect(log.warn).not.toHaveBeenCalled();
     return Math.floor((clock() - oldestUnixMs) / HOUR_MS);

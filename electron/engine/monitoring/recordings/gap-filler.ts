@@ -51,11 +51,9 @@ export class HistoryGapFiller {
   readonly #deps: LiveFleetContext;
   /** For each host id, the latest period in which its samples came without a gap. */
   readonly #watched = new Map<string, { readonly fromUnixMs: number; toUnixMs: number }>();
-  readonly #due = new Map<string, { readonly timer: NodeJS.Timeout; readonly sinceMs: number }>();
-  readonly #tidying = setInterval(() => this.#tidy(), TIDY_MS).unref();
+  readonly #due = new Map<string, { readonly cancel: () => void; readonly sinceMs: number }>();
   /** Fills one chunk at a time, which bounds memory use. */
   #queue: Promise<unknown> = Promise.resolve();
-  #isStopped = false;
 
   constructor(deps: LiveFleetContext) {
     this.#deps = deps;
@@ -65,6 +63,12 @@ export class HistoryGapFiller {
       onState: () => {},
     });
     deps.history.store?.onReplaced(() => this.#refill());
+    deps.background.every(TIDY_MS, 'save the monitored period', () => this.#tidy());
+    deps.background.onStop(() => this.#tidy());
+  }
+
+  get #isStopped(): boolean {
+    return this.#deps.background.signal.aborted;
   }
 
   /** Fills the gaps within the period, newest first. Returns the ids of the nodes that could not be read. Never rejects. */
@@ -114,13 +118,6 @@ export class HistoryGapFiller {
     return this.#isStopped || this.#deps.store.getCluster(clusterId) === null;
   }
 
-  stop(): void {
-    this.#tidy();
-    this.#isStopped = true;
-    clearInterval(this.#tidying);
-    for (const { timer } of this.#due.values()) clearTimeout(timer);
-  }
-
   #onSample({ hostId, atUnixMs, sample }: ReceivedSample): void {
     const { store, clock } = this.#deps;
     const watched = this.#watched.get(hostId);
@@ -140,12 +137,15 @@ export class HistoryGapFiller {
   }
 
   #fillSoon(clusterId: string): void {
-    const { timer, sinceMs = performance.now() } = this.#due.get(clusterId) ?? {};
+    const { cancel, sinceMs = performance.now() } = this.#due.get(clusterId) ?? {};
     // Busy hosts have one gap after another, which must not put the filling off for ever.
     if (performance.now() - sinceMs > GAP_MS) return;
-    clearTimeout(timer);
-    const fill = () => void this.fill(clusterId).then(() => this.#due.delete(clusterId));
-    this.#due.set(clusterId, { timer: setTimeout(fill, SETTLE_MS).unref(), sinceMs });
+    cancel?.();
+    const fill = () => this.fill(clusterId).then(() => this.#due.delete(clusterId));
+    this.#due.set(clusterId, {
+      cancel: this.#deps.background.after(SETTLE_MS, 'fill gaps in the history', fill),
+      sinceMs,
+    });
   }
 
   #refill(): void {
@@ -166,7 +166,6 @@ export class HistoryGapFiller {
 
   /** Saves how far the console has watched, and tries again where a record could not be read. */
   #tidy(): void {
-    if (this.#isStopped) return;
     try {
       for (const { clusterId } of this.#deps.store.listClusters())
         if (this.#noteWatched(clusterId).hasGap) this.#fillSoon(clusterId);

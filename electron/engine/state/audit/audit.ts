@@ -212,7 +212,8 @@ export class AuditLog {
     const entry = known ?? { ...emptyEntry(operationId, about), ...about, startedAtUnixMs: this.#clock() };
     this.#put(operationId, { ...entry, endedAtUnixMs: this.#clock(), result, outcome, ...adviceOf(failure) });
     const send = this.#shareAct(operationId);
-    if (known === null || result !== 'unknown' || failure !== null) void send?.();
+    // The replicator owns the request, and logs its failure.
+    if (known === null || result !== 'unknown' || failure !== null) send?.().catch(() => undefined);
   }
 
   /** Makes a change that is not an operation, and records the result. `say` describes it in one sentence. */

@@ -98,6 +98,7 @@ export class OperationManager {
   readonly #unstored = new Map<string, Operation>();
   #beforeEnd: (ended: Operation) => Promise<void> = async () => {};
   readonly #listeners = new Set<(operation: Operation) => void>();
+  #isClosed = false;
 
   constructor(options: { store: FleetStore; log: Logger; clock: () => number }) {
     this.#store = options.store;
@@ -123,6 +124,7 @@ export class OperationManager {
     };
     this.#store.putOperation(operation);
     const abort = new AbortController();
+    if (this.#isClosed) abort.abort();
     const { partOf, reserves = [], changes = NON_DATA_RESOURCES } = spec;
     const entry = { operation, partOf, changes, reserves: [...reserves], abort, done: Promise.resolve() };
     if (partOf && spec.clusterId) this.#running.get(partOf)?.reserves.push(spec.clusterId);
@@ -304,8 +306,9 @@ export class OperationManager {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Stops all running operations and waits until they have ended. */
+  /** Stops all running operations and waits until they have ended. One that begins later is stopped at once. */
   async close(): Promise<void> {
+    this.#isClosed = true;
     const entries = [...this.#running.values()];
     for (const entry of entries) entry.abort.abort();
     await Promise.all(entries.map((entry) => entry.done));

@@ -43,6 +43,7 @@ export class SimulatedConnection {
   /** null: not connected. `waiting`: the calls without an answer yet. */
   #link: { readonly host: SimulatedHost; readonly cuts: number; readonly waiting: Set<() => void> } | null = null;
   #connecting: Promise<void> | null = null;
+  readonly #ended = new AbortController();
 
   constructor(
     scheduler: VirtualTimeScheduler,
@@ -56,14 +57,21 @@ export class SimulatedConnection {
   }
 
   async connect(signal?: AbortSignal): Promise<void> {
-    if (signal?.aborted) throw this.#aborted();
+    if (signal?.aborted || this.#ended.signal.aborted) throw this.#aborted();
     if (this.#link !== null) return;
     this.#connecting ??= this.#dial().finally(() => (this.#connecting = null));
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const onAbort = () => reject(this.#aborted());
-    signal?.addEventListener('abort', onAbort);
+    const signals = [signal, this.#ended.signal];
+    for (const one of signals) one?.addEventListener('abort', onAbort);
     this.#connecting.then(resolve, reject);
-    await promise.finally(() => signal?.removeEventListener('abort', onAbort));
+    await promise.finally(() => signals.forEach((one) => one?.removeEventListener('abort', onAbort)));
+  }
+
+  /** The console closes the connection for good. */
+  end(): void {
+    this.#ended.abort();
+    this.#break();
   }
 
   async #dial(): Promise<void> {

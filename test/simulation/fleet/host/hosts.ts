@@ -62,7 +62,7 @@ export class SimulatedHosts {
   }
 
   /** For one console: the `link` of its `Hosts`, and the transport of its port. */
-  transportFor(caller: Caller): HostTransport & HostConnector {
+  transportFor(caller: Caller): HostTransport & HostConnector & { end(): void } {
     const ways = new Map<string, Way>();
     const wayTo = (hostId: string): Way => {
       const way = ways.get(hostId);
@@ -80,6 +80,7 @@ export class SimulatedHosts {
       return { state: () => way.connection.state, facts: () => this.#send(way, call, (host) => host.facts(peer)) };
     };
     return {
+      end: () => ways.forEach(({ connection }) => connection.end()),
       watch: (stored, listener) => {
         ways.set(stored.hostId, newWay(stored));
         const { connection } = wayTo(stored.hostId);

@@ -42,6 +42,11 @@ export class Desk {
     this.#console.kill();
   }
 
+  /** As when the program exits. Returns what the engine still did afterwards. */
+  closeGracefully(): Promise<string[]> {
+    return this.#console.close();
+  }
+
   /** For work of several calls that must end with the console, such as following a stream. */
   use<T>(work: (calls: Calls) => Promise<T>): Promise<T> {
     return this.#console.use(work);

@@ -6,6 +6,7 @@ await import('./stories/adoption.ts');
 await import('./stories/audit.ts');
 await import('./stories/checked-loss.ts');
 await import('./stories/circles.ts');
+await import('./stories/closing.ts');
 await import('./stories/following.ts');
 await import('./stories/members.ts');
 await import('./stories/moment.ts');

@@ -202,7 +202,8 @@ export class LogArchives {
       );
       const cached = { history, ...labels, users: 1 };
       this.#cached.add(cached);
-      void history.closed.then(() => this.#drop(cached));
+      const drop = () => this.#drop(cached);
+      history.closed.then(drop, drop);
       return cached;
     } catch (error) {
       const failure = failureOf(error);
