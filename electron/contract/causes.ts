@@ -98,7 +98,13 @@ export const incidentFactsSchema = z.object({
   faults: z.array(faultPeriodSchema),
   brokenPaths: z.array(probeOutageSchema).optional(),
   /** Known incidents. Only those of this cluster count. */
-  incidents: z.array(incidentSchema.pick({ clusterId: true, beganAtUnixMs: true, endedAtUnixMs: true })).optional(),
+  incidents: z
+    .array(
+      incidentSchema
+        .pick({ clusterId: true, hostId: true, beganAtUnixMs: true, endedAtUnixMs: true, causeName: true })
+        .partial({ hostId: true }),
+    )
+    .optional(),
 });
 export type IncidentFacts = z.infer<typeof incidentFactsSchema>;
 
@@ -189,6 +195,17 @@ const incidentReportSchema = z.object({
   /** The series of the charts that support the explanation. */
   series: z.array(z.string()),
   // Reports of earlier releases lack the following fields.
+  /** The durations among `figures`, as numbers. Missing if nothing happened, or if no node has a record. */
+  impact: z
+    .object({
+      /** How long requests failed or were delayed. 0: no such request was recorded. */
+      clientsAffectedMs: z.number(),
+      /** How long the cluster tolerated no further failure. */
+      withoutRedundancyMs: z.number(),
+      /** Records are missing, so the true durations and counts may be higher. */
+      isLowerBound: z.boolean(),
+    })
+    .optional(),
   /** The strongest first. */
   changes: z.array(signalChangeSchema).optional(),
   /** The most affected first, over the whole period. */

@@ -32,6 +32,8 @@ const symptomSchema = z.object({
   endedAtUnixMs: unixMsSchema.nullable(),
   /** false: nobody saw it end, so it lasted at least until `endedAtUnixMs`. */
   isEndKnown: z.boolean(),
+  /** The first cause that the status named for the symptom, such as "slowDisk". Missing: it named none. */
+  causeName: z.string().optional(),
   /** The symptom's times come from coarse samples. */
   isApproximate: z.boolean().optional(),
   /** Only for a series of crashes: when the node was down for each of the newest ones, oldest first. */

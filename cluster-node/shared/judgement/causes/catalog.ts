@@ -11,6 +11,8 @@ const table = { ...nodeCauses, ...networkCauses, ...clientCauses };
 export type CauseName = keyof typeof table;
 export const causeCatalog: Readonly<Record<CauseName, CauseDescription<CauseName>>> = table;
 const names = Object.keys(table) as CauseName[];
+/** A stored name may come from a later release. */
+export const isCauseName = (name: string | undefined): name is CauseName => names.some((one) => one === name);
 
 /** Derives the cause from the system error, which is more specific than the exit or alarm that it led to. */
 function causeOfError(erred: NodeErrorDetails): CauseName | null {

@@ -7,11 +7,11 @@ import type { Period } from '../../../contract/period.ts';
 import { type IncidentDrill, simulatedLatenciesSchema } from '../../../contract/what-if.ts';
 import { periodMs, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
 import { median, lowerQuartile } from '../../../shared/statistics.ts';
-import { type NamedCause, effectWeights } from '../../incidents/causes/cause.ts';
+import { type NamedCause } from '../../incidents/causes/cause.ts';
 import { clientEffectsOf } from '../../incidents/causes/effect.ts';
 import { explainIncident, findAllCauses, withSymptomsFolded } from '../../incidents/causes/explain.ts';
-import { type IndexedIncidentFacts, indexIncidentFacts } from '../../incidents/causes/facts.ts';
-import { causeClauseOf, SAMPLE_SKEW_MS } from '../../incidents/causes/sentence.ts';
+import { type IndexedIncidentFacts, indexIncidentFacts, SAMPLE_SKEW_MS } from '../../incidents/causes/facts.ts';
+import { causeClauseOf } from '../../incidents/causes/sentence.ts';
 import { describeMissingFlightRecords } from '../../incidents/causes/unknowns.ts';
 import { MAX_UNCHANGED_PERIOD_MS, type FaultSchedule, faultScheduleOf } from './schedule.ts';
 import { type StandInFault, standInFaultsFor } from './stand-ins.ts';
@@ -55,7 +55,7 @@ export function drillFromIncident(given: IncidentFacts, { name, place, timeZone 
   const imitation = {
     name,
     sentence: explainIncident(given, timeZone).sentence,
-    stoppedMs: effect?.weight === effectWeights.stopped ? Math.round(periodMs(effect)) : null,
+    stoppedMs: effect?.reach === 'everyone' ? Math.round(periodMs(effect)) : null,
     speed: usualSpeed(facts),
     imitated: faults.map(({ found, verb, differences }) =>
       Object.assign(reported(found), { step: verb, differences: [...differences] }),

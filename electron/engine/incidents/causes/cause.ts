@@ -11,15 +11,27 @@ import { toPeriod } from '../../../shared/periods.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import type { IndexedIncidentFacts, NodeIncidentFacts } from './facts.ts';
 
-/** How much a second of an effect counts when the worst one of a period is chosen. */
-export const effectWeights = {
-  stopped: 100,
-  allClients: 20,
-  oneNode: 10,
-  someClients: 2,
-  slow: 1,
-  oneClient: 0.5,
-} as const;
+/**
+ * Who was affected, widest first. `node`: the clients of one node. `clients`: some clients could not do their work.
+ * `latency`: writes succeeded, but late. `requests`: single requests were refused, perhaps those of a stranger.
+ * `unattributed`: requests failed or were slow, and the records do not say whose or why.
+ */
+export const effectReaches = ['everyone', 'node', 'clients', 'latency', 'requests', 'unattributed'] as const;
+export type EffectReach = (typeof effectReaches)[number];
+
+/** `text` is a clause without the time. */
+export interface ClientEffect extends CauseEvidence {
+  readonly reach: EffectReach;
+  /** The cause whose `harm` this effect is. Missing: writes stopped, failed or were slow. */
+  readonly cause?: CauseName;
+  /** If the effect happened more than once: text that follows the time, and the sum of all durations. */
+  readonly again?: string;
+  readonly totalMs?: number;
+  /** The combined period of this effect and the effects that adjoin it. Set only if that period is much longer. */
+  readonly impact?: Period;
+  /** Requests succeeded, but late. */
+  readonly isSlowness?: true;
+}
 
 /** A direction in which nothing arrived, between member slots. */
 export type LinkSilence = Link & Period;
@@ -53,8 +65,8 @@ export interface DetectedCause extends Period, Omit<CauseSign<NodeIncidentFacts>
   readonly strength?: Strength;
   /** Set if the cause is an injected fault. */
   readonly fault?: Pick<FaultPeriod, 'kind' | 'nodeIds'>;
-  /** The finding also covers a burst of load, so it can explain an effect despite `explainsNothing`. */
-  readonly includesLoad?: true;
+  /** This occurrence can explain an effect on writes, despite its rule's `explainsNothing`. */
+  readonly affectsWrites?: true;
   /** More specific alternatives to the cause's `brief`, longest first. */
   readonly briefs?: readonly string[];
   /** The nodes that the advice is about, if they differ from those that are blamed. */
@@ -64,7 +76,7 @@ export interface DetectedCause extends Period, Omit<CauseSign<NodeIncidentFacts>
   /** Replaces the catalog's advice with one that only a console can give, as in the status. */
   readonly advice?: Advice | undefined;
   /** What the cause did to clients, if that does not show in the progress of the log: "Puts were refused". */
-  readonly harm?: { readonly text: string; readonly weight: number };
+  readonly harm?: { readonly text: string; readonly reach: EffectReach };
 }
 
 export interface CauseRule {

@@ -3,7 +3,7 @@ import type { CauseName } from '../../../../cluster-node/shared/judgement/causes
 import type { FaultPeriod } from '../../../contract/history.ts';
 import { periodContains } from '../../../shared/periods.ts';
 import type { NamedCause } from './cause.ts';
-import { SAMPLE_SKEW_MS } from './sentence.ts';
+import { SAMPLE_SKEW_MS } from './facts.ts';
 
 /** A node needs up to this long after a fault to start, connect and catch up. */
 const AFTERMATH_MS = 15_000;

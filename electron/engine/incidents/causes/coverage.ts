@@ -3,7 +3,7 @@ import type { Period } from '../../../contract/period.ts';
 import { episodesOf, uncoveredPeriods, periodMs } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import type { NamedCause } from './cause.ts';
-import { SAMPLE_SKEW_MS } from './sentence.ts';
+import { SAMPLE_SKEW_MS } from './facts.ts';
 import { periodDurationText } from './words.ts';
 
 /** An effect that outlasts its causes by this much has another cause. Old samples are ten seconds long. */

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { explainIncident } from './explain.ts';
-import { calmDown, facts, hear, node, nothing, present, suffer } from './records-under-test.ts';
+import { at, calmDown, end, facts, hear, node, nothing, present, suffer } from './records-under-test.ts';
 
 beforeEach(calmDown);
 
@@ -89,4 +89,30 @@ test('the cause of a repeated outage is counted each time', () => {
   for (const second of [20, 29, 38]) Object.assign(node(2).samples[second] ?? {}, { longestPauseMs: 4000 });
   for (const sample of node(2).samples.slice(19, 22)) sample.hasQuorum = 0;
   expect(explainIncident(facts).causes[0]?.text).toContain('(and 2 more like it)');
+});
+
+/** The leader loses power for 10 s. After 3 s, the other nodes get its writes. */
+function losePower(): void {
+  end(1, 'hostRestarted');
+  suffer([2, 3], { writes: 15 });
+  for (const slot of [2, 3]) for (const sample of node(slot).samples.slice(21, 24)) sample.writes = 0;
+}
+
+test('clients that move to other nodes are affected only until then, and the time without redundancy is separate', () => {
+  losePower();
+  for (const incident of [undefined, { fromUnixMs: at(20), toUnixMs: at(30) }]) {
+    const { report } = explainIncident(facts, 'UTC', incident);
+    expect(report?.impact).toMatchObject({ clientsAffectedMs: 3000, withoutRedundancyMs: 10_000 });
+    expect(report?.figures.slice(0, 3)).toMatchObject([
+      { label: 'Clients affected for', value: '3 s' },
+      { value: 'none recorded', note: expect.stringContaining('those sent to node-1 are not counted') },
+      { label: 'Without redundancy', value: '10 s' },
+    ]);
+  }
+});
+
+test('a node that is cut off affects no client if it has none', () => {
+  for (const sample of node(2).samples) sample.writes = 0;
+  suffer([2], { hasQuorum: 0 });
+  expect(explainIncident(facts).effect).toBeNull();
 });

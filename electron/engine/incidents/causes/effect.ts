@@ -1,4 +1,9 @@
 /** What clients noticed, and who led meanwhile. */
+import {
+  clientKey,
+  type ClientUsage,
+  isConsoleClient,
+} from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { CauseEvidence } from '../../../contract/causes.ts';
@@ -7,6 +12,7 @@ import {
   clipPeriods,
   episodesOf,
   itemsDuring,
+  maxSumRun,
   mergePeriods,
   overlapMs,
   periodContains,
@@ -14,21 +20,26 @@ import {
   periodMs,
   periodsOverlap,
   periodsWithOverlap,
+  splitPeriod,
   toPeriod,
   uncoveredPeriods,
   widenPeriod,
 } from '../../../shared/periods.ts';
 import { anomalyThreshold, highest, lowerQuartile, total, type ValueGetter } from '../../../shared/statistics.ts';
-import { type DetectedCause, effectWeights, type NamedCause, nodeSeriesKeys } from './cause.ts';
-import { failedCallCount, risingEpisodes, sustainedEpisodes } from './experience.ts';
+import { type ClientEffect, type DetectedCause, type EffectReach, type NamedCause, nodeSeriesKeys } from './cause.ts';
+import { trafficInPeriod } from './culprits.ts';
+import { failedCallCount, risingEpisodes, sustainedEpisodes, totalRateIn } from './experience.ts';
 import {
   diskHangOf,
   type IndexedIncidentFacts,
   type NodeIncidentFacts,
   peerReportsAbout,
   samplesIn,
+  SAMPLE_SKEW_MS,
   type TimedSample,
+  TRAFFIC_WINDOW_MS,
 } from './facts.ts';
+import { rankEffects } from './ranking.ts';
 import { membersDuring } from './tenure.ts';
 import { durationText, nodeNamesOf } from './words.ts';
 
@@ -37,23 +48,11 @@ const MIN_STOP_MS = 1000;
 /** Clients commonly give up on a write after this long. */
 const PATIENCE_MS = 3000;
 const RECENT_WRITES_MS = 15_000;
-/** An effect shorter than this is ranked down if another effect lasts at least three times this long. */
-const HICCUP_MS = 5000;
-/** Duration beyond this adds no weight, so that a lasting minor problem does not hide a short outage. */
-export const MAX_WEIGHTED_EFFECT_MS = 60_000;
-
-/** `text` is a clause without the time. */
-export interface ClientEffect extends CauseEvidence {
-  readonly weight: number;
-  /** The effect is the `harm` of a cause. Otherwise writes stopped, failed or were slow. */
-  readonly isHarm: boolean;
-  /** Text that follows the time, if the effect happened more than once. */
-  readonly again?: string;
-  /** The combined period of this effect and the effects that adjoin it. Set only if that period is much longer. */
-  readonly impact?: Period;
-  /** Requests succeeded, but late. */
-  readonly isSlowness?: true;
-}
+/** Clients have not moved to other nodes while the cluster's writes stay below this share of their earlier rate. */
+const RESUMED_RATIO = 0.75;
+/** A client with fewer calls may just have finished its work. */
+const MIN_REGULAR_CALLS = 5;
+const MAX_STEPS = 600;
 
 export const describeEffect = (facts: IndexedIncidentFacts, effect: ClientEffect) =>
   `${effect.text} ${facts.when(effect)}${effect.again ? ` (${effect.again})` : ''}`;
@@ -67,38 +66,21 @@ export const mayHaveLastedLonger = (effect: ClientEffect, reasons: readonly Name
 /** The effects on clients in the period or its focus, filtered by `counts`. The worst comes first. */
 export function clientEffectsOf(
   facts: IndexedIncidentFacts,
-  found: readonly DetectedCause[],
+  found: readonly NamedCause[],
   counts: (effect: ClientEffect) => boolean = () => true,
 ): ClientEffect[] {
-  const { asked } = facts;
-  const harms = [...Map.groupBy(found, ({ harm }) => harm?.text).values()].flatMap((same) =>
+  const link = chart(facts, 'writesPerSecond');
+  const harms = [...Map.groupBy(found, ({ harm }) => `${harm?.text} ${harm?.reach}`).values()].flatMap((same) =>
     episodesOf(same, 0).flatMap(({ parts: [first], ...period }) =>
-      first?.harm ? { ...period, ...first.harm, isHarm: true, link: chart(facts, 'writesPerSecond') } : [],
+      first?.harm ? { ...period, ...first.harm, cause: first.name, link } : [],
     ),
   );
   const all: ClientEffect[] = [...stops(facts), ...harms, ...failures(facts), ...slowness(facts, counts)].filter(
-    (effect) => periodsOverlap(effect, asked) && counts(effect),
+    (effect) => periodsOverlap(effect, facts.asked) && counts(effect),
   );
-  const byText = Map.groupBy(all, ({ text }) => text);
-  const totals = new Map(
-    [...byText].map(([text, same]) => [text, total(episodesOf(same, 0), (one) => overlapMs(one, asked))]),
-  );
-  const isLasting = (one: ClientEffect) =>
-    !one.isSlowness && !facts.isCut(periodEndingAt(one.fromUnixMs, 0)) && overlapMs(one, asked) >= 3 * HICCUP_MS;
-  const lasting = facts.focus === null ? all.filter(isLasting) : [];
-  const score = (effect: ClientEffect) => {
-    const ms = totals.get(effect.text) ?? 0;
-    // A short outage that begins together with a lasting problem is part of that problem, so it is not ranked down.
-    const isHiccup =
-      ms < HICCUP_MS && lasting.some((one) => Math.abs(one.fromUnixMs - effect.fromUnixMs) > PATIENCE_MS);
-    return (
-      Math.min(effect.weight, isHiccup ? effectWeights.slow : Infinity) *
-      Math.min(MAX_WEIGHTED_EFFECT_MS, Math.max(1, ms))
-    );
-  };
-  const [worst, ...rest] = all.sort((a, b) => score(b) - score(a) || overlapMs(b, asked) - overlapMs(a, asked));
+  const [worst, ...rest] = rankEffects(facts, all);
   if (worst === undefined) return [];
-  const adjoining = episodesOf([worst, ...rest.filter((one) => !one.isSlowness && !one.isHarm)], PATIENCE_MS);
+  const adjoining = episodesOf([worst, ...rest.filter((one) => !one.isSlowness && !one.cause)], PATIENCE_MS);
   const impact = toPeriod(adjoining.find(({ parts }) => parts.includes(worst)) ?? worst);
   return [periodMs(impact) - periodMs(worst) > 2 * PATIENCE_MS ? { ...worst, impact } : worst, ...rest];
 }
@@ -110,7 +92,7 @@ const chart = ({ nodes }: IndexedIncidentFacts, metric: Parameters<typeof nodeSe
 const isNoticeable = (stop: Period) => periodMs(stop) > 1.5 * MIN_STOP_MS;
 
 function stops(facts: IndexedIncidentFacts): ClientEffect[] {
-  const common = { isHarm: false, link: chart(facts, 'decidedUpTo') };
+  const link = chart(facts, 'decidedUpTo');
   const stalls = facts.nodes.flatMap((node) =>
     episodesOf(stalledSamples(node), 100).map((stall) => ({ ...toPeriod(stall), node })),
   );
@@ -121,20 +103,16 @@ function stops(facts: IndexedIncidentFacts): ClientEffect[] {
       decisionsIn(facts, stall).length === 0 &&
       !hadIdleMajority(facts, stall),
   );
-  const cutOff = facts.nodes.flatMap((node) =>
-    episodesOf(
-      node.samples.filter(({ hasQuorum }) => hasQuorum === 0),
-      100,
-    )
-      .filter(isNoticeable)
-      .map((period) => ({ ...toPeriod(period), node })),
-  );
-  const away = facts.nodes.flatMap((node) =>
-    episodesOf(node.absences, 100)
-      .filter((absence) => isNoticeable(absence) && hadWriters(node, absence))
-      // A down node's clients are refused at once and can switch to another node, so slow commits weigh more.
-      .map((absence) => ({ ...toPeriod(absence), node, weight: effectWeights.oneClient })),
-  );
+  const feltOf = (periodsOf: (node: NodeIncidentFacts) => readonly Period[]) =>
+    facts.nodes.flatMap((node) =>
+      episodesOf(periodsOf(node), 100)
+        .filter(isNoticeable)
+        .map((period) => ({ ...untilServedElsewhere(facts, node, period), node }))
+        .filter(isNoticeable),
+    );
+  const cutOff = feltOf(({ samples }) => samples.filter(({ hasQuorum }) => hasQuorum === 0));
+  // A down node's clients are refused at once and are free to switch, so slow commits are worse.
+  const away = feltOf(({ absences }) => absences).map((one) => ({ ...one, reach: 'requests' as const }));
   const interruptions = new Map(
     facts.nodes.map((node) => {
       const own = [...stalls, ...cutOff].filter((one) => one.node === node);
@@ -146,25 +124,48 @@ function stops(facts: IndexedIncidentFacts): ClientEffect[] {
   return [
     ...outages.map((stop) => ({
       ...toPeriod(stop),
-      again: againOf(
+      ...repeatsOf(
         stop,
         outages.filter((one) => periodsOverlap(one, facts.asked)),
       ),
-      ...common,
+      link,
       text: 'Writes stopped',
-      weight: effectWeights.stopped,
+      reach: 'everyone' as const,
     })),
     ...[...stalls, ...cutOff, ...away].map(({ node, ...stall }) => ({
-      weight: effectWeights.oneNode,
+      reach: 'node' as const,
       ...stall,
-      again: againOf(stall, [
+      ...repeatsOf(stall, [
         stall,
         ...(interruptions.get(node) ?? []).filter((one) => !periodsOverlap(one, widenPeriod(stall, PATIENCE_MS))),
       ]),
-      ...common,
+      link,
       text: `Writes through ${node.name} stopped`,
     })),
   ];
+}
+
+/**
+ * The part of a node's unavailability that its clients felt. Most clients move to another node within seconds. The node
+ * cannot record their attempts, so this looks for them at the other nodes.
+ */
+function untilServedElsewhere(facts: IndexedIncidentFacts, node: NodeIncidentFacts, period: Period): Period {
+  const before = periodEndingAt(period.fromUnixMs, RECENT_WRITES_MS);
+  const own = itemsDuring(node.samples, period);
+  if (own.some(failedCallCount) && own.slice(-PATIENCE_MS / 1000).some(failedCallCount)) return toPeriod(period);
+  if (!hadWriters(node, period)) return periodEndingAt(period.fromUnixMs, 0);
+  const others = facts.nodes.filter((one) => one !== node);
+  const elsewhere = new Set(trafficInPeriod(others, period).clients.map(clientKey));
+  const isLeftBehind = (client: ClientUsage) =>
+    !isConsoleClient(client) && (client.calls.ok ?? 0) >= MIN_REGULAR_CALLS && !elsewhere.has(clientKey(client));
+  const isListed = periodMs(period) > 2 * TRAFFIC_WINDOW_MS;
+  if (isListed && trafficInPeriod([node], before).clients.some(isLeftBehind)) return toPeriod(period);
+  const expected = RESUMED_RATIO * totalRateIn(facts, before, ({ writes }) => writes);
+  const shortfall = (step: Period) =>
+    expected - totalRateIn({ nodes: others }, widenPeriod(step, -periodMs(step) / 2), ({ writes }) => writes);
+  const slump = maxSumRun(splitPeriod(period, Math.max(MIN_STOP_MS, periodMs(period) / MAX_STEPS)), shortfall);
+  const isFromStart = slump !== null && slump.fromUnixMs - period.fromUnixMs <= SAMPLE_SKEW_MS;
+  return { fromUnixMs: period.fromUnixMs, toUnixMs: isFromStart ? slump.toUnixMs : period.fromUnixMs };
 }
 
 /** If every writer waits for one follower, nothing is decided although the leader and a majority could commit. */
@@ -191,10 +192,12 @@ function hadIdleMajority(facts: IndexedIncidentFacts, stall: Period): boolean {
 const freezesOf = (node: NodeIncidentFacts) =>
   node.samples.map(longestPauseIn).filter((pause) => periodMs(pause) >= MIN_STOP_MS && hadWriters(node, pause));
 
-/** Whether every quorum has a node whose record is known, or whose disk is known to hang. */
-export function hasMajorityFlightRecords(facts: IndexedIncidentFacts, period: Period): boolean {
+/** Whether every quorum has a node whose record is known, whose disk is known to hang, or whose host is lost. */
+function hasMajorityFlightRecords(facts: IndexedIncidentFacts, period: Period): boolean {
   const nodes = membersDuring(facts, period);
-  return isMajority(nodes.filter((node) => node.problem === null || diskHangOf(node) !== null).length, nodes.length);
+  const isKnown = (node: NodeIncidentFacts) =>
+    node.problem === null || diskHangOf(node) !== null || node.lostSinceUnixMs <= period.toUnixMs;
+  return isMajority(nodes.filter(isKnown).length, nodes.length);
 }
 
 /** Merges consecutive stops into one outage, even if a slot was decided between them, unless a write was acknowledged in time. */
@@ -212,10 +215,13 @@ function untilServed({ nodes }: IndexedIncidentFacts, sorted: readonly Period[])
 
 const isWaitedFor = (sample: TimedSample) => sample.undecidedSlots || sample.pendingRequests || failedWrites(sample);
 
-function againOf(stop: Period, all: readonly Period[]): string {
-  const more = all.filter((one) => one !== stop).length;
-  if (more === 0) return '';
-  return `and ${more === 1 ? 'once more' : `${more} more times`}, ${durationText(total(all, periodMs))} in total`;
+function repeatsOf(stop: Period, all: readonly Period[]): Pick<ClientEffect, 'again' | 'totalMs'> {
+  const [more, totalMs] = [all.filter((one) => one !== stop).length, total(all, periodMs)];
+  if (more === 0) return {};
+  return {
+    again: `and ${more === 1 ? 'once more' : `${more} more times`}, ${durationText(totalMs)} in total`,
+    totalMs,
+  };
 }
 
 /** Whether the node had writes just before the period. While it is down, it cannot record its clients' attempts. */
@@ -232,22 +238,18 @@ const hasFailedWrites = (sample: TimedSample) =>
 
 function failures(facts: IndexedIncidentFacts): ClientEffect[] {
   const link = chart(facts, 'failedCallsPerSecond');
-  const named = (text: string, weight: number, periods: readonly Period[]) =>
-    periods.map((period) => ({ ...toPeriod(period), text, weight, isHarm: false, link }));
-  // A write outage of the same length takes precedence, and so does a cause's `harm`.
+  const named = (text: string, reach: EffectReach, periods: readonly Period[]) =>
+    periods.map((period) => ({ ...toPeriod(period), text, reach, link }));
+  const timeouts = sustainedEpisodes(facts, ({ timedOutCalls }) => timedOutCalls);
   return [
-    ...named('Some writes failed', effectWeights.oneNode / 2, episodesOf(facts.samples.filter(hasFailedWrites))),
-    ...named(
-      'Some requests timed out',
-      effectWeights.oneClient,
-      sustainedEpisodes(facts, ({ timedOutCalls }) => timedOutCalls),
-    ),
-    ...named('Some requests got no result', effectWeights.oneClient / 4, risingEpisodes(facts, failedCallCount)),
+    ...named('Some writes failed', 'clients', episodesOf(facts.samples.filter(hasFailedWrites))),
+    ...named('Some requests timed out', 'requests', timeouts),
+    ...named('Some requests got no result', 'unattributed', risingEpisodes(facts, failedCallCount)),
   ];
 }
 
 function slowness(facts: IndexedIncidentFacts, counts: (effect: ClientEffect) => boolean): ClientEffect[] {
-  const slow = (what: string, metric: 'commitP99Ms' | 'callP99Ms', weight: number) => {
+  const slow = (what: string, metric: 'commitP99Ms' | 'callP99Ms', reach: EffectReach) => {
     const tookMs = (sample: TimedSample) => sample[metric];
     const limitMs = anomalyThreshold(typicalValueIn(facts, tookMs), SLOW_COMMIT_THRESHOLD_MS);
     return (
@@ -256,15 +258,12 @@ function slowness(facts: IndexedIncidentFacts, counts: (effect: ClientEffect) =>
         .sort((a, b) => total(b.parts, tookMs) - total(a.parts, tookMs))
         .map(({ parts, ...period }): ClientEffect => {
           const text = `${what} took up to ${durationText(highest(parts, tookMs))}`;
-          return { ...period, text, weight, isHarm: false, isSlowness: true, link: chart(facts, metric) };
+          return { ...period, text, reach, isSlowness: true, link: chart(facts, metric) };
         })
         .find(counts) ?? []
     );
   };
-  return [
-    slow('Commits', 'commitP99Ms', effectWeights.slow),
-    slow('Requests', 'callP99Ms', effectWeights.slow / 10),
-  ].flat();
+  return [slow('Commits', 'commitP99Ms', 'latency'), slow('Requests', 'callP99Ms', 'unattributed')].flat();
 }
 
 export const commitP99MsOf = (sample: TimedSample) => sample.commitP99Ms;
@@ -298,11 +297,9 @@ function decisionsIn(facts: IndexedIncidentFacts, period: Period): TimedSample[]
 /** The time of a sample's longest pause. The node takes a sample as soon as a long pause is over. */
 export const longestPauseIn = (sample: TimedSample) => periodEndingAt(sample.atUnixMs, sample.longestPauseMs ?? 0);
 
-/**
- * The times without a majority, because too many nodes were down, frozen, without a working disk or cut off from a quorum.
- */
-export function periodsWithoutMajority(facts: IndexedIncidentFacts): Period[] {
-  const out = facts.nodes.flatMap((node) => {
+/** The times in which each node was down, frozen, without a working disk or cut off from a quorum. */
+function periodsOutOfService(facts: IndexedIncidentFacts): Period[] {
+  return facts.nodes.flatMap((node) => {
     const { samples, absences, standstill } = node;
     const unable = samples.filter(({ hasQuorum, isDiskFull }) => hasQuorum === 0 || isDiskFull === 1);
     const pauses = samples.map(longestPauseIn).filter((pause) => periodMs(pause) >= MIN_STOP_MS);
@@ -323,21 +320,29 @@ export function periodsWithoutMajority(facts: IndexedIncidentFacts): Period[] {
         : [];
     return episodesOf([...hangs, ...gone, ...absences, ...unable, ...pauses, ...full, ...lasting], 100);
   });
-  // Learners and chosen quorum sizes can make the count wrong. Decisions prove that a quorum was there.
-  return periodsWithHalfOut(facts, out)
+}
+
+/** Learners and chosen quorum sizes can make the count of nodes wrong. Decisions prove that a quorum was there. */
+export function periodsWithoutMajority(facts: IndexedIncidentFacts): Period[] {
+  return periodsWithNodesOut(facts, (members) => Math.ceil(members / 2))
     .flatMap((period) => betweenDecisions(facts, period))
     .filter(isNoticeable);
 }
 
+/** The times in which a cluster of at least three nodes tolerated no further failure. */
+export const periodsWithoutRedundancy = (facts: IndexedIncidentFacts) =>
+  periodsWithNodesOut(facts, (members) => Math.ceil(members / 2) - 1 || Infinity).filter(isNoticeable);
+
 /** The number of members changes whenever a node joins or leaves. */
-function periodsWithHalfOut(facts: IndexedIncidentFacts, out: readonly Period[]): Period[] {
+function periodsWithNodesOut(facts: IndexedIncidentFacts, countOf: (members: number) => number): Period[] {
+  const out = periodsOutOfService(facts);
   const changes = facts.nodes.flatMap(({ tenure }) => [tenure.fromUnixMs, tenure.toUnixMs]).filter(Number.isFinite);
   const starts = [-Infinity, ...changes.sort((a, b) => a - b)];
   return mergePeriods(
     starts.flatMap((fromUnixMs, at) => {
       const steady = { fromUnixMs, toUnixMs: starts[at + 1] ?? Infinity };
       const members = facts.nodes.filter(({ tenure }) => periodContains(tenure, steady));
-      return clipPeriods(periodsWithOverlap(Math.ceil(members.length / 2), out), steady);
+      return clipPeriods(periodsWithOverlap(countOf(members.length), out), steady);
     }),
   );
 }

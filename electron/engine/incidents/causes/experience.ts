@@ -51,7 +51,11 @@ export function failedCallCount(sample: TimedSample): number | null {
 }
 
 /** The sum over all nodes, per second. */
-export function totalRateIn({ nodes }: IndexedIncidentFacts, period: Period, figure: ValueGetter<TimedSample>): number {
+export function totalRateIn(
+  { nodes }: Pick<IndexedIncidentFacts, 'nodes'>,
+  period: Period,
+  figure: ValueGetter<TimedSample>,
+): number {
   return total(nodes, (node) => {
     const samples = itemsDuring(node.samples, period);
     return (total(samples, figure) * 1000) / Math.max(1, total(samples, periodMs));
@@ -82,8 +86,7 @@ export function risingEpisodes(facts: IndexedIncidentFacts, figure: ValueGetter<
   const firstUnixMs = Math.min(...facts.nodes.map(({ samples }) => samples[0]?.fromUnixMs ?? Infinity));
   const oldest = periodEndingAt(firstUnixMs + BASELINE_MS, BASELINE_MS);
   const above = (baseline: Period) => {
-    const limit =
-      RISE_RATIO * (highest(facts.nodes, (node) => totalRateIn({ ...facts, nodes: [node] }, baseline, figure)) ?? 0);
+    const limit = RISE_RATIO * (highest(facts.nodes, (node) => totalRateIn({ nodes: [node] }, baseline, figure)) ?? 0);
     const unusual = (sample: TimedSample) =>
       ((figure(sample) ?? 0) * 1000) / sample.spanMs > limit ? figure(sample) : 0;
     return sustainedEpisodes(facts, unusual, CLIENT_RETRY_GAP_MS / 2)

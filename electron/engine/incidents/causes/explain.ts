@@ -17,20 +17,26 @@ import {
   widenPeriod,
 } from '../../../shared/periods.ts';
 import { advice, asNextStep, joinAdvice, remediesOf } from '../../state/failures/pure/advice.ts';
-import type { NamedCause } from './cause.ts';
+import type { ClientEffect, NamedCause } from './cause.ts';
 import { findSignalShifts, unexplainedShift } from './changes.ts';
 import { isConsequence, showsFaultEffect } from './consequences.ts';
 import { beginsWithEffect, MIN_CAUSE_COVERAGE_RATIO, effectCoverageOf } from './coverage.ts';
-import { type ClientEffect, clientEffectsOf, describeEffect } from './effect.ts';
+import { clientEffectsOf, describeEffect } from './effect.ts';
 import { hasNewTimeouts } from './experience.ts';
-import { type IndexedIncidentFacts, indexIncidentFacts, type NodeIncidentFacts, wasNodeDown } from './facts.ts';
+import {
+  type IndexedIncidentFacts,
+  indexIncidentFacts,
+  type NodeIncidentFacts,
+  wasNodeDown,
+  SAMPLE_SKEW_MS,
+} from './facts.ts';
 import { causeDetailsOf } from './load-source.ts';
 import { mayCauseEffect, notableCauses } from './notability.ts';
 import type { NotableProblems } from './overview.ts';
 import { causeRules } from './registry.ts';
 import { incidentReportOf } from './report.ts';
 import { classifyUndetectedCauses } from './ruled-out.ts';
-import { causeClauseOf, type ReportedCause, SAMPLE_SKEW_MS, incidentSummarySentence } from './sentence.ts';
+import { causeClauseOf, type ReportedCause, incidentSummarySentence } from './sentence.ts';
 import { membersDuring } from './tenure.ts';
 import { futurePeriodNotes, mayHideProblem, describeMissingFlightRecords, whyPeriodHasNoData } from './unknowns.ts';
 
@@ -313,10 +319,10 @@ function describeUnread(nodes: readonly NodeIncidentFacts[]): string {
   return `The flight record${nodes.length > 1 ? 's' : ''} of ${formatList(nodes.map(({ name }) => name))} could not be read. `;
 }
 
-function canExplain({ cause, harm, includesLoad }: NamedCause, effect: ClientEffect | null): boolean {
-  const affectsWrites = includesLoad ?? !cause.explainsNothing;
+function canExplain({ cause, harm, ...one }: NamedCause, effect: ClientEffect | null): boolean {
+  const affectsWrites = one.affectsWrites ?? !cause.explainsNothing;
   if (effect === null) return affectsWrites || harm !== undefined;
-  return effect.isHarm ? harm?.text === effect.text : affectsWrites;
+  return effect.cause ? harm?.text === effect.text : affectsWrites;
 }
 
 export function withSymptomsFolded(all: readonly NamedCause[]): NamedCause[] {
@@ -415,6 +421,6 @@ function withBurstsFolded(all: readonly NamedCause[], effect: Period | null): Na
     const onset = burst.evidence
       .slice(0, 1)
       .map((proof) => ({ ...proof, text: `The buffers filled while ${burst.text}.` }));
-    return { ...one, includesLoad: true, evidence: [...one.evidence, ...onset] };
+    return { ...one, affectsWrites: true, evidence: [...one.evidence, ...onset] };
   });
 }

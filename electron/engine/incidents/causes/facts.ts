@@ -3,6 +3,7 @@ import type { RecordedSample } from '../../../../cluster-node/shared/contract/ca
 import type { ClientTraffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Alarm, AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
+import { type CauseName, isCauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { IncidentFacts, NodeRecording } from '../../../contract/causes.ts';
 import { INCIDENT_MARGIN_MS } from '../../../contract/incidents.ts';
 import type { Period } from '../../../contract/period.ts';
@@ -38,6 +39,8 @@ export interface NodeIncidentFacts extends Omit<NodeRecording, 'samples' | 'traf
   /** null: the node is not frozen now. */
   readonly standstill: Period | null;
   readonly alarms: readonly AlarmPeriod[];
+  /** Since when no peer has heard the node, if the console cannot reach its host either. Otherwise Infinity. */
+  readonly lostSinceUnixMs: number;
 }
 
 export interface IndexedIncidentFacts extends Omit<IncidentFacts, 'nodes'>, TimeFormatter {
@@ -48,10 +51,17 @@ export interface IndexedIncidentFacts extends Omit<IncidentFacts, 'nodes'>, Time
   readonly focus: Period | null;
   /** The time that the explanation is about: the focus, or else the whole period. */
   readonly asked: Period;
+  /** The causes that the status named when it opened the incidents of the period. */
+  readonly openingFindings: readonly (Period & {
+    readonly name: CauseName;
+    readonly hostId?: string | null | undefined;
+  })[];
   /** When the records were read. */
   readonly nowUnixMs: number;
 }
 
+/** Samples of different nodes do not end at the same time, and an effect outlasts its cause. */
+export const SAMPLE_SKEW_MS = 2000;
 /** The time before the period provides the baseline. */
 export const BASELINE_PERIOD_MS = 5 * 60_000;
 /**
@@ -93,7 +103,11 @@ export function indexIncidentFacts(facts: IncidentFacts, timeZone: string | unde
       ...periodEndingAt(window.atUnixMs, window.spanMs),
     }));
     const standstill = frozenPeriodOf(node, reports);
-    return { ...node, samples, traffic, tenure, reports, absences, alarms, standstill };
+    const isUnreachable = node.problem !== null && node.isHostReachable === false && !node.isRemoved;
+    const lostSinceUnixMs = isUnreachable
+      ? (highest(reports, ({ heartbeats, toUnixMs }) => (heartbeats ? toUnixMs : null)) ?? -Infinity)
+      : Infinity;
+    return { ...node, samples, traffic, tenure, reports, absences, alarms, standstill, lostSinceUnixMs };
   });
   const samples = samplesIn({ nodes }, facts);
   const nowUnixMs = highest(nodes, ({ readAtUnixMs }) => readAtUnixMs) ?? facts.toUnixMs;
@@ -104,7 +118,13 @@ export function indexIncidentFacts(facts: IncidentFacts, timeZone: string | unde
   });
   const times = createTimeFormatter({ whole: facts, read, latestUnixMs: latestUnixMs ?? nowUnixMs }, timeZone);
   const focus = focusOf(facts);
-  return { ...facts, ...times, nodes, samples, nowUnixMs, focus, asked: focus ?? toPeriod(facts) };
+  const openingFindings = (facts.incidents ?? []).flatMap(({ clusterId, causeName: name, hostId, ...incident }) => {
+    const period = { fromUnixMs: incident.beganAtUnixMs, toUnixMs: incident.endedAtUnixMs ?? nowUnixMs };
+    const isOwn =
+      clusterId === facts.clusterId && period.fromUnixMs >= facts.fromUnixMs && periodsOverlap(period, facts);
+    return isOwn && isCauseName(name) ? { ...period, name, hostId } : [];
+  });
+  return { ...facts, ...times, nodes, samples, nowUnixMs, focus, asked: focus ?? toPeriod(facts), openingFindings };
 }
 
 /**

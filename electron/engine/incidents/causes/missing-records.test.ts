@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { explainIncident } from './explain.ts';
-import { at, calmDown, facts, hear, named, node, nothing, suffer } from './records-under-test.ts';
+import { at, calmDown, end, facts, hear, named, node, nothing, suffer } from './records-under-test.ts';
 
 beforeEach(() => {
   calmDown();
@@ -56,7 +56,9 @@ test('retransmissions to a dead host are not packet loss', () => {
 test('the longest of several outages is a lower bound', () => {
   suffer([3], { hasQuorum: 0 });
   Object.assign(node(3).samples[39] ?? {}, { longestPauseMs: 4000 });
-  expect(explainIncident(facts).report?.figures[0]).toEqual({
+  const figures = explainIncident(facts).report?.figures;
+  expect(figures?.[0]).toMatchObject({ label: 'Clients affected for', value: 'at least 14 s' });
+  expect(figures).toContainEqual({
     label: 'Longest outage',
     value: 'at least 10 s',
     note: 'and once more, 14 s in total; records are incomplete',
@@ -109,10 +111,46 @@ test('a node without a record was not down while its peers heard it', () => {
   expect(timeline()?.[0]).toContain('3 of 3 nodes were recorded as working or heard by a peer');
 });
 
-test('a count of failures is a lower bound, unless it is 0', () => {
+test('a count of failures is a lower bound, and never 0', () => {
   const failed = () => explainIncident(facts).report?.figures.find(({ label }) => label === 'Failed requests')?.value;
   suffer([3], { commitP99Ms: 900 });
-  expect(failed()).toBe('0');
+  expect(failed()).toBe('none recorded');
   suffer([3], { rejectedCalls: 2 });
   expect(failed()).toBe('at least 20');
+});
+
+test('the write rate before a problem is a lower bound without the record of a node', () => {
+  suffer([3], { commitP99Ms: 900 });
+  expect(explainIncident(facts).report?.figures).toContainEqual({
+    label: 'Writes per second',
+    value: 'at least 20',
+    note: 'before: at least 20',
+  });
+});
+
+test('the seconds that a power cut removes from a record do not lower the write rate before it', () => {
+  calmDown();
+  for (const slot of [2, 3]) {
+    end(slot, 'hostRestarted');
+    node(slot).samples.splice(11, 10);
+  }
+  suffer([1], { hasQuorum: 0, writes: 0, decidedUpTo: 600 });
+  expect(explainIncident(facts).report?.figures).toContainEqual(expect.objectContaining({ note: 'before: 30' }));
+});
+
+test.each([15, 40])('two lost hosts are said not to respond, in a period from second %i', (fromSecond) => {
+  Object.assign(facts, { fromUnixMs: at(fromSecond), toUnixMs: at(60) });
+  Object.assign(node(3), { samples: [], problem: 'It timed out.', isHostReachable: false });
+  for (const [second, sample] of node(1).samples.slice(21).entries()) {
+    Object.assign(sample, { hasQuorum: 0, believedLeader: 0, writes: 0, decidedUpTo: 600 });
+    for (const peer of sample.peers) Object.assign(peer, nothing(second));
+  }
+  const { report, verdict } = explainIncident(facts);
+  expect([verdict, report?.title]).toEqual(['explained', 'Writes stopped: node-2 and node-3 do not respond']);
+  expect(report?.impact?.isLowerBound).toBe(true);
+});
+
+test('without any record, the explanation says that the nodes do not respond', () => {
+  for (const one of facts.nodes) Object.assign(one, { samples: [], problem: 'It timed out.', isHostReachable: false });
+  expect(explainIncident(facts).sentence).toContain('3 nodes do not respond');
 });

@@ -6,11 +6,16 @@ import { INCIDENT_MARGIN_MS } from '../../../contract/incidents.ts';
 import type { Period } from '../../../contract/period.ts';
 import { periodEndingAt, periodMs, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
 import { highest, median } from '../../../shared/statistics.ts';
-import type { NamedCause } from './cause.ts';
+import type { ClientEffect, NamedCause } from './cause.ts';
 import { isChronicCause, hasStrongShift, causeScoreOf } from './changes.ts';
-import { type ClientEffect, clientEffectsOf } from './effect.ts';
-import { INCIDENT_TRAILING_MARGIN_MS, type IndexedIncidentFacts, type TimedSample, samplesIn } from './facts.ts';
-import { SAMPLE_SKEW_MS } from './sentence.ts';
+import { clientEffectsOf } from './effect.ts';
+import {
+  INCIDENT_TRAILING_MARGIN_MS,
+  type IndexedIncidentFacts,
+  type TimedSample,
+  samplesIn,
+  SAMPLE_SKEW_MS,
+} from './facts.ts';
 import { metricSignals } from './signals.ts';
 
 /** Load must last this long to count. Clients that merely start together cause a shorter burst. */
@@ -31,7 +36,7 @@ export const mayCauseEffect = ({ fromUnixMs, toUnixMs }: Period, effect: Period)
 /** The effects and findings that are not normal variation. */
 export function notableCauses(facts: IndexedIncidentFacts, found: readonly NamedCause[]) {
   const plain = found.filter((one) => isPlain(facts, one) || isFelt(facts, one));
-  const isBrief = (effect: ClientEffect) => effect.isSlowness || (!effect.isHarm && periodMs(effect) < SAMPLE_SKEW_MS);
+  const isBrief = (effect: ClientEffect) => effect.isSlowness || (!effect.cause && periodMs(effect) < SAMPLE_SKEW_MS);
   const effects = clientEffectsOf(
     facts,
     found,

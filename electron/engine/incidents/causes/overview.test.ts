@@ -21,13 +21,17 @@ test('the title and the duration include a node that is still down', () => {
   node(3).lastRun = { way: 'stopped', text: 'was stopped', agoMs: 15_000 };
   const { report } = between(15, 60);
   expect(report?.title).toMatch(/^Writes stopped: .*; node-3 is still down$/);
-  expect(report?.figures[0]).toEqual({ label: 'Problems lasted', value: '25 s', note: 'so far; node-3 is still down' });
-  expect(report?.figures[2]).toMatchObject({ label: 'Main effect lasted', value: '10 s' });
+  expect(report?.figures[0]).toEqual({
+    label: 'Clients affected for',
+    value: '25 s',
+    note: 'so far; node-3 is still down',
+  });
+  expect(report?.figures).toContainEqual({ label: 'Main effect lasted', value: '10 s', note: '' });
 });
 
 test.each([
   [60, 'another problem continues', '20 s', 'so far; ongoing: conditional writes kept failing'],
-  [50, '1 other problem', '20 s', 'in total, on 2 occasions'],
+  [50, '1 other problem', '20 s', 'in total'],
 ])('they include a problem of clients until second %i', (to, ending, value, note) => {
   set({ failedComparisons: 5 }, to - 10, to);
   const { report } = between(15, 60);

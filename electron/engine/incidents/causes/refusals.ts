@@ -27,7 +27,7 @@ import type { Period } from '../../../contract/period.ts';
 import { itemsDuring, periodMs, toPeriod, widenPeriod } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import { isTrafficFromBacklog } from './backlog.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys, effectWeights } from './cause.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from './cause.ts';
 import { dominantTrafficSource, trafficInPeriod } from './culprits.ts';
 import { type IndexedIncidentFacts, type NodeIncidentFacts, repeatedEpisodes, type TimedSample } from './facts.ts';
 import {
@@ -113,8 +113,8 @@ function findRefusals(
       text: `${who ?? 'clients'} ${who === null ? 'were' : 'was'} refused ${occurrenceCountText(count)}${what}`,
       remark: why,
       harm: isEveryone
-        ? { text: 'No client was served', weight: effectWeights.allClients }
-        : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, weight: effectWeights.oneClient },
+        ? { text: 'No client was served', reach: 'everyone' }
+        : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, reach: 'requests' },
       details: flooder && (fix || flood) ? { demand: clientDemandOf(flooder, episode, fix) } : { demand, step },
     };
   });
@@ -156,8 +156,8 @@ function wereOthersServed({ nodes }: IndexedIncidentFacts, period: Period): bool
 /** `isAll`: at every node. */
 export const cannotConnectHarm = (isAll: boolean): NonNullable<DetectedCause['harm']> =>
   isAll
-    ? { text: 'Clients could not connect', weight: effectWeights.allClients }
-    : { text: 'Some clients could not connect', weight: effectWeights.oneNode };
+    ? { text: 'Clients could not connect', reach: 'everyone' }
+    : { text: 'Some clients could not connect', reach: 'node' };
 
 /** What one node's probes said of a client port in one sample. */
 export type ClientPortProbePeriod = Period & { readonly state: ProbePathState; readonly by: NodeIncidentFacts };

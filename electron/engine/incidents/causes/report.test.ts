@@ -40,6 +40,7 @@ it('tells a partition in figures, from its first sign to the recovery', () => {
 
     - Clients affected for: 10 s
     - Failed requests: 20 (of 730 that reached a node)
+    - Without redundancy: 10 s
     - Writes per second: 20 (before: 30)
     - Worst commit latency, p99: 4 ms (usually 4 ms)
 
@@ -175,9 +176,9 @@ it('does not know how many requests failed while all nodes were dead', () => {
   for (const slot of slots) end(slot, 'killed');
   expect(
     incidentReportIn(explainIncident(facts))
-      .figures.slice(1, 3)
+      .figures.slice(1, 4)
       .map(({ value }) => value),
-  ).toEqual(['unknown', 'none recorded']);
+  ).toEqual(['unknown', '10 s', 'none recorded']);
 });
 
 it('proves a slow disk by its syncs, then by what clients met', () => {

@@ -1,14 +1,13 @@
 /** Puts an effect and its causes into one sentence, without repeating any timestamp. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../contract/period.ts';
-import type { DetectedCause } from './cause.ts';
+import type { ClientEffect, DetectedCause } from './cause.ts';
 import { describeDeletedKeyCount, massDeletionsIn } from './deletions.ts';
-import { type ClientEffect, describeEffect, describeLeadership, leadersIn } from './effect.ts';
+import { describeEffect, describeLeadership, leadersIn } from './effect.ts';
 import { hasNewTimeouts } from './experience.ts';
-import type { IndexedIncidentFacts, NodeIncidentFacts } from './facts.ts';
+import { type IndexedIncidentFacts, type NodeIncidentFacts, SAMPLE_SKEW_MS } from './facts.ts';
+import { describeSilentNodes } from './words.ts';
 
-/** Samples of different nodes do not end at the same time, and an effect outlasts its cause. */
-export const SAMPLE_SKEW_MS = 2000;
 const CAUSES_IN_SENTENCE = 3;
 
 /** `repeats`: the number of further occurrences that this one represents. */
@@ -30,7 +29,7 @@ export function incidentSummarySentence(
 ): string {
   if (effect === null) return withoutEffect(facts, [...reasons, ...beside], isOpen);
   const what = describeEffect(facts, effect);
-  const leaders = effect.isHarm ? [] : leadersIn(facts, effect);
+  const leaders = effect.cause ? [] : leadersIn(facts, effect);
   const clausesOf = clauseWriter(facts, effect, leaders[0]);
   if (isOpen)
     return `${what}, and the cause is not known${beside.length > 0 ? `; the records show only that ${clausesOf(beside)}` : ''}.`;
@@ -51,7 +50,9 @@ function withoutEffect(facts: IndexedIncidentFacts, found: readonly ReportedCaus
   const seen = clauseWriter(facts, null)(found);
   const when = facts.between(facts.asked);
   const isUnrecorded = facts.samples.length === 0;
-  if (isOpen && isUnrecorded) return `What happened ${when} is not known: no record of that time could be read.`;
+  const lost = facts.nodes.filter(({ lostSinceUnixMs }) => lostSinceUnixMs < Infinity);
+  if (isOpen && isUnrecorded)
+    return `What happened ${when} is not known: ${lost.length > 0 ? `${describeSilentNodes(lost)}, and ` : ''}no record of that time could be read.`;
   if (isOpen && seen === '' && hasNewTimeouts(facts))
     return `Some requests timed out ${when}, and the cause is not known.`;
   if (isOpen)

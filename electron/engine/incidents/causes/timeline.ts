@@ -11,16 +11,16 @@ import {
 } from '../../../shared/periods.ts';
 import { capitalized } from '../../../shared/post-mortem.ts';
 import { highest } from '../../../shared/statistics.ts';
-import type { NamedCause } from './cause.ts';
-import { type ClientEffect, commitP99MsOf, mayHaveLastedLonger } from './effect.ts';
+import type { ClientEffect, NamedCause } from './cause.ts';
+import { commitP99MsOf, mayHaveLastedLonger } from './effect.ts';
 import {
   type IndexedIncidentFacts,
   isFlightRecordUnread,
   type NodeIncidentFacts,
   samplesIn,
   type TimedSample,
+  SAMPLE_SKEW_MS,
 } from './facts.ts';
-import { SAMPLE_SKEW_MS } from './sentence.ts';
 import { isHeardAfter } from './silences.ts';
 import { membersDuring } from './tenure.ts';
 import { durationText, periodDurationText, nodeNamesOf } from './words.ts';

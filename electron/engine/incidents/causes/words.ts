@@ -1,5 +1,6 @@
 /** Formats numbers and times for sentences. */
 import { formatDuration, formatPercent, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
 import type { IncidentExplanation } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { periodMs } from '../../../shared/periods.ts';
@@ -18,6 +19,10 @@ export const percentText = (ratio: number | null) => (ratio === null ? 'an unkno
 
 export const nodeNamesOf = (nodes: readonly { readonly name: string }[]) =>
   formatList([...new Set(nodes.map(({ name }) => name))].sort());
+
+/** "node-1 and node-2 do not respond", as the status says it. */
+export const describeSilentNodes = (nodes: readonly { readonly name: string }[]) =>
+  `${nodes.length > 2 ? `${nodes.length} nodes` : nodeNamesOf(nodes)} ${conditionPhrase({ condition: 'nodeSilent' }, nodes.length)}`;
 
 export const occurrenceCountText = (count: number) => (count === 1 ? 'once' : `${count} times`);
 

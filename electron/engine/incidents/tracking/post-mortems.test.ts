@@ -152,13 +152,8 @@ test('does not hide a host that has died since', async () => {
       Object.assign(peers.find(({ memberSlot }) => memberSlot === 3) ?? {}, nothing(second));
   Object.assign(node(3), { samples: [], problem: 'It is off.', isHostReachable: false });
   const { report } = saver.explainPeriod({ ...facts, fromUnixMs: at(-300), toUnixMs: at(60) });
-  expect(report?.title).toBe('Writes stopped: node-1 and node-3 frozen; ongoing: writes through node-3 stopped');
-  expect(report?.figures[0]).toMatchObject({ label: 'Problems lasted', value: '19 s' });
-  expect(report?.timeline).toContainEqual({
-    kind: 'effect',
-    atUnixMs: at(50),
-    text: 'Writes through node-3 stopped for 10 s.',
-  });
+  expect(report?.title).toBe('Writes stopped: node-1 and node-3 frozen; ongoing: node-3 does not respond');
+  expect(report?.figures[0]).toMatchObject({ label: 'Clients affected for', value: '9 s' });
 });
 
 test('counts the other problems of the period', async () => {

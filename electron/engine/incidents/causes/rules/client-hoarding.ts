@@ -7,7 +7,7 @@ import {
 import { itemsDuring, episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { total } from '../../../../shared/statistics.ts';
 import { backlogPredicateFor } from '../backlog.ts';
-import { type CauseRule, chartEvidence, nodeSeriesKeys, effectWeights } from '../cause.ts';
+import { type CauseRule, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { trafficInPeriod } from '../culprits.ts';
 import {
   type IndexedIncidentFacts,
@@ -47,7 +47,7 @@ export const clientHoardingRule: CauseRule = {
               refused > 0
                 ? `${what} were refused ${occurrenceCountText(refused)} because of resource limits`
                 : undefined,
-            ...(refused > 0 && { harm: { text: `Some ${what} failed`, weight: effectWeights.oneClient } }),
+            ...(refused > 0 && { harm: { text: `Some ${what} failed`, reach: 'requests' } }),
             evidence: [
               chartEvidence(
                 period,

@@ -83,15 +83,12 @@ test('a busy host with a hiccup and new clients shows nothing unusual', () => {
   });
 });
 
-test('clients are affected only if a request is, and a rejected request has failed', () => {
-  const figures = () =>
-    explainIncident(facts)
-      .report?.figures.slice(0, 2)
-      .map(({ label, value }) => `${label} ${value}`);
+test('a slow request has not failed, and a rejected request has', () => {
+  const failed = () => explainIncident(facts).report?.figures[1]?.value;
   set({ commitP99Ms: 900 });
-  expect(figures()).toEqual(['Effect lasted 20 s', 'Failed requests 0']);
+  expect(failed()).toBe('0');
   set({ rejectedCalls: 2 });
-  expect(figures()).toEqual(['Clients affected for 20 s', 'Failed requests 40']);
+  expect(failed()).toBe('40');
 });
 
 test('a host that was already busy is not blamed for a new problem', () => {

@@ -4,7 +4,7 @@ import type { ClientEventKind } from '../../../../../cluster-node/shared/contrac
 import type { Period } from '../../../../contract/period.ts';
 import { itemsDuring, periodEndingAt, periodMs, toPeriod, overlapMs, widenPeriod } from '../../../../shared/periods.ts';
 import { type ValueGetter, highest, median, total } from '../../../../shared/statistics.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys, effectWeights } from '../cause.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { clientConflictsIn } from '../conflicts.ts';
 import { trafficInPeriod } from '../culprits.ts';
 import { describeDeletion, massDeletionsIn } from '../deletions.ts';
@@ -74,7 +74,7 @@ function ruleFor({ kinds, counted, effect, describe, symptomOf = [] }: Trouble):
             ...toPeriod(rise),
             nodes: [],
             text,
-            harm: { text: effect, weight: effectWeights.someClients },
+            harm: { text: effect, reach: 'clients' as const },
             evidence: [
               chartEvidence(
                 rise,

@@ -8,7 +8,7 @@ import {
   toPeriod,
 } from '../../../../shared/periods.ts';
 import { highest, total, lowerQuartile } from '../../../../shared/statistics.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys, effectWeights } from '../cause.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { clientEventsIn, dominantClient } from '../experience.ts';
 import {
   describeWorstValue,
@@ -79,7 +79,7 @@ function storm(facts: IndexedIncidentFacts, episode: Episode<Arrivals>): Detecte
     nodes: [],
     text: `${who} ${verb} all at once`,
     remark: `${count} new connections`,
-    harm: { text: `Clients waited as many ${verb} at once`, weight: effectWeights.someClients },
+    harm: { text: `Clients waited as many ${verb} at once`, reach: 'clients' },
     evidence: [
       chartEvidence(episode, nodeSeriesKeys(facts.nodes, 'connections'), `The nodes accepted ${count} connections.`),
       chartEvidence(episode, nodeSeriesKeys(facts.nodes, 'eventLoopLagMs'), 'Their event loops were late meanwhile.'),

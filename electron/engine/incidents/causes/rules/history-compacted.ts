@@ -4,7 +4,7 @@ import { mergeClientCompactions } from '../../../../../cluster-node/shared/contr
 import type { Period } from '../../../../contract/period.ts';
 import { itemsDuring, episodesOf, widenPeriod } from '../../../../shared/periods.ts';
 import { total } from '../../../../shared/statistics.ts';
-import { type CauseRule, chartEvidence, nodeSeriesKeys, effectWeights } from '../cause.ts';
+import { type CauseRule, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { MAX_CONFLICT_GAP_MS } from '../conflicts.ts';
 import { eventCountOf } from '../experience.ts';
 import { type IndexedIncidentFacts, extendPeriod, TRAFFIC_WINDOW_MS } from '../facts.ts';
@@ -46,7 +46,7 @@ export const historyCompactedRule: CauseRule = {
         nodes: [],
         text: `${client ? `the client ${client}` : 'several clients'} compacted the history ${occurrenceCountText(count)}`,
         remark: `less than ${durationText(RECENT_MS)} of history remained, and watches or ${failed}`,
-        harm: { text: 'Some watches or reads were rejected', weight: effectWeights.slow },
+        harm: { text: 'Some watches or reads were rejected', reach: 'clients' },
         evidence: [chartEvidence(period, nodeSeriesKeys(facts.nodes, 'watchers'), `Watches or ${failed}.`)],
         details: { demand: { resource: 'history', client } },
       };

@@ -3,7 +3,7 @@ import { clientIdentityOf } from '../../../../../cluster-node/shared/contract/cl
 import { mergeClientConflicts } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { episodesOf } from '../../../../shared/periods.ts';
 import { total } from '../../../../shared/statistics.ts';
-import { type CauseRule, chartEvidence, nodeSeriesKeys, effectWeights } from '../cause.ts';
+import { type CauseRule, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { areClientConflictsRecorded, clientConflictsIn, MAX_CONFLICT_GAP_MS } from '../conflicts.ts';
 import { eventCountOf } from '../experience.ts';
 import { extendPeriod } from '../facts.ts';
@@ -35,7 +35,7 @@ export const leasesRevokedRule: CauseRule = {
         nodes: [],
         text: `${client ? `the client ${client}` : 'several clients'} revoked ${revoked} leases of other applications`,
         remark: `clients ${failed}`,
-        harm: { text: 'Some clients lost their leases', weight: effectWeights.slow },
+        harm: { text: 'Some clients lost their leases', reach: 'clients' },
         evidence: [chartEvidence(period, nodeSeriesKeys(facts.nodes, 'leases'), `Clients ${failed}.`)],
         details: { demand: { resource: 'requests', client } },
       };

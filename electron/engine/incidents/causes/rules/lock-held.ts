@@ -12,7 +12,7 @@ import {
   toPeriod,
 } from '../../../../shared/periods.ts';
 import { highest, total } from '../../../../shared/statistics.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys, effectWeights } from '../cause.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { clientConflictsIn, MAX_CONFLICT_GAP_MS } from '../conflicts.ts';
 import { trafficInPeriod } from '../culprits.ts';
 import { clientEventsIn, eventCountOf, textIfNoClientEvents, dominantClient } from '../experience.ts';
@@ -69,7 +69,7 @@ function holdsIn(facts: IndexedIncidentFacts): DetectedCause[] {
         text: `the client ${who} kept the lock${prefix ? ` under "${prefix}"` : ''} that it requested at revision ${revision}`,
         remark: waited,
         ...(isHarmful && {
-          harm: { text: 'Some clients could not acquire a lock', weight: effectWeights.someClients },
+          harm: { text: 'Some clients could not acquire a lock', reach: 'clients' },
         }),
         evidence: [chartEvidence(episode, nodeSeriesKeys(facts.nodes, 'leases'), `In this time, ${waited}.`)],
         details: { who },

@@ -231,7 +231,7 @@ test.each([
     for (const [second, { peers }] of samples.slice(21).entries()) Object.assign(peers[0]!, nothing(second));
   node(2).samples[21]!.commitP99Ms = 259;
   const { report, causes } = explainIncident(facts);
-  expect(report?.title === 'Writes through node-1 stopped: db1 is down or unreachable').toBe(isCause);
+  expect(report?.title.includes('node-1 does not respond')).toBe(isCause);
   expect(causes).toMatchObject([{ cause: 'unheard', explains: isCause }]);
 });
 

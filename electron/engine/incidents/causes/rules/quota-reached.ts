@@ -10,14 +10,7 @@ import type { ClientDemand } from '../../../../../cluster-node/shared/judgement/
 import type { Period } from '../../../../contract/period.ts';
 import { episodesOf, itemsDuring, periodEndingAt, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { highest, total } from '../../../../shared/statistics.ts';
-import {
-  type CauseRule,
-  chartEvidence,
-  type DetectedCause,
-  effectWeights,
-  journalEvidence,
-  nodeSeriesKeys,
-} from '../cause.ts';
+import { type CauseRule, chartEvidence, type DetectedCause, journalEvidence, nodeSeriesKeys } from '../cause.ts';
 import { describeBusyNeighbour, describeMainClient, joinRemarks, trafficInPeriod } from '../culprits.ts';
 import { alarmsFor } from '../endings.ts';
 import { type IndexedIncidentFacts, type NodeIncidentFacts, samplesIn, wasNodeDown } from '../facts.ts';
@@ -60,8 +53,8 @@ export const quotaReachedRule: CauseRule = {
         text: `${filled.text} filled the quota${isAll ? '' : ` of ${nodeNamesOf(full)}`}`,
         remark: joinRemarks(filled.remark, full.map((node) => quotaTaker(node, episode)).find(Boolean)),
         harm: isAll
-          ? { text: 'Puts were refused', weight: effectWeights.allClients }
-          : { text: `Puts through ${nodeNamesOf(full)} were refused`, weight: effectWeights.oneNode },
+          ? { text: 'Puts were refused', reach: 'everyone' }
+          : { text: `Puts through ${nodeNamesOf(full)} were refused`, reach: 'node' },
         evidence: [
           ...reported.slice(0, 1),
           chartEvidence(episode, nodeSeriesKeys(full, 'residentBytes'), `Memory usage of ${nodeNamesOf(full)}.`),

@@ -1,7 +1,7 @@
 /** Requests or connections were refused again and again, because they exceed a limit of the node or cannot be met. */
 import { toPeriod } from '../../../../shared/periods.ts';
 import { total } from '../../../../shared/statistics.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys, effectWeights } from '../cause.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { type IndexedIncidentFacts, textIfCallsCounted } from '../facts.ts';
 import { rateLimitedPeriods } from '../load-source.ts';
 import { signOfRefusals, findRefusedClients } from '../refusals.ts';
@@ -28,7 +28,7 @@ function limitEffects(facts: IndexedIncidentFacts): DetectedCause[] {
       briefs: ['a limit on a client'],
       harm: {
         text: refused > 0 ? 'Some requests failed' : 'Some requests were delayed',
-        weight: effectWeights.oneClient,
+        reach: 'requests',
       },
       evidence: [chartEvidence(episode, nodeSeriesKeys(facts.nodes, 'callsPerSecond'), `The nodes ${effect}.`)],
       details: { limit: null },

@@ -1,10 +1,9 @@
 /** No peer heard the node, and its own record cannot be read. Its host may be off, frozen or cut off. */
-import type { Period } from '../../../../contract/period.ts';
 import { toPeriod } from '../../../../shared/periods.ts';
-import { type CauseRule, type DetectedCause, effectWeights } from '../cause.ts';
-import { hasMajorityFlightRecords } from '../effect.ts';
-import type { IndexedIncidentFacts, NodeIncidentFacts } from '../facts.ts';
+import type { CauseRule } from '../cause.ts';
 import { silenceEvidence, unrecordedSilencesOf } from '../silences.ts';
+import { membersDuring } from '../tenure.ts';
+import { describeSilentNodes } from '../words.ts';
 
 export const unheardNodeRule: CauseRule = {
   explainsNothing: true,
@@ -13,11 +12,20 @@ export const unheardNodeRule: CauseRule = {
       .filter(({ act }) => act === undefined)
       .map((silence) => {
         const { node } = silence;
+        const members = membersDuring(facts, silence);
+        const lost = members.filter(({ lostSinceUnixMs }) => lostSinceUnixMs <= silence.toUnixMs);
+        // A host that was lost before the period must not hide a new problem, unless it costs the majority.
+        const matters = silence.fromUnixMs >= facts.fromUnixMs || 2 * lost.length >= members.length;
         return {
           ...toPeriod(silence),
           nodes: [node],
           text: `no node with a flight record heard from ${node.name} on ${node.hostName}`,
-          ...asLostHost(facts, node, silence),
+          ...(lost.includes(node) &&
+            matters && {
+              affectsWrites: true,
+              briefs: [describeSilentNodes(lost)],
+              remark: `the console cannot reach ${node.hostName} either`,
+            }),
           details: { isHostUnknown: node.problem !== null && !node.isHostReachable, isRemoved: node.isRemoved },
           symptomOf: ['faultInjected', 'linkSlow', 'linkLossy'],
           evidence: [silenceEvidence(facts, silence)],
@@ -25,27 +33,3 @@ export const unheardNodeRule: CauseRule = {
       }),
   against: () => 'Every node was in contact with a peer or provided its own flight record.',
 };
-
-/**
- * A node that the majority cannot hear commits no writes. If the console cannot reach its host either, the host is the
- * cause. A host that was lost before the period must not hide a new problem.
- */
-function asLostHost(
-  facts: IndexedIncidentFacts,
-  node: NodeIncidentFacts,
-  silence: Period,
-): Pick<DetectedCause, 'harm' | 'briefs' | 'remark'> {
-  const isCurrent = !node.isRemoved && silence.fromUnixMs >= facts.fromUnixMs && facts.goesOn(silence);
-  if (
-    node.problem === null ||
-    node.isHostReachable !== false ||
-    !isCurrent ||
-    !hasMajorityFlightRecords(facts, silence)
-  )
-    return {};
-  return {
-    harm: { text: `Writes through ${node.name} stopped`, weight: effectWeights.oneClient },
-    briefs: [`${node.hostName} is down or unreachable`],
-    remark: `the console cannot reach ${node.hostName} either`,
-  };
-}

@@ -14,12 +14,10 @@ import {
 } from '../../../../shared/periods.ts';
 import { describeIncidentDuration, incidentFindingsByRole, incidentReportIn } from '../../../../shared/post-mortem.ts';
 import { total } from '../../../../shared/statistics.ts';
-import { effectWeights } from '../../causes/cause.ts';
-import { MAX_WEIGHTED_EFFECT_MS } from '../../causes/effect.ts';
 import type { PeriodAnalysis } from '../../causes/explain.ts';
 import { type IncidentOverview, incidentOverviewOf, totalDurationFigure } from '../../causes/overview.ts';
 import { fittingTitle } from '../../causes/report.ts';
-import { SAMPLE_SKEW_MS } from '../../causes/sentence.ts';
+import { SAMPLE_SKEW_MS } from '../../causes/facts.ts';
 import { MAX_INCIDENT_TIMELINE_LINES } from '../../causes/timeline.ts';
 
 /** The timing error of an event in the coarsest samples. */
@@ -89,12 +87,15 @@ function severityOf({ effect }: IncidentExplanation, incidents: readonly Inciden
   if (effect === null) return 0;
   const outages = incidents.filter(isOutage).map(periodOfIncident);
   const stoppedMs = total(outages, (one) => (periodsOverlap(one, effect) ? overlapMs(one, asked) : 0));
-  return effectWeights.stopped * stoppedMs + Math.min(MAX_WEIGHTED_EFFECT_MS, periodMs(effect));
+  // Any outage is worse than any other effect.
+  return stoppedMs > 0 ? stoppedMs : 1 - 1 / (1 + periodMs(effect));
 }
 
 /** Sums up the period around the first of `known`. A problem that has ended counts with its stored times. */
 function overviewWith(known: readonly IncidentExplanation[], { facts, notable }: PeriodAnalysis) {
-  const stored = known.flatMap(mainPeriodsOf).filter((one) => periodsOverlap(one, facts));
+  const stored = known
+    .flatMap((one) => mainPeriodsOf(one).map((period) => ({ ...period, isFelt: one.effect !== null })))
+    .filter((one) => periodsOverlap(one, facts));
   const [main] = stored;
   const isNew = (one: Period) => facts.goesOn(one) || !stored.some((exact) => covers(exact, one));
   const problems = { effects: notable.effects.filter(isNew), findings: notable.findings.filter(isNew), stored };
@@ -115,7 +116,8 @@ function ledBy(
   };
   const titles = [report.title, verdict === 'explained' ? report.cause : report.effect];
   const title = (overview && fittingTitle(titles, overview)) ?? report.title;
-  const figures = [...(overview ? [totalDurationFigure(overview)] : []), duration, ...report.figures];
+  const [own = duration, ...rest] = report.figures;
+  const figures = [overview ? totalDurationFigure(overview) : own, ...rest, ...(own === duration ? [] : [duration])];
   return {
     ...fresh,
     verdict,
