@@ -109,7 +109,7 @@ export const navDestinations: readonly NavDestination[] = [
     tab: 'data',
     query: 'view=changes',
     words: 'undo who when deleted changed wrote keys author mistake revert',
-    remedies: ['showChanges'],
+    remedies: ['showChanges', 'undoDeletion'],
   },
   { label: 'Locks and elections', tab: 'data', query: 'view=locks', words: 'who holds holder mutex unlock stuck' },
   { label: 'Leases', tab: 'data', query: 'view=leases', words: 'ttl revoke sessions' },

@@ -40,6 +40,7 @@ export const remedySchema = z.object({
     'restoreInPlace',
     'restoreRevision',
     'undoRestore',
+    'undoDeletion',
     'showSetAside',
     'recoverCluster',
     'adoptCluster',
@@ -92,6 +93,10 @@ export const remedySchema = z.object({
   generation: z.number().int().optional(),
   /** A revision that can be restored. */
   revision: z.number().int().optional(),
+  /** The deletions to undo: those under this prefix, in these revisions ("341-350") or since this time. */
+  prefix: z.string().optional(),
+  revisions: z.string().optional(),
+  sinceUnixMs: z.number().optional(),
   /** The advised limit, in requests per second. */
   rate: z.number().int().optional(),
   /** The setting to raise, and its advised value. */

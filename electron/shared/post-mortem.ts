@@ -36,7 +36,7 @@ const UNRESOLVED_MS = 2000;
 /**
  * The findings by their role in the incident. `todo` has one finding for each different next step. It includes nodes
  * that still have the same problem, even if theirs began too late to explain the effect. If nothing else happened, it
- * includes a client whose leak has done no harm yet. `stillDown` has those of the `others` whose node must be started.
+ * includes a client whose leak has done no harm yet, and a deletion that can be undone. `stillDown` has those of the `others` whose node must be started.
  */
 export function incidentFindingsByRole({
   causes,
@@ -55,13 +55,18 @@ export function incidentFindingsByRole({
         ? reasons.some(({ cause }) => cause === one.cause)
         : effect === null && reasons.length === 0 && one.remedies?.some(({ client }) => client)),
   );
+  const undoable = others.filter(({ remedies }) => reasons.length === 0 && remedies?.[0]?.kind === 'undoDeletion');
   return {
     reasons,
     consequences: causes.filter(({ isConsequence }) => isConsequence),
     others,
     stillDown: others.filter(({ remedies }) => remedies?.some(({ kind }) => kind === 'startNode')),
     todo: [
-      ...new Map([...reasons, ...unresolved].flatMap((one) => (one.nextStep ? [[one.nextStep, one]] : []))).values(),
+      ...new Map(
+        [...reasons, ...unresolved, ...undoable.slice(0, 1)].flatMap((one) =>
+          one.nextStep ? [[one.nextStep, one]] : [],
+        ),
+      ).values(),
     ],
   };
 }

@@ -84,7 +84,7 @@ describe('as the meter counts them', () => {
       act(meter, second);
       nowMs += 1000;
       meter.endSecond();
-      return mainClientRefusalIn({ ...meter.sample(0), series: meter.failureSeries() }, 0);
+      return mainClientRefusalIn({ ...meter.sample(0), series: meter.failureSeries() });
     });
   }
 

@@ -3,17 +3,15 @@ import {
   type ClientsSample,
   countFailedCalls,
   isConsoleClient,
-  RECENT_CALLS_WINDOW_MS,
   sumCounts,
 } from '../../shared/contract/clients/client-calls.ts';
 import type { ClientRefusal, ClientRefusalReason } from '../../shared/contract/clients/serving.ts';
 import {
-  type ClientFailureKind,
-  MIN_REPORTED_FAILURES,
   keepsFailing,
-  type ClientFailureRun,
-  WRITE_METHODS,
-} from '../../monitoring/metrics/clients/failure-series.ts';
+  MIN_REPEATED_FAILURES,
+  type RepeatedFailures,
+} from '../../shared/judgement/detectors/lasting-failures.ts';
+import type { ClientFailureKind, ClientFailureRun } from '../../monitoring/metrics/clients/failure-series.ts';
 
 type CountedClients = Pick<ClientsSample, 'top' | 'recent' | 'failedMsAgo'> & {
   readonly series: readonly ClientFailureRun[];
@@ -39,18 +37,15 @@ const reasons: Partial<Record<ClientFailureKind, ClientRefusalReason>> = {
   internal: 'internal',
 };
 
-/**
- * Prefers a client that was served before to a client that never was, and a recent refusal to an old refusal.
- * `unchangedMs`: how long no key of the cluster has changed.
- */
-export function mainClientRefusalIn(counted: CountedClients, unchangedMs: number): ClientRefusal | null {
+/** Prefers a client that was served before to a client that never was, and a recent refusal to an old refusal. */
+export function mainClientRefusalIn(counted: CountedClients): ClientRefusal | null {
   const lasting = [
     ...counted.top.flatMap((client) => (isConsoleClient(client) ? [] : (refusalOf(client) ?? []))),
     ...counted.series.flatMap((series) => refusalOfAll(series) ?? []),
   ].sort((a, b) => Number(b.wasServed) - Number(a.wasServed) || a.forMs - b.forMs);
   const own = ownFault(counted);
   if (own !== null) return lasting.find(({ reason }) => reason === own.reason) ?? own;
-  return lasting[0] ?? (unchangedMs >= RECENT_CALLS_WINDOW_MS ? deniedWrites(counted) : null);
+  return lasting[0] ?? null;
 }
 
 function refusalOf(client: CountedClient): ClientRefusal | null {
@@ -75,24 +70,13 @@ function reasonOf({ lastFailure, refusedHandshakes }: CountedClient): ClientRefu
   return sumCounts(refusedHandshakes) > (refusedHandshakes.slow ?? 0) ? 'handshake' : undefined;
 }
 
-function isLasting(reason: ClientRefusalReason, failures: Parameters<typeof keepsFailing>[0]): boolean {
+function isLasting(reason: ClientRefusalReason, failures: RepeatedFailures): boolean {
   return keepsFailing(failures) && (reason !== 'timedOut' || failures.failedMsAgo <= JUST_NOW_MS);
 }
 
 /** Detects calls that fail because of the node itself, even if only one kind of call fails and the client is otherwise served. */
 function ownFault({ recent, failedMsAgo }: CountedClients): ClientRefusal | null {
   if (failedMsAgo === null || failedMsAgo > JUST_NOW_MS) return null;
-  const reason = (['internal', 'overloaded'] as const).find((one) => (recent.calls[one] ?? 0) >= MIN_REPORTED_FAILURES);
+  const reason = (['internal', 'overloaded'] as const).find((one) => (recent.calls[one] ?? 0) >= MIN_REPEATED_FAILURES);
   return reason === undefined ? null : { reason, forMs: failedMsAgo, wasServed: false };
-}
-
-/** Detects read-only clients whose writes are denied. Their reads succeed in between, so they never appear to keep failing. */
-function deniedWrites({ top, recent }: CountedClients): ClientRefusal | null {
-  const isReadOnly = ({ lastFailure, servedMsAgo, failedMsAgo }: CountedClient) =>
-    lastFailure?.outcome === 'denied' &&
-    WRITE_METHODS.has(lastFailure.method) &&
-    (servedMsAgo ?? Infinity) <= RECENT_CALLS_WINDOW_MS &&
-    (failedMsAgo ?? Infinity) <= JUST_NOW_MS;
-  const isDenied = (recent.calls.denied ?? 0) >= MIN_REPORTED_FAILURES && top.some(isReadOnly);
-  return isDenied ? { reason: 'denied', forMs: 0, wasServed: false } : null;
 }

@@ -44,7 +44,7 @@ export class ServingMonitor {
   #round = 0;
   #largeHolders: ClientResourceUse[] = [];
   #apiServers: Client[] = [];
-  #changed = { revision: -1, atMs: 0 };
+  #revision = -1;
 
   constructor(deps: ServingMonitorDeps) {
     this.#deps = deps;
@@ -56,7 +56,7 @@ export class ServingMonitor {
   check(nowMs: number, revision: number): void {
     const passedMs = nowMs - this.#checkedAtMs;
     this.#checkedAtMs = nowMs;
-    if (revision !== this.#changed.revision) this.#changed = { revision, atMs: nowMs };
+    this.#revision = revision;
     const holdings = this.#deps.meters.tally.clients.holdings();
     this.#apiServers = holdings
       .filter(({ isKubernetes }) => isKubernetes)
@@ -78,11 +78,11 @@ export class ServingMonitor {
   report(): ClientServiceReport {
     const { clients } = this.#deps.meters.tally;
     const counted = { ...clients.sample(0), series: clients.failureSeries() };
-    const lockedOut = clients.lockouts.read(clients.nowMs());
+    const failures = clients.lockouts.report(clients.nowMs());
     const expiringCertificates = clients.certificates.expiring();
-    const refusal = mainClientRefusalIn(counted, this.#checkedAtMs - this.#changed.atMs);
+    const refusal = mainClientRefusalIn(counted);
     // A node that has just started knows no clients, so only an empty store proves that no client was ever served.
-    const isUnused = counted.servedMsAgo === null && this.#changed.revision <= 1;
+    const isUnused = counted.servedMsAgo === null && this.#revision <= 1;
     const isOfStrangers =
       refusal !== null && mayBeClientMisconfiguration(refusal) && (isUnused || clients.lockouts.refusesOnlyStrangers);
     return {
@@ -91,7 +91,7 @@ export class ServingMonitor {
       refusal: isOfStrangers ? null : refusal,
       refusesPuts: isStoppedByAlarm(this.#deps.alarms.list(), 'puts'),
       stalledMs: this.#stall.stalledMs,
-      ...(lockedOut.length > 0 && { lockedOut }),
+      ...failures,
       ...(expiringCertificates.length > 0 && { expiringCertificates }),
       ...(this.#largeHolders.length > 0 && { largeHolders: this.#largeHolders }),
       limits: this.#deps.limits.report(),

@@ -6,7 +6,13 @@
 import { isMajority } from '../contract/cluster/configuration.ts';
 import { isProbeFailure, type ProbeFailure } from '../contract/clients/probes.ts';
 import type { RecordedSample } from '../contract/calls/recording.ts';
-import { type ClientRefusal, type ClientServiceReport, clientServiceReportIn } from '../contract/clients/serving.ts';
+import {
+  type ClientLockout,
+  type ClientRefusal,
+  type ClientServiceReport,
+  clientServiceReportIn,
+  isUnanswered,
+} from '../contract/clients/serving.ts';
 import {
   type ClientFinding,
   type ClientServiceStatus,
@@ -15,7 +21,6 @@ import {
   type ConsoleProbePath,
 } from '../contract/clients/client-service.ts';
 
-/** A node that runs and has a leader. Problems at other nodes are judged as part of the quorum. */
 export interface ServingNode {
   readonly memberSlot: number;
   /** null: the node does not report, and is known only through its peers. */
@@ -43,10 +48,14 @@ interface Judged {
   readonly isStopped: boolean;
 }
 
-/** `fromConsole`: the paths of the console's own probes. A flight record has none. */
+/**
+ * `fromConsole`: the paths of the console's own probes. A flight record has none. `leaderless`: the nodes that run
+ * without a leader.
+ */
 export function judgeClientService(
   nodes: readonly ServingNode[],
   fromConsole: readonly ConsoleProbePath[] = [],
+  leaderless: readonly ServingNode[] = [],
 ): ClientServiceStatus {
   const servedMsAgo = Math.min(...nodes.map(({ report }) => report?.servedMsAgo ?? Number.POSITIVE_INFINITY));
   const all = [
@@ -54,7 +63,8 @@ export function judgeClientService(
     refusedPuts(nodes),
     stall(nodes),
     timedOutWrites(nodes),
-    lockedOut(nodes),
+    failingClients(nodes, (failure) => failure !== 'revoked' && !isUnanswered(failure)),
+    strandedClients(nodes.length > 0 ? leaderless : []),
     refusedClients(nodes, servedMsAgo),
   ].toSorted((a, b) => Number(b.isStopped) - Number(a.isStopped));
   const found = all.flatMap((one) => one.findings);
@@ -71,18 +81,19 @@ export function judgeClientService(
 export function judgeRecordedClientService(
   nodes: readonly { readonly memberSlot: number; readonly sample: RecordedSample | null }[],
 ): ClientServiceStatus {
+  const reporting = nodes.flatMap(({ memberSlot, sample }) =>
+    sample ? { memberSlot, isLed: Boolean(sample.believedLeader), report: recordedServiceOf(sample, memberSlot) } : [],
+  );
+  const leaderless = reporting.filter(({ isLed }) => !isLed);
   return judgeClientService(
-    nodes.flatMap(({ memberSlot, sample }) => {
-      if (!sample?.believedLeader) return [];
-      return {
-        memberSlot,
-        report:
-          clientServiceReportIn(sample, memberSlot) ??
-          legacyClientServiceReport(sample.isMemoryShort === 1, sample.writes),
-      };
-    }),
+    reporting.filter(({ isLed }) => isLed),
+    [],
+    leaderless,
   );
 }
+
+export const recordedServiceOf = (sample: RecordedSample, self: number) =>
+  clientServiceReportIn(sample, self) ?? legacyClientServiceReport(sample.isMemoryShort === 1, sample.writes);
 
 /** What is known of a node of an earlier release, which neither probes nor counts calls. */
 export function legacyClientServiceReport(refusesPuts: boolean, writes: number | null): ClientServiceReport {
@@ -173,17 +184,34 @@ function timedOutWrites(nodes: readonly ServingNode[]): Judged {
   return { findings: findingAt('timedOut', failing), isStopped: failing.length > 0 && areAllKnown };
 }
 
-function lockedOut(nodes: readonly ServingNode[]): Judged {
+const kindOfFailure: Readonly<Partial<Record<ClientLockout['failure'], ClientFinding['kind']>>> = {
+  unauthenticated: 'unauthenticated',
+  denied: 'denied',
+  tooLarge: 'tooLarge',
+  rejected: 'invalid',
+  timedOut: 'timedOut',
+  unavailable: 'timedOut',
+};
+
+function failingClients(nodes: readonly ServingNode[], counts: (failure: ClientLockout['failure']) => boolean): Judged {
   const findings = new Map<string, ClientFinding>();
   for (const { memberSlot, report } of nodes)
-    for (const { client, failure } of report?.lockedOut ?? []) {
-      if (failure === 'revoked') continue;
-      const kind =
-        failure === 'unauthenticated' || failure === 'denied' || failure === 'tooLarge' ? failure : 'handshake';
+    for (const one of [...(report?.failing ?? []), ...(report?.lockedOut ?? [])]) {
+      const { client, failure } = one;
+      if (!counts(failure)) continue;
       const memberSlots = ascending([...(findings.get(client)?.memberSlots ?? []), memberSlot]);
-      findings.set(client, { kind, memberSlots, seenBy: [], client, failure });
+      const isPartial = failure === 'rejected' || (!isUnanswered(failure) && report?.failing?.includes(one));
+      const kind = kindOfFailure[failure] ?? 'handshake';
+      findings.set(client, { kind, memberSlots, seenBy: [], client, failure, ...(isPartial && { isPartial }) });
     }
   return { findings: [...findings.values()], isStopped: false };
+}
+
+/** Clients that keep calling a node that has no leader. Nodes of earlier releases do not name them. */
+function strandedClients(leaderless: readonly ServingNode[]): Judged {
+  const unnamed = leaderless.filter(({ report }) => report?.refusal?.reason === 'timedOut');
+  const { findings } = failingClients(leaderless, isUnanswered);
+  return { findings: [...findings, ...findingAt('timedOut', unnamed)], isStopped: false };
 }
 
 /** Whether a misconfigured client could have caused this refusal itself. `forMs` 0: the client may still read. */

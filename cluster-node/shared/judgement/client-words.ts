@@ -17,6 +17,7 @@ interface Words {
 }
 
 const failures = { ...callOutcomes, ...handshakeRefusals };
+const REJECTED_WRITES = 'writes are rejected, for example because of an expired lease or too many operations';
 const cannotConnect = ['Clients cannot connect.', 'Some clients cannot connect.'] as const;
 const refused = ['Clients are refused.', 'Some clients are refused.'] as const;
 const unanswered = ['Clients get no responses.', 'Some clients get no responses.'] as const;
@@ -58,6 +59,7 @@ const words: Readonly<Record<ClientFinding['kind'], Words>> = {
   },
   denied: { headlines: refused, reason: (at) => `Clients connect to ${at} as users that lack the required permission` },
   tooLarge: { headlines: refused, reason: (at) => `Requests to ${at} are too large` },
+  invalid: { headlines: refused, reason: (at) => `Writes to ${at} are rejected` },
   overloaded: {
     headlines: refused,
     reason: (at) => `Requests to ${at} are refused because they are too frequent or too expensive`,
@@ -82,12 +84,18 @@ export function clientServiceHeadline({ state, findings: [first] }: ClientServic
 
 /** One sentence. */
 export function describeClientFinding(finding: ClientFinding, nameOf: (slot: number) => string): string {
-  const { kind, memberSlots, seenBy, client, failure } = finding;
-  if (client !== undefined && failure !== undefined)
-    return `${client} was served before, and is now refused at ${formatList(memberSlots.map(nameOf))}: ${failures[failure].text}.`;
+  const { kind, memberSlots, seenBy, client, failure, isPartial } = finding;
+  const at = formatList(memberSlots.map(nameOf));
+  if (client !== undefined && failure !== undefined) {
+    if (kind === 'timedOut') return `${client} keeps calling ${at}, and its requests fail without a leader.`;
+    const what = isPartial
+      ? `Some requests of ${client} keep failing`
+      : `${client} was served before, and is now refused`;
+    return `${what} at ${at}: ${failure === 'rejected' ? REJECTED_WRITES : failures[failure].text}.`;
+  }
   const probers = seenBy.map((slot) => proberName(slot, nameOf));
   const seen = probers.length === 0 ? '' : ` (seen from ${formatList(probers)})`;
-  return `${words[kind].reason(formatList(memberSlots.map(nameOf)))}${seen}.`;
+  return `${words[kind].reason(at)}${seen}.`;
 }
 
 export function proberName(slot: number, nameOf: (slot: number) => string): string {

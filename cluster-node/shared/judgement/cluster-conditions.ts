@@ -395,11 +395,12 @@ function clientsFailing(now: ClusterSituation): ConditionOccurrence {
 }
 
 /** Whether another row says why these clients fail. */
-function isExplained({ kind, client }: ClientFinding, now: ClusterSituation): boolean {
+function isExplained({ kind, client, memberSlots }: ClientFinding, now: ClusterSituation): boolean {
   if (kind === 'expired' || kind === 'handshake')
     return client === undefined && (now.certificatesExpireAtUnixMs ?? Infinity) <= now.atUnixMs;
   const waitsForDisk = now.nodes.some(({ isDiskHanging, slowSyncMs }) => isDiskHanging || slowSyncMs !== undefined);
-  if (kind === 'timedOut') return waitsForDisk || now.quorum.hasQuorum === false;
+  const isAtWorkingNode = memberSlots.some((slot) => now.quorum.working.includes(slot));
+  if (kind === 'timedOut') return waitsForDisk || now.quorum.hasQuorum === false || !isAtWorkingNode;
   return kind === 'dropped' || kind === 'rejected' || kind === 'putsRefused' || kind === 'stalled';
 }
 

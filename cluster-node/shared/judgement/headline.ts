@@ -35,7 +35,8 @@ export function healthHeadlineOf(verdict: HealthVerdict, ifServed: string): stri
 export function describeMainCause(verdict: HealthVerdict): string | null {
   const cause = mainCauseOf(verdict);
   if (cause === undefined) return null;
-  if (cause.ofClients?.client !== undefined) return `${cause.ofClients.client} is locked out`;
+  const { client, isPartial } = cause.ofClients ?? {};
+  if (client !== undefined) return isPartial ? `requests of ${client} keep failing` : `${client} is locked out`;
   const alike = verdict.findings.flatMap(({ condition, node }) => (condition === cause.condition && node) || []);
   const nodes = cause.diagnosis && (cause.diagnosis.isShared || !cause.node) ? cause.diagnosis.nodes : alike;
   const names = [...new Set(nodes.map(({ name }) => name))];
@@ -63,6 +64,14 @@ export function mainCauseOf(verdict: HealthVerdict): HealthFinding | undefined {
         : condition === 'certificatesExpired' || condition in networkPathConditions;
     const isOfDisk = condition === 'diskHangs' || condition === 'diskSlow';
     if (isOfDisk && node && waitingForDisk.includes(node.memberSlot)) return true;
+    // A node that does not work explains why its own clients get no responses.
+    if (
+      failure?.kind === 'timedOut' &&
+      node &&
+      !works.has(node.memberSlot) &&
+      failure.memberSlots.includes(node.memberSlot)
+    )
+      return true;
     const explains = healthConditions[condition].explains?.some((kind) => kind === failure?.kind);
     return effectIn(verdict) === undefined || explains || ofClients?.client !== undefined;
   };

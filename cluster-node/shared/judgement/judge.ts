@@ -56,7 +56,10 @@ const WORST_FIRST = ['bad', 'unknown', 'warn'] as const;
 export function judgeHealth(evidence: HealthEvidence): HealthVerdict {
   const quorum = quorumStatusOf(evidence);
   const serving = servingNodes(evidence, quorum);
-  const clients = judgeClientService(serving, evidence.consolePaths);
+  const leaderless = evidence.nodes.flatMap(({ memberSlot, report }) =>
+    quorum.hasQuorum && report?.believedLeader === 0 ? { memberSlot, report: report.serving } : [],
+  );
+  const clients = judgeClientService(serving, evidence.consolePaths, leaderless);
   const paths = probedPathsOf(serving, evidence.consolePaths ?? []);
   const situation = {
     quorum,

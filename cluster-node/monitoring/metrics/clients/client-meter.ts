@@ -23,15 +23,11 @@ import {
   type ClientTraffic,
   topRowsOfEachRanking,
 } from '../../../shared/contract/clients/traffic.ts';
+import { MAX_CLIENT_BACKOFF_MS } from '../../../shared/judgement/detectors/lasting-failures.ts';
 import { LatencyWindow } from '../latency.ts';
 import type { CallMetricsSink, MeteredCall, ClientEventSubject } from './counted-call.ts';
 import { LastCallTimes, ClientUsageCounter } from './counter.ts';
-import {
-  ClientFailureTracker,
-  MAX_CLIENT_BACKOFF_MS,
-  type ClientFailureRun,
-  WriteFailureMonitor,
-} from './failure-series.ts';
+import { ClientFailureTracker, type ClientFailureRun, WriteFailureMonitor } from './failure-series.ts';
 import { ClientLockoutTracker } from './lockouts.ts';
 import type { GrpcMethodMeter } from './method-meter.ts';
 import { PresentedCertificates } from './presented-certificates.ts';
@@ -101,6 +97,7 @@ export class ClientMeter implements CallMetricsSink {
         this.#standing.served(nowMs);
         this.#series.served();
         this.lockouts.served(call, nowMs);
+        if (outcome === 'rejected' && call.isWrite) this.lockouts.failed(call, outcome, nowMs);
       }
     } else if (callOutcomes[outcome].isFailure) {
       client.lastFailure = { method: method.name, outcome };

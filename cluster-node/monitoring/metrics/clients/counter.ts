@@ -6,7 +6,8 @@ import {
   callOutcomeNames,
   type ApiUsage,
 } from '../../../shared/contract/clients/client-calls.ts';
-import { type ClientFailureKind, CLIENT_GIVE_UP_TIMEOUT_MS } from './failure-series.ts';
+import { CLIENT_RETRY_GAP_MS } from '../../../shared/judgement/detectors/lasting-failures.ts';
+import type { ClientFailureKind } from './failure-series.ts';
 
 const positions = new Map(callOutcomeNames.map((name, at) => [name, at]));
 
@@ -54,7 +55,7 @@ export class LastCallTimes {
   failed(kind: ClientFailureKind, nowMs: number): void {
     // A different kind of failure continues the series only after a short gap. Otherwise one aborted handshake would revive
     // an ended series of refusals.
-    const maxGapMs = kind === this.#lastKind ? SERIES_GAP_MS : CLIENT_GIVE_UP_TIMEOUT_MS;
+    const maxGapMs = kind === this.#lastKind ? SERIES_GAP_MS : CLIENT_RETRY_GAP_MS;
     this.#lastKind = kind;
     if (this.#failingSinceMs === null || nowMs - (this.failedAtMs ?? nowMs) > maxGapMs) this.#failingSinceMs = nowMs;
     this.failedAtMs = nowMs;

@@ -71,3 +71,28 @@ it.each([
   writes.take('ok', 6000, 1);
   expect(writes.read(7000)).toEqual({ writesTimeOutForMs: 0, wroteMsAgo: 1000 });
 });
+
+/** For 20 s, the shop is served every second, and gets the error at the given seconds. */
+function failingAt(seconds: readonly number[], kind: ClientFailureKind, isServed = true) {
+  const lockouts = new ClientLockoutTracker();
+  const write = { ...who('shop'), isWrite: true };
+  return Array.from({ length: 20 }, (_, second) => {
+    if (isServed) lockouts.served(write, second * 1000);
+    if (seconds.includes(second)) lockouts.failed(write, kind, second * 1000);
+    return lockouts.report(second * 1000).failing?.[0]?.failure === kind ? '#' : '.';
+  }).join('');
+}
+
+it.each(['tooLarge', 'denied', 'rejected'] as const)(
+  'finds lasting errors (%s) among successes, but not a typo',
+  (kind) => {
+    expect(failingAt([0, 2, 4, 6, 8, 10], kind)).toBe('........########....');
+    expect(failingAt([0, 3, 6, 9], kind)).not.toContain('#');
+    expect(failingAt([0, 1, 2, 3, 4, 5], kind)).not.toContain('#');
+  },
+);
+
+it('finds a client that gets no responses, unless it is served in between', () => {
+  expect(failingAt([0, 2, 4], 'timedOut', false)).toBe('....###########.....');
+  expect(failingAt([0, 2, 4, 6, 8, 10], 'timedOut')).not.toContain('#');
+});

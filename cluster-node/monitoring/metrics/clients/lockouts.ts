@@ -1,8 +1,14 @@
-/** Finds the clients that were served before and are now refused, however well other clients do. Times are monotonic. */
+/** Finds the clients whose requests keep failing at this node, however well other clients do. Times are monotonic. */
 import { type Client, clientName } from '../../../shared/contract/clients/client-calls.ts';
-import { type ClientLockout, clientLockoutFailures } from '../../../shared/contract/clients/serving.ts';
+import {
+  type ClientLockout,
+  clientLockoutFailures,
+  isUnanswered,
+  type ClientServiceReport,
+} from '../../../shared/contract/clients/serving.ts';
+import { FailureStreak, MAX_CLIENT_BACKOFF_MS } from '../../../shared/judgement/detectors/lasting-failures.ts';
 import type { MeteredCall, KeyedClient } from './counted-call.ts';
-import { type ClientFailureKind, FailureStreak, MAX_CLIENT_BACKOFF_MS } from './failure-series.ts';
+import type { ClientFailureKind } from './failure-series.ts';
 
 const MAX_KNOWN = 4096;
 const MAX_FAILING = 128;
@@ -31,11 +37,22 @@ interface Failing {
   isOfWrites: boolean;
 }
 
+/** A client that is otherwise served, or that gets no responses. */
+interface Troubled extends Pick<Failing, 'client' | 'streak' | 'failure'> {
+  /** The client's number of successes at its first failure. Until that changes, it may be locked out instead. */
+  readonly calls: number | undefined;
+  isPartial: boolean;
+}
+
+/** The errors that can concern only some of a client's requests. */
+const OF_REQUESTS: ReadonlySet<ClientFailureKind> = new Set(['tooLarge', 'denied', 'rejected']);
+
 type Call = Pick<MeteredCall, 'who' | 'isWrite'>;
 
 export class ClientLockoutTracker {
   readonly #known = new Map<string, Known>();
   readonly #failing = new Map<string, Failing>();
+  readonly #troubled = new Map<string, Troubled>();
   /** Names and addresses of the known clients, so that an unknown client needs no search. */
   #marks = new Set<string | null>();
   #calls = 0;
@@ -47,11 +64,14 @@ export class ClientLockoutTracker {
     known.calls += 1;
     if (isWrite) known.wroteAtMs = nowMs;
     if (this.#failing.size > 0 && (isWrite || !this.#failing.get(who.key)?.isOfWrites)) this.#failing.delete(who.key);
+    if (this.#troubled.size > 0 && isUnanswered(this.#troubled.get(who.key)?.failure)) this.#troubled.delete(who.key);
   }
 
   failed({ who, isWrite }: Call, kind: ClientFailureKind, nowMs: number): void {
     const failure = clientLockoutFailures.find((one) => one === kind);
     if (failure === undefined) return;
+    if (isUnanswered(failure) || OF_REQUESTS.has(failure)) this.#trouble(who, failure, nowMs);
+    if (isUnanswered(failure) || failure === 'rejected') return;
     const failing = this.#failing.get(who.key) ?? this.#begin(who, failure, nowMs);
     if (failing === null) return;
     failing.failure = failure;
@@ -60,6 +80,22 @@ export class ClientLockoutTracker {
   }
 
   /** Call it often: it also forgets the clients that have given up. */
+  report(nowMs: number): Pick<ClientServiceReport, 'lockedOut' | 'failing'> {
+    const lockedOut = this.read(nowMs);
+    const failing: ClientLockout[] = [];
+    for (const [key, { client, streak, failure, isPartial }] of this.#troubled) {
+      if (streak.isStale(nowMs)) this.#troubled.delete(key);
+      else if (isUnanswered(failure) ? streak.goesOn(nowMs) : isPartial && streak.persists(nowMs))
+        failing.push({ client: clientName(client), failure });
+    }
+    failing.sort((a, b) => Number(isUnanswered(a.failure)) - Number(isUnanswered(b.failure)));
+    return {
+      ...(lockedOut.length > 0 && { lockedOut }),
+      ...(failing.length > 0 && { failing: failing.slice(0, MAX_REPORTED) }),
+    };
+  }
+
+  /** The clients that were served before and are now refused. */
   read(nowMs: number): ClientLockout[] {
     const found: ClientLockout[] = [];
     for (const [key, { client, streak, candidates, failure, isOfWrites }] of this.#failing) {
@@ -80,6 +116,18 @@ export class ClientLockoutTracker {
     const isStranger = ({ client, candidates }: Failing) =>
       candidates.length === 0 && (client.certificate !== null || this.#calls < REGULAR_CALLS);
     return this.#calls > 0 && this.#failing.size > 0 && [...this.#failing.values()].every(isStranger);
+  }
+
+  #trouble({ key, client }: KeyedClient, failure: Failing['failure'], nowMs: number): void {
+    const [known, calls] = [this.#troubled.get(key), this.#known.get(key)?.calls];
+    if (known === undefined && this.#troubled.size >= MAX_FAILING) return;
+    if (calls === undefined && !isUnanswered(failure)) return;
+    const goesOn = known && !known.streak.isStale(nowMs) && isUnanswered(known.failure) === isUnanswered(failure);
+    const troubled = goesOn ? known : { client, failure, calls, isPartial: false, streak: new FailureStreak(nowMs) };
+    troubled.failure = failure;
+    troubled.isPartial = calls !== troubled.calls;
+    troubled.streak.add(nowMs);
+    this.#troubled.set(key, troubled);
   }
 
   #learn({ key, client }: KeyedClient): Known {

@@ -9,8 +9,8 @@ export const CONSOLE_MEMBER_SLOT = 0;
 export type ConsoleProbePath = ProbedPath & { readonly isThroughSsh?: boolean };
 
 export const clientFindingSchema = z.object({
-  /** A probe failure, a reason for refusing clients, puts refused by an alarm or the quota, or a stalled leader. */
-  kind: z.enum([...probeFailures, ...clientRefusalReasons, 'putsRefused', 'stalled']),
+  /** A probe failure, a reason for refusing clients, puts refused by an alarm or the quota, a stalled leader, or invalid writes. */
+  kind: z.enum([...probeFailures, ...clientRefusalReasons, 'putsRefused', 'stalled', 'invalid']),
   /** The affected nodes. */
   memberSlots: z.array(z.number().int()),
   /** The members whose probes fail. Empty for the other kinds. */
@@ -21,6 +21,8 @@ export const clientFindingSchema = z.object({
    */
   client: z.string().optional(),
   failure: z.enum(clientLockoutFailures).optional().catch(undefined),
+  /** The other requests of `client` succeed. */
+  isPartial: z.boolean().optional(),
 });
 export type ClientFinding = z.infer<typeof clientFindingSchema>;
 
@@ -29,7 +31,7 @@ export const clientServiceStates = ['stopped', 'impaired', 'served'] as const;
 
 export const clientServiceStatusSchema = z.object({
   /**
-   * Considers only the nodes that have a leader; the quorum is judged separately. `served`: there is no finding.
+   * Says nothing while no node has a leader; the quorum is judged separately. `served`: there is no finding.
    * `impaired`: some clients, calls or paths fail. `stopped`: no client can write.
    */
   state: z.enum(clientServiceStates),

@@ -31,7 +31,7 @@ const clientRefusalSchema = z.object({
 });
 export type ClientRefusal = z.infer<typeof clientRefusalSchema>;
 
-/** What can lock one client out while others are served. Flight records store the index in this list. */
+/** The errors that one client can keep getting while others are served. Flight records store the index in this list. */
 export const clientLockoutFailures = [
   'untrusted',
   'expired',
@@ -42,7 +42,12 @@ export const clientLockoutFailures = [
   'denied',
   'tooLarge',
   'revoked',
+  'rejected',
+  'timedOut',
+  'unavailable',
 ] as const;
+
+export const isUnanswered = (failure: string | undefined) => failure === 'timedOut' || failure === 'unavailable';
 
 /** The client chooses the name in `client` itself: print it as text. */
 const clientLockoutSchema = z.object({ client: z.string(), failure: z.enum(clientLockoutFailures).catch('untrusted') });
@@ -91,6 +96,11 @@ export const clientServiceReportSchema = z.object({
   stalledMs: z.number().min(0),
   /** Clients that were served before and keep being refused, and revoked ones that keep trying. Missing: none. */
   lockedOut: z.array(clientLockoutSchema).optional(),
+  /**
+   * Clients that keep getting an error for some of their requests, or get no responses. Missing: none, or a release
+   * before 0.7.0, which would misread these errors in `lockedOut`.
+   */
+  failing: z.array(clientLockoutSchema).optional(),
   /** Certificates that clients present and that expire within 30 days. Missing: none, or a release before 0.5.0. */
   expiringCertificates: z.array(expiringCertificateSchema).optional(),
   /** How long all writes at this node have been timing out. 0: writes do not time out. Missing: unknown. */
@@ -130,7 +140,8 @@ export const kubeApiServersIn = (reports: Reports): Client[] => reports.flatMap(
 
 /** The report as figures of the flight record, without the paths to peers. */
 export function clientServiceMetrics(report: ClientServiceReport, self: number) {
-  const { probes, servedMsAgo, refusal, refusesPuts, stalledMs, lockedOut: [lockout] = [] } = report;
+  const { probes, servedMsAgo, refusal, refusesPuts, stalledMs, lockedOut = [], failing = [] } = report;
+  const lockout = lockedOut.find(({ failure }) => failure !== 'revoked') ?? failing[0] ?? lockedOut[0];
   return {
     ownProbe: probeMetricValue(probes, self),
     servedMsAgo: servedMsAgo === null ? null : Math.round(servedMsAgo),
@@ -154,6 +165,9 @@ export function probePathStateOf(figure: number | null): ProbePathState {
   return probePathStates[figure ?? 0] ?? 'untried';
 }
 
+/** The error that a client kept getting, according to a figure `lockout`. */
+export const lastingFailureOf = (figure: number | null) => clientLockoutFailures[(figure ?? 0) - 1];
+
 /** The part of a recorded sample that holds the report. */
 type RecordedReport = Readonly<Record<keyof ReturnType<typeof clientServiceMetrics>, number | null>> & {
   readonly peers: readonly { readonly memberSlot: number; readonly probe: number | null }[];
@@ -163,7 +177,7 @@ type RecordedReport = Readonly<Record<keyof ReturnType<typeof clientServiceMetri
 export function clientServiceReportIn(sample: RecordedReport, self: number): ClientServiceReport | null {
   if (sample.stalledMs === null) return null;
   const reason = clientRefusalReasons[(sample.clientRefusal ?? 0) - 1];
-  const failure = clientLockoutFailures[(sample.lockout ?? 0) - 1];
+  const failure = lastingFailureOf(sample.lockout);
   const paths = sample.ownProbe ? [{ memberSlot: self, probe: sample.ownProbe }] : sample.peers;
   return {
     probes: paths.map(({ memberSlot, probe }) => ({ memberSlot, state: probePathStateOf(probe) })),

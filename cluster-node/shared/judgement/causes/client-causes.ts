@@ -58,7 +58,7 @@ export const clientCauses = {
     title: 'Keys deleted or expired',
     brief: () => 'keys deleted or expired',
     advice: () => [
-      'If a lease expired, find out why its client stopped renewing it, and make the client write its keys again. You can undo a deletion from the list of changes.',
+      'If a lease expired, find out why its client stopped renewing it, and make the client write its keys again.',
       ['showClients'],
     ],
   },
@@ -94,10 +94,16 @@ export const clientCauses = {
   lockHeld: {
     title: 'Lock not released',
     brief: () => 'a client kept a lock',
-    advice: ({ who: client = 'the holder' }) => [
-      `Check whether ${client} is still making progress. A primary keeps its lock on purpose while a standby waits. If the client hangs, stop it. The lock is released when its lease expires. Revoking its leases releases the lock immediately, but also deletes all other keys that are attached to them.`,
-      ['showClients', { kind: 'revokeLeases', client }],
-    ],
+    advice: ({ who: client = 'the holder', mayBePrimary }) => {
+      const check = `Check whether ${client} is still making progress.`;
+      const stop = 'If the client hangs, stop it. The lock is released when its lease expires.';
+      if (mayBePrimary)
+        return [`${check} A primary keeps its lock on purpose while a standby waits. ${stop}`, ['showClients']];
+      return [
+        `${check} ${stop} Revoking its leases releases the lock immediately, but also deletes all other keys that are attached to them.`,
+        ['showClients', { kind: 'revokeLeases', client }],
+      ];
+    },
   },
   alarmActivated: {
     title: 'Alarm activated by a client',

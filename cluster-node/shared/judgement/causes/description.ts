@@ -75,6 +75,8 @@ export interface CauseDetails {
   readonly demand?: ClientDemand | undefined;
   /** The name of the limit that refuses or delays requests. null: its name is unknown. */
   readonly limit?: string | null;
+  /** The lock has never changed hands, so its holder may be meant to keep it. */
+  readonly mayBePrimary?: boolean;
   /** The operator or client who did it. */
   readonly who?: string | undefined;
 }

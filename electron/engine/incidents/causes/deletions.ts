@@ -1,6 +1,12 @@
 /** Finds the mass deletions of a period. Every node records each deletion, so duplicates are dropped. */
 import type { MassDeletion } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { authorName } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
+import { causeCatalog } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
+import type { CauseFinding } from '../../../contract/causes.ts';
+import type { Remedy } from '../../../contract/remedies.ts';
+import { periodEndingAt } from '../../../shared/periods.ts';
+import { advice, asNextStep } from '../../state/failures/pure/advice.ts';
+import type { NamedCause } from './cause.ts';
 import type { IndexedIncidentFacts } from './facts.ts';
 
 const MAX_DELETIONS = 3;
@@ -36,4 +42,39 @@ export function describeDeletion(deletion: MassDeletion): string {
   const by =
     stamp === null ? '; the author is not recorded' : ` by ${isSeries ? 'lease expiry' : authorName(stamp.author)}`;
   return `${describeDeletedKeyCount(deletion)}${prefix === '' ? '' : ` under ${prefix}`} were deleted in ${revisions}${by}.`;
+}
+
+export const adviceOnDeletion = (which: Pick<Remedy, 'prefix' | 'revisions' | 'sinceUnixMs'>) =>
+  advice('If the deletion was a mistake, undo it before the history is compacted.', { kind: 'undoDeletion', ...which });
+
+/** undefined: the keys expired with their leases, so their clients must write them again. */
+export function adviceOnMassDeletion({ prefix, stamp, fromRevision, toRevision }: MassDeletion) {
+  if (stamp?.author.kind === 'expiry') return undefined;
+  return adviceOnDeletion(
+    fromRevision === toRevision
+      ? { revisions: `${toRevision}` }
+      : { prefix, revisions: `${fromRevision}-${toRevision}` },
+  );
+}
+
+/** The deletions that can be undone, unless a cause in `found` already offers that. */
+export function deletionFindingsIn(facts: IndexedIncidentFacts, found: readonly NamedCause[]): CauseFinding[] {
+  const offered = new Set(found.map((one) => asNextStep(one.advice).remedies?.[0]?.revisions));
+  return massDeletionsIn(facts).flatMap((deletion) => {
+    const undo = adviceOnMassDeletion(deletion);
+    const { nextStep, remedies } = asNextStep(undo ?? '');
+    if (undo === undefined || offered.has(remedies?.[0]?.revisions)) return [];
+    return {
+      cause: 'keysDeleted',
+      title: causeCatalog.keysDeleted.title,
+      text: describeDeletion(deletion).slice(0, -1),
+      ...periodEndingAt(deletion.atUnixMs, 0),
+      nodeIds: [],
+      hostIds: [],
+      evidence: [],
+      explains: false,
+      nextStep,
+      remedies: remedies?.map((remedy) => ({ cluster: facts.clusterName, ...remedy })),
+    };
+  });
 }

@@ -7,6 +7,11 @@ import {
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { ClientEvent, ClientEventKind } from '../../../../cluster-node/shared/contract/clients/client-events.ts';
 import { rankRows } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import {
+  arePersistent,
+  CLIENT_RETRY_GAP_MS,
+  MIN_REPEATED_FAILURES,
+} from '../../../../cluster-node/shared/judgement/detectors/lasting-failures.ts';
 import type { IncidentClientImpact } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import {
@@ -23,15 +28,12 @@ import { trafficInPeriod } from './culprits.ts';
 import {
   BASELINE_PERIOD_MS,
   type IndexedIncidentFacts,
-  CLIENT_RETRY_GAP_MS,
   repeatedEpisodes,
   type TimedSample,
   samplesIn,
 } from './facts.ts';
 import { mainLoadSource } from './load-source.ts';
 
-/** Anything below these thresholds also happens in a healthy cluster, such as when a client restarts. */
-const LASTING = { count: 5, ms: 8000, samples: 3 };
 const BASELINE_MS = 15_000;
 const RISE_RATIO = 4;
 const MAX_CLIENTS = 5;
@@ -77,7 +79,7 @@ export function sustainedEpisodes(
   gapMs = CLIENT_RETRY_GAP_MS,
 ) {
   return repeatedEpisodes(facts, figure, gapMs).filter(
-    (one) => one.count >= LASTING.count && periodMs(one) >= LASTING.ms && one.parts.length >= LASTING.samples,
+    (one) => arePersistent(one.count, periodMs(one)) && one.parts.length >= MIN_REPEATED_FAILURES,
   );
 }
 

@@ -21,6 +21,7 @@ import type { ClientEffect, NamedCause } from './cause.ts';
 import { findSignalShifts, unexplainedShift } from './changes.ts';
 import { isConsequence, showsFaultEffect } from './consequences.ts';
 import { beginsWithEffect, MIN_CAUSE_COVERAGE_RATIO, effectCoverageOf } from './coverage.ts';
+import { deletionFindingsIn } from './deletions.ts';
 import { clientEffectsOf, describeEffect } from './effect.ts';
 import { hasNewTimeouts } from './experience.ts';
 import {
@@ -32,6 +33,7 @@ import {
 } from './facts.ts';
 import { causeDetailsOf } from './load-source.ts';
 import { mayCauseEffect, notableCauses } from './notability.ts';
+import { hasOpenedIncident, withOpeningFindings } from './opening.ts';
 import type { NotableProblems } from './overview.ts';
 import { causeRules } from './registry.ts';
 import { incidentReportOf } from './report.ts';
@@ -144,6 +146,14 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
   const isOpen =
     reasons.length === 0 && (effect !== null || hasNewTimeouts(facts) || rival !== undefined || mayHideProblem(facts));
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
+  // These are listed even if they are the symptom of another cause, or did no recorded harm.
+  const [opening] = all.filter(
+    (one) => hasOpenedIncident(facts, one.name, one) && !found.some(({ name }) => name === one.name),
+  );
+  const further = [
+    ...(opening ? [findingOf(facts, { ...opening, repeats: 0 }, false)] : []),
+    ...deletionFindingsIn(facts, found),
+  ];
   const { ruledOut, doubts } = classifyUndetectedCauses(facts, all, effect ?? troubled ?? matter);
   const shown = effect && alignedEffect(effect, incident ?? openIncidentIn(facts, effect));
   const explanation: IncidentExplanation = {
@@ -165,12 +175,16 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
       isOpen,
     }),
     effect: shown && { ...toPeriod(shown), link: shown.link, text: `${describeEffect(facts, shown)}.` },
-    causes: [...withJointAdvice(facts, reasons), ...found.filter((one) => !explains(one))].map((one) => ({
-      ...findingOf(facts, consequences.includes(one) ? one : creditedTo(faultOf(one), one), explains(one)),
-      ...(consequences.includes(one) && { isConsequence: true }),
-      ...(isOrdinary(one) && ordinaryFields(facts, one)),
-    })),
-    ruledOut,
+    causes: [...withJointAdvice(facts, reasons), ...found.filter((one) => !explains(one))]
+      .map(
+        (one): CauseFinding => ({
+          ...findingOf(facts, consequences.includes(one) ? one : creditedTo(faultOf(one), one), explains(one)),
+          ...(consequences.includes(one) && { isConsequence: true }),
+          ...(isOrdinary(one) && ordinaryFields(facts, one)),
+        }),
+      )
+      .concat(further),
+    ruledOut: ruledOut.filter(({ cause }) => !further.some((one) => one.cause === cause)),
     ...remediesOf(
       facts.nodes.map(({ name, remedies = [] }) => ({
         remedies: remedies.map((remedy) => ({ cluster: facts.clusterName, node: name, ...remedy })),
@@ -283,7 +297,7 @@ function withJointAdvice(
 /** Each occurrence of each cause in the period. */
 export function findAllCauses(facts: IndexedIncidentFacts): NamedCause[] {
   return [...causeRules].flatMap(([name, cause]) => {
-    const all = cause.find(facts, name).map((one) => ({ ...one, name, cause }));
+    const all = withOpeningFindings(facts, name, cause.find(facts, name)).map((one) => ({ ...one, name, cause }));
     const diagnosisOf = (one: Omit<NamedCause, 'advice'>) =>
       diagnose({ name, nodes: one.adviceFor ?? one.nodes, details: causeDetailsOf(facts, one) }, () =>
         all.filter((other) => overlapMs(one, other) > periodMs(one) / 2),

@@ -4,6 +4,10 @@ import type { ClientTraffic } from '../../../../cluster-node/shared/contract/cli
 import type { Alarm, AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { type CauseName, isCauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
+import {
+  CLIENT_RETRY_GAP_MS,
+  MIN_REPEATED_FAILURES,
+} from '../../../../cluster-node/shared/judgement/detectors/lasting-failures.ts';
 import type { IncidentFacts, NodeRecording } from '../../../contract/causes.ts';
 import { INCIDENT_MARGIN_MS } from '../../../contract/incidents.ts';
 import type { Period } from '../../../contract/period.ts';
@@ -81,10 +85,6 @@ const STARVED_LAG_MS = 30_000;
 const STANDS_OUT_RATIO = 4;
 /** Nodes record the lists of their clients this often. */
 export const TRAFFIC_WINDOW_MS = 5000;
-/** Clients back off between attempts, and so does TCP. */
-export const CLIENT_RETRY_GAP_MS = 10_000;
-/** Fewer failures are a one-off mistake, such as a mistyped password. */
-const MIN_REPEATS = 3;
 
 export function indexIncidentFacts(facts: IncidentFacts, timeZone: string | undefined): IndexedIncidentFacts {
   const read = {
@@ -258,7 +258,7 @@ export function repeatedEpisodes(
   const counting = nodes.flatMap(({ samples }) => samples.filter(figure));
   return episodesOf(counting, gapMs)
     .map((episode) => ({ ...episode, count: total(episode.parts, figure) }))
-    .filter(({ count }) => count >= MIN_REPEATS);
+    .filter(({ count }) => count >= MIN_REPEATED_FAILURES);
 }
 
 type AlarmPeriod = Alarm & Period;

@@ -3,6 +3,7 @@ import { episodesOf, overlapMs, periodEndingAt } from '../../../shared/periods.t
 import { total } from '../../../shared/statistics.ts';
 import { type ClientEffect, effectReaches } from './cause.ts';
 import { type IndexedIncidentFacts, SAMPLE_SKEW_MS } from './facts.ts';
+import { hasOpenedIncident } from './opening.ts';
 
 /** An outage shorter than this is a hiccup, if a problem with another beginning lasts much longer. */
 const HICCUP_MS = 5000;
@@ -35,9 +36,8 @@ export function rankEffects(facts: IndexedIncidentFacts, effects: readonly Clien
     facts.focus === null &&
     totalMs(one) < HICCUP_MS &&
     lasting.some(({ fromUnixMs }) => Math.abs(fromUnixMs - one.fromUnixMs) > 1.5 * SAMPLE_SKEW_MS);
-  const hasOpenedIncident = ({ cause }: ClientEffect) => facts.openingFindings.some(({ name }) => name === cause);
   const criteriaOf = (one: ClientEffect) => {
-    const isLesser = !isOutage(one) && !hasOpenedIncident(one);
+    const isLesser = !isOutage(one) && !hasOpenedIncident(facts, one.cause, one);
     return [
       Number(isOutage(one) && isHiccup(one)),
       Number(isLesser && disruptions.some((other) => other.text !== one.text && follows(one, other))),

@@ -14,7 +14,7 @@ import {
   PROBE_PATH_BROKEN_AFTER_MS,
   type ProbePathState,
 } from '../../../../cluster-node/shared/contract/clients/probes.ts';
-import { probePathStateOf } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import { lastingFailureOf, probePathStateOf } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { trafficRankings, type ClientTraffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import {
@@ -23,13 +23,19 @@ import {
   requestRefusalDescriptions,
   harmlessHandshakeNote,
 } from '../../../../cluster-node/shared/judgement/causes/refusals.ts';
+import {
+  arePersistent,
+  CLIENT_RETRY_GAP_MS,
+  MIN_REPEATED_FAILURES,
+  PERSISTENT_FAILURES,
+} from '../../../../cluster-node/shared/judgement/detectors/lasting-failures.ts';
 import type { Period } from '../../../contract/period.ts';
-import { itemsDuring, periodMs, toPeriod, widenPeriod } from '../../../shared/periods.ts';
+import { episodesOf, itemsDuring, periodMs, toPeriod, widenPeriod } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import { isTrafficFromBacklog } from './backlog.ts';
 import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from './cause.ts';
 import { dominantTrafficSource, trafficInPeriod } from './culprits.ts';
-import { type IndexedIncidentFacts, type NodeIncidentFacts, repeatedEpisodes, type TimedSample } from './facts.ts';
+import { type IndexedIncidentFacts, type NodeIncidentFacts, type TimedSample, TRAFFIC_WINDOW_MS } from './facts.ts';
 import {
   admittedCalls,
   clientDemandOf,
@@ -45,7 +51,6 @@ import { occurrenceCountText } from './words.ts';
 
 /** A refused client that sends fewer requests per second may be the victim of another. */
 const FLOOD_RATE = 50;
-const COMMON = { refusals: 8, ms: 8000 };
 /** If a node served clients in at most this share of its samples, it counts as having refused all clients. */
 const SERVED_RATIO = 0.25;
 
@@ -73,6 +78,22 @@ export function signOfRefusals({ samples }: IndexedIncidentFacts, cause: CauseNa
   return count > 0 ? `the nodes refused ${what} ${occurrenceCountText(count)}` : null;
 }
 
+/**
+ * `isLasting`: a node found that a client kept failing, so the status said so too. That verdict also bridges the pauses
+ * of a client that backs off.
+ */
+function refusalEpisodes({ nodes }: IndexedIncidentFacts, kind: RequestRefusalKind) {
+  const failure = kind === 'oversizedTransaction' ? 'rejected' : kind;
+  const hasVerdict = ({ lockout }: TimedSample) => failure !== 'revoked' && lastingFailureOf(lockout) === failure;
+  const countIn = (sample: TimedSample) => refusedIn(sample, kind);
+  const marked = nodes.flatMap(({ samples }) => samples.filter((sample) => countIn(sample) || hasVerdict(sample)));
+  return episodesOf(marked, CLIENT_RETRY_GAP_MS).flatMap(({ parts }) =>
+    episodesOf(parts.filter(countIn), Infinity).map((episode) =>
+      Object.assign(episode, { count: total(episode.parts, countIn), isLasting: parts.some(hasVerdict) }),
+    ),
+  );
+}
+
 function findRefusals(
   facts: IndexedIncidentFacts,
   kind: RequestRefusalKind,
@@ -85,18 +106,23 @@ function findRefusals(
   const countIn = (sample: TimedSample) => refusedIn(sample, kind);
   const countOf = (row: ApiUsage & Partial<Client>) =>
     (isCall ? row.calls[outcome] : row.refusedHandshakes?.[outcome]) ?? 0;
-  return repeatedEpisodes(facts, countIn).flatMap(({ count, ...episode }) => {
+  return refusalEpisodes(facts, kind).flatMap(({ count, isLasting, ...episode }) => {
+    if (!isLasting && count < (demand?.resource === 'requests' ? MIN_REPEATED_FAILURES : PERSISTENT_FAILURES.count))
+      return [];
     const traffic = trafficInPeriod(facts.nodes, episode);
     const { who: mostRefused, what } = dominantTrafficSource(traffic, countOf);
     const isVictim = kind === 'overloaded' && isTrafficFromBacklog(facts, episode);
     const flooder = isCall && !isVictim ? refusedFlooder(facts, episode, outcome) : null;
     const who = flooder?.name ?? mostRefused;
-    const isLasting =
-      count >= COMMON.refusals && total(episode.parts, periodMs) >= Math.max(COMMON.ms, periodMs(episode) / 2);
-    if (isCommon && (who === null || !isLasting)) return [];
+    const failingMs = total(episode.parts, periodMs);
+    const isSteady = arePersistent(count, failingMs) && failingMs >= periodMs(episode) / 2;
+    if (isCommon && !isLasting && (who === null || !isSteady)) return [];
     const isEveryone = !wereOthersServed(facts, episode);
     const isSpare =
-      kind === 'aborted' && !isEveryone && traffic.clients.filter(countOf).every((one) => gotThrough(one, traffic));
+      kind === 'aborted' &&
+      !isLasting &&
+      !isEveryone &&
+      wasServedMeanwhile(facts, episode, traffic.clients.filter(countOf));
     const fix = adviceForDominantMethod(traffic, countOf) ?? flood?.fix;
     const evidence = facts.nodes.flatMap((node) => {
       const own = total(itemsDuring(node.samples, episode), countIn);
@@ -114,7 +140,7 @@ function findRefusals(
       remark: why,
       harm: isEveryone
         ? { text: 'No client was served', reach: 'everyone' }
-        : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, reach: 'requests' },
+        : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, reach: isLasting ? 'clients' : 'requests' },
       details: flooder && (fix || flood) ? { demand: clientDemandOf(flooder, episode, fix) } : { demand, step },
     };
   });
@@ -138,8 +164,14 @@ function refusedFlooder({ nodes }: IndexedIncidentFacts, period: Period, outcome
 
 type Client = ClientTraffic['clients'][number];
 
-const gotThrough = ({ address }: Client, { clients }: ClientTraffic) =>
-  clients.some((one) => one.address === address && !isConsoleClient(one) && sumCounts(one.calls) > 0);
+/** The traffic lists at the period's edges have calls from before and after it, so they count only if there are no others. */
+function wasServedMeanwhile({ nodes }: IndexedIncidentFacts, period: Period, refused: readonly Client[]): boolean {
+  const inner = periodMs(period) > 2 * TRAFFIC_WINDOW_MS ? widenPeriod(period, -TRAFFIC_WINDOW_MS) : period;
+  const served = trafficInPeriod(nodes, inner).clients.filter(
+    (one) => !isConsoleClient(one) && sumCounts(one.calls) > 0,
+  );
+  return refused.every(({ address }) => served.some((one) => one.address === address));
+}
 
 function wereOthersServed({ nodes }: IndexedIncidentFacts, period: Period): boolean {
   // The first and the last second have calls from before and after.

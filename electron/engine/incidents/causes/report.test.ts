@@ -254,9 +254,12 @@ it('names a mass deletion once, at its own time, although the nodes were healthy
     title: '3,000 keys were deleted',
     timeline: [{ atUnixMs: at(22), text }],
   });
-  expect(explainIncident(facts).sentence).toMatch(
-    /^3,000 keys were deleted at [\d:]+, .* can undo the deletion from the list of changes\.$/,
-  );
+  const explanation = explainIncident(facts);
+  expect(explanation.sentence).toMatch(/^3,000 keys were deleted at [\d:]+, while the nodes were healthy/);
+  expect(incidentFindingsByRole(explanation).todo).toMatchObject([
+    { remedies: [{ kind: 'undoDeletion', revisions: '812' }] },
+  ]);
+  expect(explanation.ruledOut.map(({ cause }) => cause)).not.toContain('keysDeleted');
   facts.fromUnixMs = at(23);
   expect(incidentReportIn(explainIncident(facts)).timeline).toEqual([]);
 });

@@ -59,7 +59,7 @@ function withoutEffect(facts: IndexedIncidentFacts, found: readonly ReportedCaus
     return `What happened ${when} is only partly known; the records ${seen ? `show only that ${seen}` : 'that exist show nothing unusual'}.`;
   const [deletion] = massDeletionsIn(facts);
   if (seen === '' && deletion)
-    return `${describeDeletedKeyCount(deletion)} were deleted ${facts.at(deletion.atUnixMs)}, while the nodes were healthy. You can undo the deletion from the list of changes.`;
+    return `${describeDeletedKeyCount(deletion)} were deleted ${facts.at(deletion.atUnixMs)}, while the nodes were healthy.`;
   if (seen === '') return `The records show nothing unusual ${when}.`;
   return `${isUnrecorded ? 'It is unknown whether writes were affected' : 'No node recorded slow or failed writes'}, but ${seen}.`;
 }

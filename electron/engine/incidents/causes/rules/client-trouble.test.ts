@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { ClientEventKind } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
+import { clientLockoutFailures } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
 import { withoutClientNames } from '../../bundles/pure/client-names.ts';
 import { withoutKeyNames } from '../../bundles/pure/key-names.ts';
 import { explainIncident } from '../explain.ts';
@@ -50,9 +51,10 @@ test.each([
 });
 
 test('a hiccup does not hide a stuck lock, whose names a bundle hides', () => {
-  count('lockWaitSeconds', 'shop', 1).conflicts = [
-    { ...client('jobs'), kind: 'heldLock', count: 20, revision: 7, prefix: 'billing/' },
-  ];
+  const window = count('lockWaitSeconds', 'shop', 1);
+  window.conflicts = [{ ...client('jobs'), kind: 'heldLock', count: 20, revision: 7, prefix: 'billing/' }];
+  const events = [{ ...client('shop'), kind: 'deletedKeys', prefix: 'billing/', count: 3 }];
+  node(2).traffic?.unshift({ ...window, atUnixMs: at(10), spanMs: 5000, conflicts: [], events });
   set({ hasQuorum: 0, commitP99Ms: 1800 }, 30, 34);
   const { report, causes } = explainIncident(facts);
   expect(report?.cause).toBe('A client kept a lock');
@@ -120,10 +122,17 @@ test('a standby is nothing unusual, but a stuck lock is not ruled out', () => {
   expect(notKnown.join()).toMatch(/jobs.*shop.*standby/);
 });
 
-test('a growing queue is no standby', () => {
+test('a standby that begins to wait in the period is not affected', () => {
+  waitFromSecond10();
+  facts.fromUnixMs = at(5);
+  expect(explainIncident(facts)).toMatchObject({ verdict: 'quiet', effect: null, causes: [] });
+});
+
+test('a growing queue is no standby, but the leases of a possible primary are not offered for revoking', () => {
   waitFromSecond10();
   set({ lockWaitSeconds: 4 }, 30);
   expect(named()).toEqual(['lockHeld']);
+  expect(explainIncident(facts).causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(['showClients']);
 });
 
 test('a client that waits for a lock that used to change hands is no standby', () => {
@@ -188,4 +197,51 @@ test('loss in both directions is one cause, and a probe that it drops is no fire
   set({ tcpOutOfOrder: 3, tcpRetransmits: 2, abandonedCalls: 1 }, 18, 55);
   facts.brokenPaths = [{ memberSlot: 2, state: 'dropped', fromUnixMs: at(32), toUnixMs: at(34) }];
   expect(named()).toEqual(['clientNetwork']);
+});
+
+/** The lease of billing expires at second 27, and shop misses its key from then on. */
+function expireLease(): void {
+  count('emptyReads', 'shop', 3);
+  count('expiredLeases', 'billing', 1);
+  set({ emptyReads: 0, expiredLeases: 0 }, 21, 28);
+  set({ emptyReads: 3 }, 28, 61);
+}
+
+test.each([
+  ['aborted', { abortedHandshakes: 1 }],
+  ['denied', { deniedCalls: 1 }],
+] as const)('a lockout (%s) is the cause, and not the key that expired during it', (failure, figures) => {
+  facts.toUnixMs = at(60);
+  expireLease();
+  expect(explainIncident(facts).report?.cause).toBe('Keys deleted or expired');
+  set(figures, 21, 31);
+  set({ lockout: clientLockoutFailures.indexOf(failure) + 1 }, 24, 31);
+  expect(explainIncident(facts).causes).toMatchObject([
+    { cause: 'clientsUnauthorized', explains: true },
+    { cause: 'keysDeleted', explains: false },
+  ]);
+});
+
+test("an administrator's typos are no cause", () => {
+  for (const second of [22, 25, 29]) set({ deniedCalls: 1 }, second, second + 1);
+  expect(explainIncident(facts)).toMatchObject({ verdict: 'quiet', causes: [] });
+});
+
+test('a deletion that readers notice can be undone', () => {
+  count('emptyReads', 'shop', 3);
+  count('deletedKeys', 'jobs', 1);
+  expect(explainIncident(facts).causes[0]?.remedies).toMatchObject([
+    { kind: 'undoDeletion', prefix: 'billing/', sinceUnixMs: at(20) },
+  ]);
+});
+
+test('the cause that opened an incident leads, and is kept even if the records do not show it', () => {
+  const incident = { clusterId: facts.clusterId, beganAtUnixMs: at(25), endedAtUnixMs: at(32) };
+  count('failedComparisons', 'shop', 5);
+  set({ tooLargeCalls: 1, lockout: clientLockoutFailures.indexOf('tooLarge') + 1 }, 26, 33);
+  expect(explainIncident(facts).causes[0]?.cause).toBe('keyContended');
+  facts.incidents = [{ ...incident, causeName: 'requestRefused' }];
+  expect(explainIncident(facts).causes[0]?.cause).toBe('requestRefused');
+  facts.incidents = [{ ...incident, causeName: 'slowDisk', hostId: node(3).hostId }];
+  expect(named()).toContain('slowDisk 3');
 });

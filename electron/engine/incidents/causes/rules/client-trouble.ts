@@ -7,7 +7,7 @@ import { type ValueGetter, highest, median, total } from '../../../../shared/sta
 import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { clientConflictsIn } from '../conflicts.ts';
 import { trafficInPeriod } from '../culprits.ts';
-import { describeDeletion, massDeletionsIn } from '../deletions.ts';
+import { adviceOnDeletion, adviceOnMassDeletion, describeDeletion, massDeletionsIn } from '../deletions.ts';
 import {
   clientEventsIn,
   eventCountOf,
@@ -40,7 +40,10 @@ interface Trouble {
   readonly counted: string;
   readonly effect: string;
   /** Says what happened. null: the rise is harmless, or has another cause. */
-  readonly describe: (facts: IndexedIncidentFacts, rise: Rise) => string | null;
+  readonly describe: (
+    facts: IndexedIncidentFacts,
+    rise: Rise,
+  ) => string | Pick<DetectedCause, 'text' | 'advice'> | null;
   readonly symptomOf?: DetectedCause['symptomOf'];
 }
 
@@ -73,7 +76,7 @@ function ruleFor({ kinds, counted, effect, describe, symptomOf = [] }: Trouble):
           return {
             ...toPeriod(rise),
             nodes: [],
-            text,
+            ...(typeof text === 'string' ? { text } : text),
             harm: { text: effect, reach: 'clients' as const },
             evidence: [
               chartEvidence(
@@ -211,8 +214,14 @@ export const clientCauseRules = {
       const mass = massDeletionsIn({ ...facts, ...onset }).find(
         (one) => !rise.prefix || one.prefix === '' || isRead(one),
       );
-      if (mass) return `${describeDeletion(mass).slice(0, -1)}, and ${missed}`;
-      return deleted.length > 0 ? `${dominantClient(deleted).who} deleted keys${rise.under}, and ${missed}` : null;
+      if (mass)
+        return { text: `${describeDeletion(mass).slice(0, -1)}, and ${missed}`, advice: adviceOnMassDeletion(mass) };
+      const [first] = deleted.toSorted((a, b) => a.fromUnixMs - b.fromUnixMs);
+      if (first === undefined) return null;
+      return {
+        text: `${dominantClient(deleted).who} deleted keys${rise.under}, and ${missed}`,
+        advice: first.prefix ? adviceOnDeletion({ prefix: first.prefix, sinceUnixMs: first.fromUnixMs }) : undefined,
+      };
     },
     symptomOf: ['leasesRevoked', 'leasesExpired'],
   }),

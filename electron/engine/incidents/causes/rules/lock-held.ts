@@ -16,14 +16,16 @@ import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } fro
 import { clientConflictsIn, MAX_CONFLICT_GAP_MS } from '../conflicts.ts';
 import { trafficInPeriod } from '../culprits.ts';
 import { clientEventsIn, eventCountOf, textIfNoClientEvents, dominantClient } from '../experience.ts';
-import { type IndexedIncidentFacts, samplesIn } from '../facts.ts';
+import type { IndexedIncidentFacts } from '../facts.ts';
 import { occurrenceCountText } from '../words.ts';
 
 const MIN_WAITS = 2;
 /** Longer than two recording intervals, which a short hold can straddle. */
 const MIN_HELD_MS = 12_000;
-/** A lock that was released within this time before a wait is meant to change hands. */
+/** A lock that was released several times within this time before a wait is meant to change hands. */
 const TURNOVER_MS = 60_000;
+/** Restarting a primary and its standby releases their lock twice. */
+const MIN_RELEASES = 3;
 /** The number of standbys stays constant, so this many additional waiters indicate a queue. */
 const MIN_NEW_WAITERS = 2;
 
@@ -61,7 +63,8 @@ function holdsIn(facts: IndexedIncidentFacts): DetectedCause[] {
       const waited = `${waiter} ${abandoned > 0 ? `gave up waiting for the lock ${occurrenceCountText(abandoned)}` : 'waited for the lock'}`;
       // Nodes do not record when a lock is released, so the hold counts as ongoing until the next wait is overdue.
       const isOngoing = facts.nowUnixMs - episode.toUnixMs < MIN_HELD_MS + periodMs(episode) / (waits - 1);
-      const isHarmful = abandoned > 0 || !isStandby(facts, holder);
+      const isShared = changesHands(facts, holder);
+      const isHarmful = abandoned >= MIN_WAITS || isShared || hasQueueGrown(facts, episode);
       return {
         ...toPeriod(episode),
         ...(isOngoing && { toUnixMs: facts.nowUnixMs }),
@@ -72,24 +75,27 @@ function holdsIn(facts: IndexedIncidentFacts): DetectedCause[] {
           harm: { text: 'Some clients could not acquire a lock', reach: 'clients' },
         }),
         evidence: [chartEvidence(episode, nodeSeriesKeys(facts.nodes, 'leases'), `In this time, ${waited}.`)],
-        details: { who },
+        details: { who, mayBePrimary: !isShared },
       };
     });
 }
 
-/** A standby was already waiting before the period, at a lock that does not change hands. `first`: its first wait. */
-function isStandby(facts: IndexedIncidentFacts, first: ClientConflict & Period): boolean {
-  const before = { fromUnixMs: first.fromUnixMs, toUnixMs: facts.fromUnixMs };
-  const wasWaiting =
-    first.fromUnixMs < facts.fromUnixMs &&
-    samplesIn(facts, before).some((one) => one.toUnixMs <= facts.fromUnixMs && (one.lockWaitSeconds || one.busyLocks));
-  const waiters = (period: Period) =>
-    total(facts.nodes, ({ samples }) =>
-      highest(itemsDuring(samples, period), (one) => ((one.lockWaitSeconds ?? 0) * 1000) / one.spanMs),
-    );
+/** A primary keeps its lock, and its standbys wait from the start. `first`: the first wait. */
+function changesHands(facts: IndexedIncidentFacts, first: ClientConflict & Period): boolean {
   const earlier = periodEndingAt(first.fromUnixMs - 1, TURNOVER_MS);
-  const wasReleased =
-    clientEventsIn(facts, earlier, 'deletedKeys').some(({ prefix }) => prefix === first.prefix) ||
-    trafficInPeriod(facts.nodes, earlier).methods.some(({ method }) => method === 'Lock/Unlock');
-  return wasWaiting && !wasReleased && waiters(facts) < waiters(before) + MIN_NEW_WAITERS;
+  const isOfLock = ({ prefix }: { prefix: string | null }) => prefix === first.prefix;
+  const { methods, prefixes } = trafficInPeriod(facts.nodes, earlier);
+  const unlocks = prefixes.some(isOfLock) ? methods.find(({ method }) => method === 'Lock/Unlock')?.calls.ok : 0;
+  const deletions = total(clientEventsIn(facts, earlier, 'deletedKeys').filter(isOfLock), eventCountOf);
+  return Math.max(unlocks ?? 0, deletions) >= MIN_RELEASES;
+}
+
+function hasQueueGrown({ nodes }: IndexedIncidentFacts, hold: Period): boolean {
+  const waiters = (period: Period) =>
+    Math.round(
+      total(nodes, ({ samples }) =>
+        highest(itemsDuring(samples, period), (one) => ((one.lockWaitSeconds ?? 0) * 1000) / one.spanMs),
+      ),
+    );
+  return waiters(hold) >= waiters(periodEndingAt(hold.fromUnixMs + MIN_HELD_MS, MIN_HELD_MS)) + MIN_NEW_WAITERS;
 }

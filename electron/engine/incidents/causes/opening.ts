@@ -1,0 +1,36 @@
+/** A post-mortem never drops the cause that the status named when it opened an incident. */
+import { causeCatalog, type CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
+import type { Period } from '../../../contract/period.ts';
+import { periodsOverlap, toPeriod, widenPeriod } from '../../../shared/periods.ts';
+import { chartEvidence, type DetectedCause } from './cause.ts';
+import { type IndexedIncidentFacts, SAMPLE_SKEW_MS } from './facts.ts';
+import { nodeNamesOf } from './words.ts';
+
+const isDuring = (one: Period, incident: Period) => periodsOverlap(one, widenPeriod(incident, SAMPLE_SKEW_MS));
+
+export const hasOpenedIncident = (
+  { openingFindings }: IndexedIncidentFacts,
+  name: CauseName | undefined,
+  one: Period,
+) => openingFindings.some((opening) => opening.name === name && isDuring(one, opening));
+
+/** Adds what the status saw and the records do not show, for example because a host is lost. */
+export function withOpeningFindings(
+  facts: IndexedIncidentFacts,
+  name: CauseName,
+  found: DetectedCause[],
+): DetectedCause[] {
+  const unrecorded = facts.openingFindings
+    .filter((opening) => opening.name === name && !found.some((one) => isDuring(one, opening)))
+    .map(({ hostId, ...incident }) => {
+      const nodes = facts.nodes.filter((node) => node.hostId === hostId);
+      const proof = 'The status named this cause during the incident. The flight records do not show it.';
+      return {
+        ...toPeriod(incident),
+        nodes,
+        text: `the status reported "${causeCatalog[name].brief(nodeNamesOf(nodes) || 'the nodes')}"`,
+        evidence: [chartEvidence(incident, [`${facts.clusterId}/clientService`], proof)],
+      };
+    });
+  return [...found, ...unrecorded];
+}
