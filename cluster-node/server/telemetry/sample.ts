@@ -20,7 +20,7 @@ import { RecorderSampleCounters } from '../../monitoring/recorder/tally.ts';
 import { logDamageAlarms } from '../../storage/log/damage.ts';
 import type { NodeStorage } from '../../storage/storage.ts';
 import { generationHasServed } from '../../shared/contract/cluster/generation.ts';
-import { SlowDiskDetector } from './recent-syncs.ts';
+import { SlowDiskDetector } from '../../shared/judgement/detectors/slow-disk.ts';
 import { WorkProgressMeter } from './work-meter.ts';
 
 export class NodeMeters {
@@ -32,7 +32,8 @@ export class NodeMeters {
   readonly fsyncSinceStart = new Histogram();
   /** How late the event loop ran the node's ticks. A node that stalls misses heartbeats. */
   readonly #lag = new LatencyWindow();
-  readonly recentSyncs = new SlowDiskDetector();
+  /** Takes the recorder's samples. */
+  readonly disk = new SlowDiskDetector();
   readonly work = new WorkProgressMeter();
   readonly snapshotSyncs = new Histogram();
   /** For the flight recorder, whose intervals are not those of a console. */
@@ -58,16 +59,13 @@ export class NodeMeters {
   /** One group commit. */
   onSync(tookMs: number): void {
     this.#fsync.record(tookMs);
-    this.recentSyncs.record(tookMs);
     this.tally.onSync(tookMs);
     this.fsyncSinceStart.record(tookMs);
   }
 
   /** `tickMs` is the interval at which this should be called. `syncingForMs` is the age of the sync in progress. */
   onTick(nowMs: number, tickMs: number, syncingForMs: number): void {
-    const lagMs = Math.max(0, this.tally.onTick(nowMs, tickMs, syncingForMs));
-    this.#lag.record(lagMs);
-    this.recentSyncs.recordPause(lagMs, nowMs);
+    this.#lag.record(Math.max(0, this.tally.onTick(nowMs, tickMs, syncingForMs)));
   }
 
   /** Percentiles of the interval since the previous call. */
@@ -123,6 +121,7 @@ export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
   const { self, core, machine, storage, meters, process } = sources;
   const slotsWith = (role: MemberRole) =>
     core.configuration.members.filter((member) => member.role === role).map(({ memberSlot }) => memberSlot);
+  const slowSyncs = meters.disk.report;
   const activeAlarms = [...(core.faultySlots > 0 ? logDamageAlarms(storage.damages) : []), ...sources.alarms];
   return {
     nodeId: self.nodeId,
@@ -156,9 +155,8 @@ export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
     keys: machine.keyCount,
     leases: machine.leases.size,
     writePendingMs: Math.round(storage.writingForMs(performance.now())),
-    slowSyncMs: meters.recentSyncs.slowMs,
-    slowSyncPauseMs: meters.recentSyncs.pauseMs,
-    slowSyncShortage: meters.recentSyncs.slowMs === undefined ? undefined : sources.readShortage?.(),
+    ...slowSyncs,
+    slowSyncShortage: slowSyncs.slowSyncMs === undefined ? undefined : sources.readShortage?.(),
     log: {
       syncedUpTo: storage.syncedUpTo,
       foundUpTo: storage.foundUpTo,

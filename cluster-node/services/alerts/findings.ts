@@ -3,12 +3,12 @@
 import type { CapacitySettings } from '../../shared/contract/cluster/cluster-settings.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import { isStoppedByAlarm } from '../../shared/contract/common/alarms.ts';
-import { DISK_HANGS_AFTER_MS, type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
+import { type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
 import { formatList } from '../../shared/contract/common/wording.ts';
 import { backupAlertIn } from '../../shared/contract/services/backups.ts';
 import { adviceOnDiagnosis } from '../../shared/judgement/causes/diagnosis.ts';
 import { nodeNameLookup } from '../../shared/judgement/condition.ts';
-import type { HealthEvidence, NodeEvidence } from '../../shared/judgement/evidence.ts';
+import { type HealthEvidence, type NodeEvidence, nodeStrainOf } from '../../shared/judgement/evidence.ts';
 import { describeFindingCause, describeMainCause, mainCauseOf } from '../../shared/judgement/headline.ts';
 import {
   type HealthConditionName,
@@ -121,7 +121,7 @@ export function healthEvidenceFromVitals({
     if (!vitals) return { ...place, report: null, absence: 'unreachable', isDiskHanging: false };
     // Reports are up to a second old and have no ballot, so a report that names another leader counts as outdated.
     const believedLeader = vitals.believedLeader && (reports.get(self)?.believedLeader || vitals.believedLeader);
-    const { hears, alarms, serving = null, store, host } = vitals;
+    const { hears, alarms, serving = null } = vitals;
     const votes = !isStoppedByAlarm(alarms, 'votes');
     const reachesQuorum = isMajority(
       voters.filter((slot) => slot === memberSlot || hears.includes(slot)).length,
@@ -129,30 +129,9 @@ export function healthEvidenceFromVitals({
     );
     return {
       ...place,
-      report: {
-        believedLeader,
-        leaderBallot: 0,
-        reachesQuorum,
-        hears,
-        doubts: [],
-        votes,
-        alarms,
-        refusals: vitals.refusals,
-        pathFlaws: vitals.pathFlaws,
-        longSilent: vitals.longSilent,
-        crashes: vitals.crashes,
-        serving,
-        store,
-        growth: vitals.growth,
-        host,
-      },
+      report: { ...vitals, believedLeader, leaderBallot: 0, reachesQuorum, doubts: [], votes, serving },
       absence: null,
-      isDiskHanging: votes && vitals.writePendingMs >= DISK_HANGS_AFTER_MS,
-      syncWaitMs: vitals.writePendingMs,
-      slowSyncMs: vitals.slowSyncMs,
-      isHostBusy: vitals.isHostBusy,
-      shortage: vitals.slowSyncShortage ?? (vitals.isHostBusy ? 'cpu' : undefined),
-      pauseMs: vitals.slowSyncPauseMs,
+      ...nodeStrainOf(vitals, votes),
       hasStoodStill: hasStoodStill && memberSlot === self,
     };
   });

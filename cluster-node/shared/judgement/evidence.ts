@@ -13,6 +13,7 @@ import type { StorageGrowth } from '../contract/common/growth.ts';
 import type { HostFinding } from '../contract/host/host-report.ts';
 import type { BackupProblem } from '../contract/services/backups.ts';
 import type { NodeLocation } from './causes/diagnosis.ts';
+import { isWriteHanging } from './detectors/slow-disk.ts';
 
 /** What a node says of itself. Lists hold member slots. */
 export interface NodeHealthReport {
@@ -75,9 +76,7 @@ export interface NodeEvidence extends NodeLocation {
   readonly isDiskHanging: boolean;
   /** How long the current write to the node's log has been waiting for the disk. */
   readonly syncWaitMs?: number | undefined;
-  /** The duration of the node's latest syncs, which may be too few to call its disk slow. */
-  readonly lastSyncMs?: number | undefined;
-  /** The node's median sync time, while that has been `SLOW_SYNC_MS` or more for some samples. */
+  /** The duration of a sync, while the node's `SlowDiskDetector` reports slow syncs. */
   readonly slowSyncMs?: number | undefined;
   /** The node's host has no CPU time to spare. */
   readonly isHostBusy?: boolean | undefined;
@@ -130,6 +129,28 @@ export interface HealthEvidence {
   readonly change?: OngoingClusterChange | null;
   /** The cluster is not meant to serve yet, or any more. */
   readonly phase?: 'installing' | 'halfInstalled' | 'starting' | 'removing' | undefined;
+}
+
+type StrainFigures = Pick<BriefNodeSample, 'writePendingMs' | 'slowSyncMs' | 'slowSyncPauseMs' | 'slowSyncShortage'>;
+
+/** What holds a node up, by its own figures. Writes also wait for a full disk, but then the node no longer `votes`. */
+export function nodeStrainOf(figures: StrainFigures & { readonly isHostBusy?: boolean | undefined }, votes: boolean) {
+  const {
+    writePendingMs: syncWaitMs = 0,
+    slowSyncMs,
+    slowSyncPauseMs: pauseMs,
+    slowSyncShortage,
+    isHostBusy,
+  } = figures;
+  const shortage = slowSyncShortage ?? (isHostBusy ? ('cpu' as const) : undefined);
+  return {
+    isDiskHanging: votes && isWriteHanging(syncWaitMs, slowSyncMs),
+    syncWaitMs,
+    slowSyncMs,
+    pauseMs,
+    shortage,
+    isHostBusy,
+  };
 }
 
 /** A lossy or saturated link can deliver nothing for this long. */

@@ -19,7 +19,7 @@ type Node =
           NodeEvidence,
           | 'isDiskHanging'
           | 'slowSyncMs'
-          | 'lastSyncMs'
+          | 'syncWaitMs'
           | 'hasStoodStill'
           | 'isHostBusy'
           | 'shortage'
@@ -347,6 +347,6 @@ it.each(linkProblemSchema.options.filter(isLinkRefusal))('does not blame the net
 it.each([
   [64, 'node-1 and node-3'],
   [600, 'all 3 nodes'],
-])('beside two very slow disks, one sync of %i ms blames %s', (lastSyncMs, nodes) => {
-  expect(say([{ slowSyncMs: 2100 }, { lastSyncMs }, { slowSyncMs: 720 }])).toContain(`${nodes} have a slow disk`);
+])('beside two very slow disks, a write that has waited for %i ms blames %s', (syncWaitMs, nodes) => {
+  expect(say([{ slowSyncMs: 2100 }, { syncWaitMs }, { slowSyncMs: 720 }])).toContain(`${nodes} have a slow disk`);
 });

@@ -18,6 +18,7 @@ import {
   conditionOccurrence,
   type ClusterSituation,
 } from './condition.ts';
+import { isDiskToBlame } from './detectors/slow-disk.ts';
 import type { AbsenceReason, NodeEvidence, NodeHealthReport } from './evidence.ts';
 import {
   networkSymptomDefaults,
@@ -280,9 +281,10 @@ export const nodeConditions = {
     rule: nodeHealthRule(
       (node) =>
         node.slowSyncMs !== undefined &&
+        isDiskToBlame(node.slowSyncMs, node.pauseMs ?? 0) &&
         !node.isDiskHanging &&
         !isSlowFromShortage(node) &&
-        tenselessOccurrence(`The median sync takes ${formatDuration(Number(node.slowSyncMs.toPrecision(2)))}.`),
+        tenselessOccurrence(`A sync takes ${formatDuration(Number(node.slowSyncMs.toPrecision(2)))}.`),
     ),
     health: 'warn',
     cause: 'slowDisk',

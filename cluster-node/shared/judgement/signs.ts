@@ -1,14 +1,12 @@
 /** What a single observation shows about the cause of a finding. undefined: too little to name a cause. */
 import type { Alarm } from '../contract/common/alarms.ts';
-import { LONG_EVENT_LOOP_PAUSE_MS, SLOW_SYNC_MS, STALLED_SYNC_MS } from '../contract/common/conditions.ts';
+import { LONG_EVENT_LOOP_PAUSE_MS } from '../contract/common/conditions.ts';
 import { causeOfAlarm, causeOfExit } from './causes/catalog.ts';
 import { nodesCommonToBadLinks, type CauseSign } from './causes/diagnosis.ts';
 import { causeSignOfQuota } from './client-conditions.ts';
 import type { ConditionOccurrence, ClusterSituation } from './condition.ts';
+import { isSyncStalled } from './detectors/slow-disk.ts';
 import type { NodeEvidence } from './evidence.ts';
-import { isSyncStalled } from './stalls.ts';
-
-const COMPARABLE_RATIO = 0.2;
 
 export const causeOfShortage = { cpu: 'cpuStarved', memory: 'memoryPressure' } as const;
 
@@ -43,17 +41,10 @@ export function causeSignOfCutLink(node: NodeEvidence, { nodes }: ClusterSituati
   return node.isHostBusy && node.shortage === 'cpu' ? undefined : starved;
 }
 
-/** Disks that are not slow enough for a finding of their own, but show that another slow disk is not the only one. */
+/** A stalled write is too little for a finding, but shows that another slow disk is not the only one. */
 export function causeSignsOfSlowDisks({ nodes }: ClusterSituation): CauseSign<NodeEvidence>[] {
-  // Healthy disks have a slow sync now and then, so the threshold rises if another disk hangs or is far slower.
-  const slowestMs = Math.max(
-    ...nodes.map(({ isDiskHanging, slowSyncMs = 0 }) => (isDiskHanging ? Infinity : slowSyncMs)),
-  );
-  const slowMs = Math.min(STALLED_SYNC_MS, Math.max(SLOW_SYNC_MS, slowestMs * COMPARABLE_RATIO));
-  const isSlow = ({ syncWaitMs = 0, lastSyncMs = 0, pauseMs = 0 }: NodeEvidence) =>
-    isSyncStalled(syncWaitMs, pauseMs) || lastSyncMs - pauseMs >= slowMs;
   return nodes
-    .filter((node) => node.report?.votes && isSlow(node))
+    .filter(({ report, syncWaitMs = 0, pauseMs = 0 }) => report?.votes && isSyncStalled(syncWaitMs, pauseMs))
     .map((node) => ({ name: 'slowDisk', nodes: [node] }));
 }
 

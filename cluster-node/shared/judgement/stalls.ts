@@ -7,7 +7,6 @@ import {
   LONG_SYNC_MS,
   MAX_CPU_WAITS_PER_SYNC,
   SLOW_SYNC_MS,
-  STALLED_SYNC_MS,
 } from '../contract/common/conditions.ts';
 import type { HealthEvidence, NodeEvidence } from './evidence.ts';
 
@@ -26,9 +25,6 @@ export function isDueToDisks({ kind, memberSlots }: ClientFinding, { nodes }: He
     isDiskHanging || (kind === 'unanswered' && slowSyncMs >= LONG_SYNC_MS);
   return memberSlots.every((slot) => nodes.some((node) => node.memberSlot === slot && waits(node)));
 }
-
-/** The measured time of a sync includes any pause of the process. */
-export const isSyncStalled = (syncMs: number, pauseMs: number) => syncMs - pauseMs >= STALLED_SYNC_MS;
 
 /** A node times its own syncs, so they appear slow while its process cannot run. */
 export const pausesExplainSyncs = (medianMs: number, pauseMs: number) => medianMs <= pauseMs * MAX_CPU_WAITS_PER_SYNC;

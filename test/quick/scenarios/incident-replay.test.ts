@@ -1,8 +1,14 @@
 /** Replays the flight records of real incidents through the post-mortem, the status and the alerts. */
 import { expect, it } from 'vitest';
 import type { CauseName } from '../../../cluster-node/shared/judgement/causes/catalog.ts';
-import { explainIncident } from '../../../electron/engine/incidents/causes/explain.ts';
+import {
+  explainIncident,
+  findAllCauses,
+  withSymptomsFolded,
+} from '../../../electron/engine/incidents/causes/explain.ts';
+import { indexIncidentFacts } from '../../../electron/engine/incidents/causes/facts.ts';
 import { healthVerdictOf } from '../../../electron/engine/monitoring/status/verdict.ts';
+import { periodEndingAt, periodsOverlap, widenPeriod } from '../../../electron/shared/periods.ts';
 import { liveSecondsOf } from '../../fixtures/incidents/live.ts';
 import { type IncidentRecord, readRecord, recordNames } from '../../fixtures/incidents/records.ts';
 
@@ -19,12 +25,16 @@ const PLAIN: ReadonlySet<string | null> = new Set<CauseName>([
   'quotaReached',
 ]);
 
+/** The status may name a cause for this long after the post-mortem dates its end. */
+const MAX_LAG_MS = 2000;
+
 /** What really happened besides a trial's trouble, without explaining its effect. */
 const SIDE_EVENTS: Readonly<Record<string, CauseName>> = { fullDisk: 'alarmRaised', peerCertificate: 'stopped' };
 
 it.each(recordNames())('%s', (name) => {
   const { facts, truths, found: before } = readRecord(name);
-  const causes = explainIncident(facts).causes.map(({ cause, nodeIds, explains = false }) => ({
+  const findings = explainIncident(facts).causes;
+  const causes = findings.map(({ cause, nodeIds, explains = false }) => ({
     cause,
     nodeIds,
     explains,
@@ -40,6 +50,7 @@ it.each(recordNames())('%s', (name) => {
   const isMainRight = (all: IncidentRecord['found']) => all.slice(0, 1).some(isTrue);
   expect(isMainRight(causes) || !isMainRight(before), 'the main cause stays right').toBe(true);
 
+  const recorded = withSymptomsFolded(findAllCauses(indexIncidentFacts(facts, 'UTC')));
   const seconds = [...liveSecondsOf(facts)];
   const diagnoses = seconds.flatMap(({ status }) =>
     healthVerdictOf(status).findings.flatMap((one) => one.diagnosis ?? []),
@@ -53,16 +64,23 @@ it.each(recordNames())('%s', (name) => {
   expect(ofPostMortem, 'the status agrees').toEqual(expect.arrayContaining([...ofStatus]));
   expect(ofPostMortem, 'the alerts agree').toEqual(expect.arrayContaining([...ofAlerts]));
 
-  for (const { name: cause, nodes } of diagnoses) {
-    const blamed = causes.flatMap((one) => (one.cause === cause ? one.nodeIds : []));
-    const { nodeId } = facts.nodes.find(({ memberSlot }) => memberSlot === nodes[0]?.memberSlot) ?? {};
-    if (nodes.length !== 1 || blamed.length === 0) continue;
-    expect(blamed, `the node with ${cause}`).toContain(nodeId);
-  }
+  for (const { atUnixMs, status } of seconds)
+    for (const { name: cause, nodes } of healthVerdictOf(status).findings.flatMap((one) => one.diagnosis ?? [])) {
+      const when = `${cause} at second ${Math.round((atUnixMs - facts.fromUnixMs) / 1000)}`;
+      const occurrences = recorded.filter(
+        (one) => one.name === cause && periodsOverlap(one, widenPeriod(periodEndingAt(atUnixMs, 0), MAX_LAG_MS)),
+      );
+      expect(occurrences, `the post-mortem has ${when}`).not.toEqual([]);
+      const blamed = occurrences.flatMap((one) => one.nodes.map(({ memberSlot }) => memberSlot));
+      if (nodes.length === 1 && blamed.length > 0)
+        expect(blamed, `the node with ${when}`).toContain(nodes[0]?.memberSlot);
+    }
   for (const { cause } of truths.filter((one) => PLAIN.has(one.cause))) {
     expect(ofStatus).toContain(cause);
     expect(ofAlerts).toContain(cause);
   }
+  // A slow disk sends an alert only if it hangs or stops writes.
+  if (truths.some(({ cause }) => cause === 'slowDisk')) expect(ofStatus).toContain('slowDisk');
 });
 
 it('does not take random loss for a wrong MTU', () => {

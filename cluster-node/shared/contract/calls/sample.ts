@@ -112,7 +112,7 @@ const nodeClaimsSchema = z.object({
   fsyncLatency: latencyPercentilesSchema,
   /** How long the log's current write has taken so far; 0: there is none. Nodes of earlier releases do not report this. */
   writePendingMs: z.number().min(0).optional(),
-  /** The duration of a sync. Present only while the node considers its disk slow. */
+  /** The duration of a sync. Present only while the node's syncs have been slow for some seconds. */
   slowSyncMs: z.number().min(0).optional(),
   /** The latest long pause of the event loop during slow syncs. Missing for nodes of earlier releases. */
   slowSyncPauseMs: z.number().min(0).optional(),

@@ -79,20 +79,22 @@ it('names a blocked client port, unless nobody finds it blocked', () => {
 });
 
 it('names a slow disk with its figure', () => {
-  const observations = new Map(observedExample({ voters: 3 }).observations);
-  observations.set(nodeIdOf(2), { ...observations.get(nodeIdOf(2))!, slowSyncMs: 312 });
-  expect(diagnosed({}, { observations })[0]?.cause).toBe(
-    'node-2 on host-2 has a slow disk: the median sync takes 310 ms.',
+  const change = { 2: { slowSyncMs: 312 } };
+  expect(diagnosed({ change })[0]?.cause).toBe('node-2 on host-2 has a slow disk: a sync takes 310 ms.');
+  expect(diagnosed({ change: { ...change, 3: { slowSyncMs: 600 } } })[0]?.nextStep).toContain(
+    'host-2 and host-3 have in common',
   );
-  observations.set(nodeIdOf(3), { ...observations.get(nodeIdOf(3))!, slowSyncMs: 600 });
-  expect(diagnosed({}, { observations })[0]?.nextStep).toContain('host-2 and host-3 have in common');
+});
+
+it('does not blame a disk for syncs that pauses of the process explain', () => {
+  expect(diagnosed({ change: { 2: { slowSyncMs: 96, sample: { eventLoopLagMs: 687 } } } })).toEqual([]);
 });
 
 it.each([
   ['cpu', 96, 'is short of CPU and pauses for up to 690 ms', 'CPUQuota'],
   ['memory', 96, 'is short of memory', 'MemoryHigh'],
   ['cpu', 4000, 'has a slow disk', 'faster disk'],
-  [undefined, 96, 'has a slow disk', 'faster disk'],
+  [undefined, 900, 'has a slow disk', 'faster disk'],
 ] as const)('with a shortage of %s and syncs of %i ms, a node that pauses %s', (shortage, slowSyncMs, cause, step) => {
   const found = diagnosed({ change: { 2: { slowSyncMs, service: { shortage }, sample: { eventLoopLagMs: 687 } } } });
   expect(found).toHaveLength(1);
@@ -159,7 +161,6 @@ it('blames a firewall only for a long silence between running nodes that found n
 it.each<[string, Change, boolean]>([
   ['are healthy', {}, true],
   ['had one slow sync', { sample: { fsyncLatency: { p50Ms: 90, p99Ms: 90, count: 1 } } }, true],
-  ['had one stalled sync', { sample: { fsyncLatency: { p50Ms: 900, p99Ms: 900, count: 1 } } }, false],
   ['hang', { isDiskHanging: true }, false],
   ['are slow', { slowSyncMs: 2000 }, false],
   ['have just become slow', { sample: { writePendingMs: 900 } }, false],

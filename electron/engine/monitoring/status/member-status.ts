@@ -1,6 +1,6 @@
 /** What the console knows of one member now. */
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { peerSilenceLimitMs } from '../../../../cluster-node/shared/judgement/evidence.ts';
+import { nodeStrainOf, peerSilenceLimitMs } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import type { FaultView, NodeView } from '../../../contract/model.ts';
 import {
   MAX_OBSERVATION_AGE_MS,
@@ -44,8 +44,7 @@ export function memberStatus(member: DesiredMember, observed: ObservedCluster, s
   const isConfirmed = pause?.nodes.some(({ nodeId, state }) => nodeId === member.nodeId && state === 'active');
   const pausedBy = heard === null || isConfirmed ? pause : null;
   const said = pausedBy === null ? heard : null;
-  // Writes also wait for a full disk, but then the node says so itself.
-  const isDiskHanging = said !== null && said.votes && observation?.isDiskHanging === true;
+  const isDiskHanging = said !== null && nodeStrainOf(said, said.votes).isDiskHanging;
   const sample = isDiskHanging ? { ...said, votes: false } : said;
   return {
     ...member,

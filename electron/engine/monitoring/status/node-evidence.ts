@@ -8,6 +8,7 @@ import {
   longSilentPeers,
   type NodeEvidence,
   type NodeHealthReport,
+  nodeStrainOf,
 } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { isSilentMember, isSilentPeer, type MemberStatus, isVotingMember } from './member-status.ts';
 import { isBlockingFailure, type ObservedCluster } from './observed-cluster.ts';
@@ -18,6 +19,7 @@ const LOOP_RESTARTS = 3;
 export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster): NodeEvidence {
   const { memberSlot, nodeId, name, hostId, sample, isDiskHanging } = member;
   const absence = sample ? null : absenceOf(member, observed);
+  const strain = sample && nodeStrainOf({ ...sample, isHostBusy: sample.host?.isBusy }, sample.votes);
   const failure = member.fresh ? null : observed.hosts.get(hostId)?.failure;
   return {
     memberSlot,
@@ -30,13 +32,11 @@ export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster):
     absence,
     absenceText: failure ? asSentence(failure.message) : undefined,
     exit: member.service ? { ...member.service, isRestarting: member.service.state === 'restarting' } : undefined,
+    ...strain,
     isDiskHanging,
-    lastSyncMs: sample?.fsyncLatency.p50Ms ?? sample?.slowSyncMs,
-    syncWaitMs: sample?.writePendingMs,
-    slowSyncMs: sample ? member.observation?.slowSyncMs : undefined,
     isHostBusy: member.fresh ? member.observation?.isHostBusy : undefined,
-    shortage: member.service?.shortage ?? sample?.slowSyncShortage ?? (sample?.host?.isBusy ? 'cpu' : undefined),
-    pauseMs: sample?.slowSyncPauseMs ?? sample?.eventLoopLagMs ?? undefined,
+    shortage: member.service?.shortage ?? strain?.shortage,
+    pauseMs: strain?.pauseMs ?? sample?.eventLoopLagMs ?? undefined,
     isUnsupervised: member.service?.isUnsupervised,
     isDisabled: member.pausedBy !== null || member.disabledBy.length > 0,
   };
@@ -45,25 +45,19 @@ export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster):
 function reportOf(sample: NodeSample, member: MemberStatus, { cluster }: ObservedCluster): NodeHealthReport {
   const slotsOf = (peers: NodeSample['peers']) => peers.map(({ memberSlot }) => memberSlot);
   return {
-    believedLeader: sample.believedLeader,
-    leaderBallot: sample.leaderBallot,
+    ...sample,
     reachesQuorum: sample.quorumConnected,
     hears: slotsOf(sample.peers.filter((peer) => !isSilentPeer(peer, cluster))),
     doubts: slotsOf(sample.peers.filter(({ connected, isDiskFull }) => !connected || isDiskFull)),
     votes: isVotingMember(member),
     alarms: sample.activeAlarms,
-    refusals: sample.refusals,
-    pathFlaws: sample.pathFlaws,
     longSilent: longSilentPeers(sample.peers),
-    crashes: sample.crashes,
     serving:
       sample.serving ??
       legacyClientServiceReport(
         isStoppedByAlarm(sample.activeAlarms, 'puts'),
         member.observation?.writesPerSecond ?? null,
       ),
-    store: sample.store,
-    growth: sample.growth,
     host: sample.host?.findings,
   };
 }

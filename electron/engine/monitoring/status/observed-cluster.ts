@@ -72,10 +72,6 @@ export interface NodeObservation {
   readonly writesPerSecond: number | null;
   /** Computed like `writesPerSecond`. Omitted if unknown. */
   readonly clientRates?: ClientRates;
-  /** See `DISK_HANGS_AFTER_MS`. Missing without a sample. */
-  readonly isDiskHanging?: boolean;
-  /** How long a sync takes, while the disk has been slow for some samples. */
-  readonly slowSyncMs?: number;
   readonly isHostBusy?: true;
 }
 

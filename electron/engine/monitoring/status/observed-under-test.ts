@@ -117,13 +117,15 @@ function observationExample(slot: number, slots: readonly number[], change: Chan
     reason: null,
     ...change.service,
   };
+  const disk = {
+    ...(change.slowSyncMs && { slowSyncMs: change.slowSyncMs }),
+    ...(change.isDiskHanging && { writePendingMs: 9000 }),
+  };
   return {
     service,
-    sample: change.sample === false ? null : { ...sampleExample(slot, slots, change), ...change.sample },
+    sample: change.sample === false ? null : { ...sampleExample(slot, slots, change), ...disk, ...change.sample },
     answeredPid: change.answeredPid ?? null,
     ...(change.isHostBusy && { isHostBusy: true }),
-    ...(change.slowSyncMs && { slowSyncMs: change.slowSyncMs }),
-    isDiskHanging: change.isDiskHanging ?? false,
     observedAtUnixMs: NOW - (change.ageMs ?? 200),
     writesPerSecond: change.writesPerSecond === undefined ? 100 : change.writesPerSecond,
   };

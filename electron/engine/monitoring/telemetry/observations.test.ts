@@ -5,7 +5,9 @@ import {
   type AgentSample,
 } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { observedExample } from '../status/observed-under-test.ts';
-import { type DiskHangState, nextDiskHangState, ObservationStore } from './observations.ts';
+import { nodeStrainOf } from '../../../../cluster-node/shared/judgement/evidence.ts';
+import { EarlierReleaseDisk } from './earlier-disks.ts';
+import { ObservationStore } from './observations.ts';
 
 const [example] = observedExample({ voters: 3 }).observations.values();
 if (!example?.sample) throw new Error('the example has a sample');
@@ -48,19 +50,19 @@ it('never goes back to something older, and takes no glance of another process',
   expect(decided()).toBe(20);
 });
 
-describe('nextDiskHangState', () => {
+describe('the disk of a node of an earlier release', () => {
   const [example] = [...observedExample({ voters: 1 }).observations.values()].map(({ sample }) => sample as NodeSample);
 
   type Second = Partial<NodeSample> & { readonly waiting: number; readonly syncedInMs?: number };
 
   /** One character for each second: `#` while the disk counts as hanging. */
   function connectivity(seconds: readonly Second[]): string {
-    let wait: DiskHangState | null = null;
+    const disk = new EarlierReleaseDisk();
     const marks = seconds.map(({ waiting, syncedInMs = null, ...rest }, second) => {
       const fsyncLatency = { p50Ms: syncedInMs, p99Ms: syncedInMs, count: syncedInMs === null ? 0 : 1 };
       const queues = { undecidedSlots: 0, pendingRequests: 0, unsyncedRecords: waiting };
-      wait = nextDiskHangState(wait, { ...(example as NodeSample), fsyncLatency, queues, ...rest }, second * 1000);
-      return wait.isHanging ? '#' : '.';
+      const completed = disk.complete({ ...(example as NodeSample), fsyncLatency, queues, ...rest }, second * 1000);
+      return nodeStrainOf(completed, true).isDiskHanging ? '#' : '.';
     });
     return marks.join('');
   }
@@ -79,7 +81,7 @@ describe('nextDiskHangState', () => {
     ['a new process', [...stuck, { waiting: 2, startedAtUnixMs: 1 }], '.....##.'],
     [
       'one very long write after another, until a quick one',
-      [...stuck, { waiting: 2, syncedInMs: 7000 }, { waiting: 2 }, { waiting: 2, syncedInMs: 3 }],
+      [...stuck, { waiting: 2, syncedInMs: 7000, writePendingMs: 300 }, { waiting: 2 }, { waiting: 2, syncedInMs: 3 }],
       '.....####.',
     ],
   ])('judges %s', (_, seconds, expected) => {

@@ -5,7 +5,6 @@ import type {
   NodeSample,
   ServiceState,
 } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { cpuProblems } from '../../../../cluster-node/shared/judgement/host-problems.ts';
 import { raceWithAbort } from '../../../shared/or-aborted.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
@@ -13,7 +12,7 @@ import { Listeners } from '../../state/basics/listeners.ts';
 import { MAX_OBSERVATION_AGE_MS, type NodeObservation } from '../status/observed-cluster.ts';
 import type { HostObservation } from '../status/views.ts';
 import { clientRatesOf } from './client-rates.ts';
-import { type SlowDiskSyncs, slowSyncFieldOf, nextSlowDiskSyncs } from './slow-syncs.ts';
+import { EarlierReleaseDisk } from './earlier-disks.ts';
 
 export interface StatusWaitOptions {
   readonly clusterId: string;
@@ -38,8 +37,7 @@ export class ObservationStore {
   /** Keyed by node: when a call about its service was last answered. */
   readonly #answeredAtUnixMs = new Map<string, number>();
   readonly #counters = new Map<string, CounterReading & Pick<NodeSample, 'clients'>>();
-  readonly #diskWaits = new Map<string, DiskHangState>();
-  readonly #slowSyncs = new Map<string, SlowDiskSyncs | null>();
+  readonly #earlierDisks = new Map<string, EarlierReleaseDisk>();
   readonly #waiting = new Listeners();
   readonly #onWait: (clusterId: string, ended: AbortSignal) => void;
 
@@ -62,12 +60,11 @@ export class ObservationStore {
       const { answeredPid = isMute ? service.pid : null } = this.#nodes.get(service.nodeId) ?? {};
       this.#nodes.set(service.nodeId, {
         service,
-        sample: node,
+        sample: node && this.#withDiskFigures(node, atUnixMs),
         answeredPid: node?.pid ?? answeredPid,
         observedAtUnixMs: atUnixMs,
         ...this.#rates(service.nodeId, node, sample.capturedAtUnixMs),
         ...(isHostBusy && { isHostBusy }),
-        ...(node && { isDiskHanging: this.#isDiskHanging(node, atUnixMs), ...this.#slowSync(node) }),
       });
     }
     this.#waiting.tell();
@@ -117,16 +114,12 @@ export class ObservationStore {
     return { writesPerSecond: ratePerSecond(before, now), ...(clientRates && { clientRates }) };
   }
 
-  #isDiskHanging(node: NodeSample, atUnixMs: number): boolean {
-    const wait = nextDiskHangState(this.#diskWaits.get(node.nodeId) ?? null, node, atUnixMs);
-    this.#diskWaits.set(node.nodeId, wait);
-    return wait.isHanging;
-  }
-
-  #slowSync({ nodeId, fsyncLatency }: NodeSample): Pick<NodeObservation, 'slowSyncMs'> {
-    const syncs = nextSlowDiskSyncs(this.#slowSyncs.get(nodeId) ?? null, fsyncLatency);
-    this.#slowSyncs.set(nodeId, syncs);
-    return slowSyncFieldOf(syncs);
+  /** Every node that counts its leases also judges its own disk. */
+  #withDiskFigures(node: NodeSample, atUnixMs: number): NodeSample {
+    if (node.leases !== undefined) return node;
+    const disk = this.#earlierDisks.get(node.nodeId) ?? new EarlierReleaseDisk();
+    this.#earlierDisks.set(node.nodeId, disk);
+    return disk.complete(node, atUnixMs);
   }
 
   host(hostId: string): HostObservation | null {
@@ -176,40 +169,9 @@ export class ObservationStore {
   forgetNode(nodeId: string): void {
     this.#nodes.delete(nodeId);
     this.#counters.delete(nodeId);
-    this.#diskWaits.delete(nodeId);
-    this.#slowSyncs.delete(nodeId);
+    this.#earlierDisks.delete(nodeId);
     this.#answeredAtUnixMs.delete(nodeId);
   }
-}
-
-export interface DiskHangState {
-  readonly sample: NodeSample;
-  /** On the engine's clock: since when records have been waiting and none was synced. null: none are waiting. */
-  readonly sinceUnixMs: number | null;
-  readonly isHanging: boolean;
-}
-
-/**
- * Tells from a node's successive samples whether its disk hangs. Pure.
- * `before`: the result for the node's previous sample.
- */
-export function nextDiskHangState(before: DiskHangState | null, sample: NodeSample, atUnixMs: number): DiskHangState {
-  const last = before?.sample.startedAtUnixMs === sample.startedAtUnixMs ? before : null;
-  const isWaiting = sample.queues.unsyncedRecords > 0;
-  const goesOn = isWaiting && last !== null && last.sinceUnixMs !== null && !hasSynced(last.sample, sample);
-  const sinceUnixMs = goesOn ? last.sinceUnixMs : isWaiting ? atUnixMs : null;
-  // Nodes of earlier releases do not report how long a write has been pending.
-  const pendingMs = sample.writePendingMs ?? atUnixMs - (sinceUnixMs ?? atUnixMs);
-  // If every write takes that long, one completed write does not mean that the disk has recovered.
-  const isNoBetter = goesOn || (isWaiting && (sample.fsyncLatency.p50Ms ?? 0) >= DISK_HANGS_AFTER_MS);
-  const isHanging = pendingMs >= DISK_HANGS_AFTER_MS || (last?.isHanging === true && isNoBetter);
-  return { sample, sinceUnixMs, isHanging };
-}
-
-/** `fsyncLatency.count` alone is not enough, because another console's samples reset it. */
-function hasSynced(before: NodeSample, now: NodeSample): boolean {
-  const added = now.queues.unsyncedRecords - before.queues.unsyncedRecords;
-  return now.fsyncLatency.count > 0 || added < 0 || (added === 0 && now.acceptedUpTo > before.acceptedUpTo);
 }
 
 /** Computes rates from counters that restart at zero with their process. */

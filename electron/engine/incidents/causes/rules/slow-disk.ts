@@ -6,10 +6,11 @@ import {
   SLOW_SYNC_MS,
   STALLED_SYNC_MS,
 } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { isSyncStalled, pausesExplainSyncs } from '../../../../../cluster-node/shared/judgement/stalls.ts';
+import { MAX_IDLE_MS, SlowDiskDetector } from '../../../../../cluster-node/shared/judgement/detectors/slow-disk.ts';
+import { pausesExplainSyncs } from '../../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { type Episode, episodesOf, periodMs, toPeriod, widenPeriod } from '../../../../shared/periods.ts';
-import { highest, anomalyThreshold, lowest, median, total, lowerQuartile } from '../../../../shared/statistics.ts';
+import { type Episode, episodesOf, periodMs, toPeriod } from '../../../../shared/periods.ts';
+import { highest, median, total, lowerQuartile } from '../../../../shared/statistics.ts';
 import { type CauseRule, type DetectedCause, hostSeriesKeys, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { describeBusyNeighbour, joinRemarks } from '../culprits.ts';
 import {
@@ -25,8 +26,7 @@ import {
 import { signAboveThreshold } from '../signs.ts';
 import { durationText, percentText } from '../words.ts';
 
-const SLOW_MS = { atLeast: SLOW_SYNC_MS, atMost: 2 * SLOW_SYNC_MS };
-/** Syncs that are shorter than `STALLED_SYNC_MS` must stay slow for this long. */
+/** A shorter episode without a stall is too slight to mention. */
 const LASTING_MS = 1500;
 /** One sync takes a few requests to the device. */
 const REQUESTS_PER_SYNC = 4;
@@ -35,19 +35,15 @@ const SATURATED_RATIO = 0.9;
 const STALLED_RATIO = 0.6;
 
 const typicalMs = (sample: TimedSample) => sample.fsyncP50Ms;
-/** If the process was frozen during a sync, the measured time includes that pause. */
-const withoutPause = (ms: number | null, sample: TimedSample) => Math.max(0, (ms ?? 0) - (sample.longestPauseMs ?? 0));
 
 const atLongest = (ms: number) => (ms >= DISK_HANGS_AFTER_MS ? 'hung' : `took up to ${durationText(ms)} per sync`);
 
 export const slowDiskRule: CauseRule = {
-  find: (facts) => {
-    const usualMs = lowest(facts.nodes, ({ samples }) => lowerQuartile(samples, typicalMs));
-    return facts.nodes.flatMap((node) => [
-      ...slowEpisodes(node, anomalyThreshold(usualMs, SLOW_MS)).map((episode) => measured(facts, node, episode)),
+  find: (facts) =>
+    facts.nodes.flatMap((node) => [
+      ...slowEpisodes(node).map((episode) => measured(facts, node, episode)),
       ...unrecorded(node),
-    ]);
-  },
+    ]),
   sign: (facts) =>
     signAboveThreshold(facts, ({ longestSyncMs }) => longestSyncMs, {
       limit: LONG_SYNC_MS,
@@ -66,21 +62,26 @@ export const slowDiskRule: CauseRule = {
     ),
 };
 
-function slowEpisodes(node: NodeIncidentFacts, limitMs: number): Episode<TimedSample>[] {
-  // A sync that was interrupted by a pause may end in the next sample.
-  const isStalled = (sample: TimedSample) =>
-    isSyncStalled(sample.longestSyncMs ?? 0, longestPauseMs(node, widenPeriod(sample, 100)));
-  const slow = node.samples.filter(
-    (sample) => !sample.isDiskFull && (withoutPause(typicalMs(sample), sample) >= limitMs || isStalled(sample)),
-  );
-  return episodesOf(slow).filter(({ parts }) => total(parts, periodMs) >= LASTING_MS || parts.some(isStalled));
+function slowEpisodes({ samples }: NodeIncidentFacts): Episode<TimedSample>[] {
+  const detector = new SlowDiskDetector();
+  const groups: TimedSample[][] = [];
+  const stalled = new Set<TimedSample>();
+  for (const sample of samples) {
+    const [continues, verdict] = [detector.isInEpisode, detector.take(sample)];
+    if (!continues && detector.isInEpisode) groups.push([]);
+    if (verdict !== null) groups.at(-1)?.push(sample);
+    if (verdict === 'stalled') stalled.add(sample);
+  }
+  return groups
+    .flatMap((group) => episodesOf(group, MAX_IDLE_MS))
+    .filter(({ parts }) => total(parts, periodMs) >= LASTING_MS || parts.some((one) => stalled.has(one)));
 }
 
 function measured(facts: IndexedIncidentFacts, node: NodeIncidentFacts, episode: Episode<TimedSample>): DetectedCause {
   const longestMs = highest(episode.parts, ({ longestSyncMs }) => longestSyncMs) ?? 0;
   const medianMs = median(episode.parts, typicalMs) ?? 0;
   // The median covers only completed syncs, so check the longest sync too.
-  const isSteady = medianMs >= SLOW_MS.atLeast && longestMs < Math.max(DISK_HANGS_AFTER_MS, medianMs * 2);
+  const isSteady = medianMs >= SLOW_SYNC_MS && longestMs < Math.max(DISK_HANGS_AFTER_MS, medianMs * 2);
   const did = isSteady ? `took ${durationText(medianMs)} per sync` : atLongest(longestMs);
   const device = deviceVerdict(episode.parts, isSteady ? medianMs : longestMs);
   const mayBeStarved = pausesExplainSyncs(medianMs, longestPauseMs(node, episode));

@@ -16,6 +16,10 @@ import {
   HOST_FINDING_REPEAT_MS,
   type HostFinding,
 } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
+import {
+  SlowDiskDetector,
+  type SlowSyncReport,
+} from '../../../../../cluster-node/shared/judgement/detectors/slow-disk.ts';
 import type { NodeRecording } from '../../../../contract/causes.ts';
 
 export const FLIGHT_REPLAY_STEP_MS = 1000;
@@ -29,6 +33,7 @@ export interface ReplayedNodeState {
   /** Why the node was not running. */
   readonly absence: { readonly way: NodeRunEnd['way'] | 'paused'; readonly text: string } | null;
   readonly alarms: readonly Alarm[];
+  readonly slowSyncs?: SlowSyncReport;
   readonly pathFlaws?: readonly NetworkPathProblem[] | undefined;
   readonly refusals?: readonly PeerRefusal[] | undefined;
 }
@@ -40,7 +45,8 @@ export function createNodeReplayer(node: NodeRecording): (atUnixMs: number) => R
   );
   const flawsAt = flawPlayerOf(node.events);
   const alarmsAt = alarmPlayerOf(node.events);
-  let next = 0;
+  const disk = new SlowDiskDetector();
+  let [next, detected] = [0, -1];
   return (atUnixMs) => {
     while ((node.samples[next]?.atUnixMs ?? atUnixMs) < atUnixMs) next += 1;
     const sample = node.samples[next];
@@ -51,12 +57,15 @@ export function createNodeReplayer(node: NodeRecording): (atUnixMs: number) => R
     }
     if (sample.atUnixMs - (sample.longestPauseMs ?? 0) + FLIGHT_REPLAY_STEP_MS < atUnixMs)
       return { ...without, absence: { way: 'paused', text: 'was frozen' } };
+    for (const unseen of node.samples.slice(detected + 1, next + 1)) disk.take(unseen);
+    detected = next;
     const isStill = node.samples[next - 1]?.decidedUpTo === sample.decidedUpTo;
     return {
       node,
       sample,
       isStill,
       absence: null,
+      slowSyncs: disk.report,
       alarms: withFigures(alarmsAt(atUnixMs), sample),
       ...flawsAt(atUnixMs, sample),
     };

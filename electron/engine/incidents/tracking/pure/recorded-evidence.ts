@@ -1,10 +1,8 @@
 /** Builds `HealthEvidence` from what the nodes recorded at one point in time. */
 import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
-import { clientServiceReportIn } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
 import { isStoppedByAlarm } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
-import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import {
-  legacyClientServiceReport,
+  recordedServiceOf,
   REQUESTS_STALLED_AFTER_MS,
 } from '../../../../../cluster-node/shared/judgement/client-service.ts';
 import {
@@ -12,6 +10,7 @@ import {
   type HealthEvidence,
   type NodeEvidence,
   type NodeHealthReport,
+  nodeStrainOf,
   peerSilenceLimitMs,
 } from '../../../../../cluster-node/shared/judgement/evidence.ts';
 import { isMemoryFull, waitsForCpu } from '../../../../../cluster-node/shared/judgement/stalls.ts';
@@ -39,7 +38,15 @@ export function recordedHealthEvidence(
     } = state;
     // A node whose disk hangs or is full may be unable to record that, so fall back on its peers' reports.
     const hearsay = reported.find((peer) => peer.memberSlot === memberSlot);
-    const pendingMs = sample?.longestSyncMs ?? (hearsay?.heartbeats ? (hearsay.syncMs ?? 0) : 0);
+    const writePendingMs = sample?.longestSyncMs ?? (hearsay?.heartbeats ? (hearsay.syncMs ?? 0) : 0);
+    const votes = absence === null && !hearsay?.isDiskFull && !isStoppedByAlarm(alarms, 'votes');
+    const figures = {
+      writePendingMs,
+      slowSyncPauseMs: sample?.longestPauseMs ?? undefined,
+      ...state.slowSyncs,
+      slowSyncShortage: sample && isMemoryFull(sample) ? ('memory' as const) : undefined,
+      isHostBusy: sample !== null && waitsForCpu(sample),
+    };
     return {
       memberSlot,
       nodeId,
@@ -48,15 +55,7 @@ export function recordedHealthEvidence(
       report: sample && reportOf(state, sample, facts.electionTimeoutMs),
       absence: sample ? null : absenceOf(absence),
       absenceText: absence ? `${name} ${absence.text}.` : undefined,
-      isDiskHanging:
-        absence === null &&
-        pendingMs >= DISK_HANGS_AFTER_MS &&
-        !hearsay?.isDiskFull &&
-        !isStoppedByAlarm(alarms, 'votes'),
-      slowSyncMs: sample?.fsyncP50Ms && sample.fsyncP50Ms >= SLOW_SYNC_MS ? sample.fsyncP50Ms : undefined,
-      isHostBusy: sample !== null && waitsForCpu(sample),
-      shortage: sample ? shortageIn(sample) : undefined,
-      pauseMs: sample?.longestPauseMs ?? undefined,
+      ...nodeStrainOf(figures, votes),
     };
   });
   // Take the membership at that time from the leader's sample, because members that have since left have no record here. If
@@ -81,11 +80,6 @@ export function recordedHealthEvidence(
   return { voters: slots.filter(isVoter), nodes };
 }
 
-function shortageIn(sample: RecordedSample): NodeEvidence['shortage'] {
-  if (isMemoryFull(sample)) return 'memory';
-  return waitsForCpu(sample) ? 'cpu' : undefined;
-}
-
 function reachesQuorum(sample: RecordedSample): boolean {
   return (sample.hasQuorum ?? 0) >= 0.5;
 }
@@ -97,9 +91,7 @@ function leads({ node, sample }: ReplayedNodeState): boolean {
 function reportOf(state: ReplayedNodeState, sample: RecordedSample, electionTimeoutMs: number): NodeHealthReport {
   const { node, alarms, isStill } = state;
   const patienceMs = Math.max(peerSilenceLimitMs(electionTimeoutMs), sample.spanMs / 2);
-  const serving =
-    clientServiceReportIn(sample, node.memberSlot) ??
-    legacyClientServiceReport(sample.isMemoryShort === 1, sample.writes);
+  const serving = recordedServiceOf(sample, node.memberSlot);
   // Nodes of earlier releases do not record a stall.
   const isStalled = sample.stalledMs === null && leads(state) && isStill && (sample.undecidedSlots ?? 0) > 0;
   return {
