@@ -25,12 +25,9 @@ const denied: Row = {
 const atHandshake = { calls: {}, lastFailure: null, refusedHandshakes: { expired: 5 } };
 const timedOut = { lastFailure: { method: 'KV/Put', outcome: 'timedOut' } } as const;
 
-function among(rows: readonly Partial<Row>[], calls: Row['calls'] = {}, unchangedMs = 0) {
+function among(rows: readonly Partial<Row>[], calls: Row['calls'] = {}) {
   const top = rows.map((row) => ({ ...denied, ...row }));
-  return mainClientRefusalIn(
-    { top, recent: { calls, refusedHandshakes: {} }, failedMsAgo: 100, series: [] },
-    unchangedMs,
-  );
+  return mainClientRefusalIn({ top, recent: { calls, refusedHandshakes: {} }, failedMsAgo: 100, series: [] });
 }
 
 test.each<[string, Partial<Row>, string | undefined]>([
@@ -58,12 +55,6 @@ test('calls that the node refuses for its own reasons count although their clien
   const served = { servedMsAgo: 10, failingForMs: null };
   expect(among([served], { ok: 900, overloaded: 6 })?.reason).toBe('overloaded');
   expect(among([served], { ok: 900, overloaded: 1, denied: 50 })).toBeNull();
-});
-
-test('a client that may only read counts while nobody writes', () => {
-  const reader = { servedMsAgo: 10, failingForMs: null };
-  expect(among([reader], { ok: 9, denied: 9 }, 6000)?.reason).toBe('denied');
-  expect(among([reader], { ok: 9, denied: 9 }, 1000)).toBeNull();
 });
 
 describe('as the meter counts them', () => {

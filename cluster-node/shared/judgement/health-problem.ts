@@ -1,8 +1,10 @@
 /** A health problem is a finding as incidents and alerts store it: with a key, a title, and texts in both tenses. */
 import type { AlarmKind } from '../contract/common/alarms.ts';
-import type { IncidentKind } from '../contract/common/conditions.ts';
+import { type IncidentKind, isOutage } from '../contract/common/conditions.ts';
+import type { CauseName } from './causes/catalog.ts';
 import type { ConditionOccurrence } from './condition.ts';
-import { type HealthConditionName, healthConditions, type HealthVerdict } from './judge.ts';
+import { mainCauseOf } from './headline.ts';
+import { type HealthConditionName, healthConditions, type HealthFinding, type HealthVerdict } from './judge.ts';
 
 interface Affected {
   /** null: the problem is about a host. */
@@ -21,6 +23,8 @@ export interface HealthProblem extends Affected, Words {
   readonly kind: IncidentKind;
   readonly level: 'warn' | 'bad';
   readonly condition: HealthConditionName;
+  /** Missing: no cause is known. */
+  readonly causeName?: CauseName;
   /** The texts to use once the problem is over. */
   readonly past: Words;
   /** The problem has lasted at least this long when it is first seen. */
@@ -43,10 +47,11 @@ const ABOUT_PEER: ReadonlySet<AlarmKind> = new Set([
 ]);
 
 /** A subject has at most one problem of each kind, named after its worst finding. */
-export function healthProblemsOf({
-  findings,
-  situation: { cluster, nodes },
-}: Pick<HealthVerdict, 'findings' | 'situation'>): HealthProblem[] {
+export function healthProblemsOf(verdict: HealthVerdict): HealthProblem[] {
+  const {
+    findings,
+    situation: { cluster, nodes },
+  } = verdict;
   const { clusterId, name } = cluster;
   const troubles = new Map<string, HealthProblem>();
   for (const finding of findings) {
@@ -58,11 +63,30 @@ export function healthProblemsOf({
     const subject = node
       ? { id: node.nodeId, name: `${part ? 'The host of ' : ''}${node.name} of ${name}`, hostId: node.hostId }
       : { id: clusterId, name, hostId: null };
-    const trouble = healthProblemOf(condition, { ...subject, clusterId }, finding);
+    const causeName = causeBehind(finding, verdict)?.diagnosis?.name;
+    const trouble = {
+      ...healthProblemOf(condition, { ...subject, clusterId }, finding),
+      ...(causeName && { causeName }),
+    };
     const worse = troubles.get(trouble.key);
     troubles.set(trouble.key, worse && worse.text !== trouble.text ? withTextOf(worse, trouble) : (worse ?? trouble));
   }
   return [...troubles.values()];
+}
+
+/** The finding whose diagnosis applies. A finding about the whole cluster is often the effect of one at a node. */
+function causeBehind(finding: HealthFinding, verdict: HealthVerdict): HealthFinding | undefined {
+  const { findings, situation } = verdict;
+  const { condition } = finding;
+  if (condition === 'noMargin')
+    return findings.find(({ node }) => node && !situation.quorum.working.includes(node.memberSlot));
+  if (condition === 'slowCommits')
+    return findings.find((one) => healthConditions[one.condition].explains?.includes('stalled'));
+  if (!isOutage(incidentKindOf(condition)) && condition !== 'clientsImpaired') return finding;
+  return (
+    mainCauseOf(verdict) ??
+    findings.find(({ ofClients, diagnosis }) => ofClients && diagnosis && situation.quorum.hasQuorum)
+  );
 }
 
 export function healthProblemOf(

@@ -350,3 +350,20 @@ it.each([
 ])('beside two very slow disks, a write that has waited for %i ms blames %s', (syncWaitMs, nodes) => {
   expect(say([{ slowSyncMs: 2100 }, { syncWaitMs }, { slowSyncMs: 720 }])).toContain(`${nodes} have a slow disk`);
 });
+
+it('says that the clients of a cut-off node are not served, and blames the node', () => {
+  const stranded = { ...alone, ...serving({ failing: [{ client: 'shop', failure: 'timedOut' }] }) };
+  expect(say(third(alone))).toBe('warn Fine, but node-3 is cut off from the leader.');
+  expect(say(third(stranded))).toBe('warn Some clients get no responses: node-3 is cut off from the leader.');
+  expect(verdictOn(third(stranded)).situation.clients).toMatchObject({
+    state: 'impaired',
+    findings: [{ client: 'shop', memberSlots: [3] }],
+  });
+  expect(say(third({ serving: stranded.serving }))).toBe('ok Fine.');
+});
+
+it('names a client whose requests keep failing although others of them succeed', () => {
+  const verdict = verdictOn(third(serving({ failing: [{ client: 'billing', failure: 'tooLarge' }] })));
+  expect(healthHeadlineOf(verdict, 'Fine')).toBe('Some clients are refused: requests of billing keep failing.');
+  expect(healthProblemsOf(verdict)).toMatchObject([{ kind: 'clientsImpaired', causeName: 'requestRefused' }]);
+});

@@ -1,6 +1,6 @@
 /**
  * Finds recurring problems: each episode (`Spell`) is too short to be reported, but together they fill a share of a
- * window. Times are in units of the alert delay, which is 10 s unless an operator changes it.
+ * window. Only episodes with the same cause add up, or those without a known cause. Times are in units of the alert delay, which is 10 s unless an operator changes it.
  */
 import { isOutage } from '../contract/common/conditions.ts';
 import { formatDuration, roundDuration } from '../contract/common/wording.ts';
@@ -23,14 +23,16 @@ export interface ProblemRecurrence<T extends HealthProblem> {
   /** The problem as seen in its last episode, with a text that says how often it occurred. */
   readonly trouble: T;
   readonly beganMsAgo: number;
-  readonly spells: readonly Spell[];
+  readonly spells: readonly Spell<T>[];
   /** 0: the problem is present now. */
   readonly seenMsAgo: number;
 }
 
-interface Spell {
+interface Spell<T extends HealthProblem = HealthProblem> {
   readonly fromMs: number;
-  toMs: number;
+  readonly toMs: number;
+  /** As it was last seen, with the first cause that was known for this episode. */
+  readonly trouble: T;
 }
 
 /** How long a problem must last to be reported by itself. */
@@ -40,62 +42,72 @@ export function problemReportDelayMs({ condition }: Pick<HealthProblem, 'conditi
 }
 
 export class RecurrenceTracker<T extends HealthProblem> {
-  readonly #kept = new Map<string, { readonly trouble: T; readonly spells: readonly Spell[] }>();
+  readonly #spells = new Map<string, readonly Spell<T>[]>();
   #checkedAtMs = -Infinity;
 
   /** Call once for each observation, in order. Returns the recurring problems, even between their episodes. */
   take(troubles: readonly T[], nowMs: number, unitMs: number): ProblemRecurrence<T>[] {
-    const fromMs = Math.max(this.#checkedAtMs, nowMs - MAX_OBSERVATION_SPAN_MS);
     for (const trouble of troubles.filter(addsUp)) {
-      const spells = (this.#kept.get(trouble.key)?.spells ?? []).filter(
-        ({ toMs }) => nowMs - toMs < WINDOW_UNITS * unitMs,
-      );
-      const earlier = spells.at(-1)?.toMs === this.#checkedAtMs ? this.#kept.get(trouble.key)?.trouble : undefined;
-      const spell = (spells.at(-1)?.toMs === this.#checkedAtMs && spells.pop()) || { fromMs, toMs: nowMs };
-      spell.toMs = nowMs;
+      const spells = (this.#spells.get(trouble.key) ?? []).filter(({ toMs }) => nowMs - toMs < WINDOW_UNITS * unitMs);
+      const before = spells.at(-1)?.toMs === this.#checkedAtMs ? spells.pop() : undefined;
+      const { fromMs = Math.max(this.#checkedAtMs, nowMs - MAX_OBSERVATION_SPAN_MS), trouble: earlier = trouble } =
+        before ?? {};
+      const { causeName = trouble.causeName } = earlier;
+      const spell = {
+        fromMs,
+        toMs: nowMs,
+        trouble: { ...(isRecoveryFrom(earlier, trouble) ? earlier : trouble), ...(causeName && { causeName }) },
+      };
       // An episode that is long enough to be reported by itself restarts the count.
-      const isLong = ({ fromMs, toMs }: Spell) =>
-        toMs - fromMs > problemReportDelayMs(trouble, unitMs) + MAX_OBSERVATION_SPAN_MS;
-      this.#kept.set(trouble.key, {
-        trouble: earlier && isRecoveryFrom(earlier, trouble) ? earlier : trouble,
-        spells: isLong(spell) || spells.some(isLong) ? [spell] : [...spells, spell],
-      });
+      const isLong = (one: Spell) =>
+        one.toMs - one.fromMs > problemReportDelayMs(trouble, unitMs) + MAX_OBSERVATION_SPAN_MS;
+      this.#spells.set(trouble.key, isLong(spell) || spells.some(isLong) ? [spell] : [...spells, spell]);
     }
     this.#checkedAtMs = nowMs;
-    return [...this.#kept].flatMap(([key, kept]) => {
-      const seenMsAgo = nowMs - (kept.spells.at(-1)?.toMs ?? -Infinity);
-      if (seenMsAgo > WINDOW_UNITS * unitMs) this.#kept.delete(key);
-      const spells = addingUp(kept.spells, unitMs);
-      if (spells.length === 0) return [];
-      const pauses = spells.slice(-MIN_SPELLS).map(({ fromMs }, at, last) => fromMs - (last[at - 1]?.toMs ?? fromMs));
-      if (seenMsAgo > Math.min(2 * Math.max(...pauses), MAX_PAUSE_UNITS * unitMs)) return [];
-      const beganMsAgo = nowMs - (spells[0]?.fromMs ?? nowMs);
-      const totalMs = spells.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
-      const [total, span] = [totalMs, beganMsAgo - seenMsAgo].map((ms) => formatDuration(roundDuration(ms)));
-      return {
-        trouble: reworded(kept.trouble, `${spells.length} times, for ${total} of ${span}`),
-        beganMsAgo,
-        spells,
-        seenMsAgo,
-      };
+    return [...this.#spells].flatMap(([key, all]) => {
+      if (nowMs - (all.at(-1)?.toMs ?? -Infinity) > WINDOW_UNITS * unitMs) this.#spells.delete(key);
+      return [...Map.groupBy(all, ({ trouble }) => trouble.causeName).values()]
+        .flatMap((same) => recurrenceOf(addingUp(same, unitMs), nowMs, unitMs) ?? [])
+        .sort((a, b) => b.seenMsAgo - a.seenMsAgo);
     });
   }
 
   /** Forgets episodes that were reported as one continuous problem. */
   forget({ key }: HealthProblem): void {
-    this.#kept.delete(key);
+    this.#spells.delete(key);
   }
 
   /** Discards the episodes without a quorum since `sinceMs`, during which only the observer was cut off. */
   retractOutages(sinceMs: number): void {
-    for (const [key, { trouble, spells }] of this.#kept)
-      if (trouble.condition === 'noQuorum' || trouble.condition === 'noLeader')
-        this.#kept.set(key, { trouble, spells: spells.filter(({ fromMs }) => fromMs < sinceMs) });
+    const holds = ({ fromMs, trouble: { condition } }: Spell) =>
+      fromMs < sinceMs || (condition !== 'noQuorum' && condition !== 'noLeader');
+    for (const [key, spells] of this.#spells) this.#spells.set(key, spells.filter(holds));
   }
 }
 
+/** null: there are no episodes, or the next one is overdue. */
+function recurrenceOf<T extends HealthProblem>(
+  spells: readonly Spell<T>[],
+  nowMs: number,
+  unitMs: number,
+): ProblemRecurrence<T> | null {
+  const [first, last] = [spells[0], spells.at(-1)];
+  if (first === undefined || last === undefined) return null;
+  const pauses = spells.slice(-MIN_SPELLS).map(({ fromMs }, at, recent) => fromMs - (recent[at - 1]?.toMs ?? fromMs));
+  const [beganMsAgo, seenMsAgo] = [nowMs - first.fromMs, nowMs - last.toMs];
+  if (seenMsAgo > Math.min(2 * Math.max(...pauses), MAX_PAUSE_UNITS * unitMs)) return null;
+  const totalMs = spells.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+  const [total, span] = [totalMs, beganMsAgo - seenMsAgo].map((ms) => formatDuration(roundDuration(ms)));
+  return {
+    trouble: reworded(last.trouble, `${spells.length} times, for ${total} of ${span}`),
+    beganMsAgo,
+    spells,
+    seenMsAgo,
+  };
+}
+
 /** The longest run of recent episodes that counts as a recurrence and has no long pause. Empty: there is none. */
-function addingUp(spells: readonly Spell[], unitMs: number): readonly Spell[] {
+function addingUp<One extends Spell>(spells: readonly One[], unitMs: number): readonly One[] {
   const endMs = spells.at(-1)?.toMs ?? 0;
   let [totalMs, count] = [0, 0];
   for (const [at, { fromMs, toMs }] of spells.toReversed().entries()) {

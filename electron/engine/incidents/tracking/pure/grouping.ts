@@ -1,6 +1,6 @@
 /**
  * Groups symptoms into incidents. The worst symptom names the incident, which includes the symptoms that began and
- * ended with it. A symptom that began long before, or lasts long after, is a separate incident.
+ * ended with it. A symptom that began long before, lasts long after, or has another cause is a separate incident.
  */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { healthConditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
@@ -45,7 +45,9 @@ export function groupSymptoms(symptoms: readonly TrackedSymptom[]): SymptomGroup
     let [fromUnixMs, toUnixMs] = [worst.beganAtUnixMs, endOf(worst)];
     for (const other of standsAlone(worst) ? [] : free) {
       if (other.beganAtUnixMs > toUnixMs + APART_MS || fromUnixMs > endOf(other) + APART_MS) continue;
-      const belongs = standsAlone(other) ? hasComeTrueIn(other, worst) : isNear(other, core);
+      const belongs = standsAlone(other)
+        ? hasComeTrueIn(other, worst)
+        : isNear(other, core) && mayHaveSameCause(other, worst);
       if (!belongs || !isAtSamePlace(other, group)) continue;
       group.push(other);
       free.delete(other);
@@ -60,6 +62,15 @@ export function groupSymptoms(symptoms: readonly TrackedSymptom[]): SymptomGroup
 
 const isFeltByClients = (one: TrackedSymptom) =>
   isOutage(one) || one.kind === 'clientsImpaired' || one.kind === 'slowCommits';
+
+function mayHaveSameCause(a: TrackedSymptom, b: TrackedSymptom): boolean {
+  const beganTogether = Math.abs(a.beganAtUnixMs - b.beganAtUnixMs) <= MAX_TAIL_MS;
+  if (beganTogether || (a.hostId !== null && a.hostId === b.hostId)) return true;
+  // Several faults can bring about one outage.
+  if (!a.isRecurring && !b.isRecurring && (isOutage(a) || isOutage(b))) return true;
+  if (a.causeName !== b.causeName) return false;
+  return a.causeName !== undefined || a.isRecurring === b.isRecurring || (isFeltByClients(a) && isFeltByClients(b));
+}
 
 const spanOf = (symptoms: readonly TrackedSymptom[]): Period => ({
   fromUnixMs: Math.min(...symptoms.map(({ beganAtUnixMs }) => beganAtUnixMs)),
@@ -91,7 +102,7 @@ function withPhasesJoined(groups: readonly SymptomGroup[], all: readonly Tracked
 
 function isPhaseOf(group: SymptomGroup, other: SymptomGroup, all: readonly TrackedSymptom[]): boolean {
   const isRelated = (one: TrackedSymptom) => !standsAlone(one) && one.clusterId === group[0].clusterId;
-  if (!isRelated(other[0])) return false;
+  if (!isRelated(other[0]) || !mayHaveSameCause(other[0], group[0])) return false;
   const felt = spanOf(group.filter(isOutage(group[0]) ? isOutage : isFeltByClients));
   if (!isOutage(other[0])) {
     // A symptom that is still open may yet last for days.
@@ -194,6 +205,7 @@ function symptomOf(kept: TrackedSymptom) {
     endedAtUnixMs,
     isEndKnown,
     ...(kept.isApproximate && { isApproximate: true }),
+    ...(kept.causeName && { causeName: kept.causeName }),
     ...(kept.crashes && { crashes: kept.crashes }),
   };
 }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { CauseName } from '../../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { HealthConditionName } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type ProblemSubject, healthProblemOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import { IncidentLog } from './incident-log.ts';
@@ -13,13 +14,15 @@ const [first, second] = [1, 2].map((number) => ({
   hostId: `h-0000000${number}`,
 })) as [ProblemSubject, ProblemSubject];
 
-type Spell = readonly [HealthConditionName, ProblemSubject, fromSecond: number, toSecond: number];
+type Spell = readonly [HealthConditionName, ProblemSubject, fromSecond: number, toSecond: number, cause?: CauseName];
 
 function watch(log: IncidentLog, spells: readonly Spell[], [from, to]: readonly [number, number]): IncidentLog {
   for (let at = from; at <= to; at += 1) {
     const troubles = spells
       .filter((spell) => spell[2] <= at && at <= spell[3])
-      .map(([condition, subject]) => healthProblemOf(condition, subject, { text: ['is', 'was'] }));
+      .map(([condition, subject, , , causeName]) =>
+        Object.assign(healthProblemOf(condition, subject, { text: ['is', 'was'] }), causeName && { causeName }),
+      );
     log.change((symptoms) =>
       symptoms.take({ atUnixMs: at * 1000, troubles, isUnknown: () => false, isPlanned: () => false }, 5000),
     );
@@ -227,4 +230,40 @@ it.each([
   expect(watch(new IncidentLog(), spells, [0, 235]).incidents[0]?.title).toBe(
     `node-1 of orders ${words} on several occasions`,
   );
+});
+
+describe('unrelated faults', () => {
+  const stops = (seconds: readonly number[], cause?: CauseName) =>
+    seconds.map((at): Spell => (cause ? ['noQuorum', orders, at, at + 3, cause] : ['noQuorum', orders, at, at + 3]));
+
+  it('stay apart from a recurring outage that is still open', () => {
+    const { incidents } = watch(
+      new IncidentLog(),
+      [
+        ...stops([10, 20, 30, 80, 130], 'slowDisk'),
+        ['clientsImpaired', orders, 95, 115, 'clientsUnauthorized'],
+        ...stops([150, 160, 170, 180]),
+        ['nodeSilent', first, 198, 230],
+      ],
+      [0, 225],
+    );
+    expect(
+      incidents.toReversed().map(({ title, causeName, symptoms = [] }) => [title, causeName, symptoms.length]),
+    ).toEqual([
+      ['orders had no quorum on several occasions', 'slowDisk', 0],
+      ['orders failed to serve some clients', 'clientsUnauthorized', 0],
+      ['orders had no quorum on several occasions', undefined, 0],
+      ['node-1 of orders does not respond', undefined, 0],
+    ]);
+  });
+
+  it('do not add up to a recurring problem', () => {
+    expect(after(...stops([10, 30], 'slowDisk'), ...stops([20, 40], 'linkCut'))).toEqual([]);
+    expect(after(...stops([10, 20, 30, 40], 'slowDisk'))).toHaveLength(1);
+  });
+
+  it('stay apart from a node that is down', () => {
+    const refused: Spell = ['clientsImpaired', orders, 40, 60, 'clientsUnauthorized'];
+    expect(after(['nodeDown', first, 10, 65, 'killed'], refused)).toHaveLength(2);
+  });
 });

@@ -44,12 +44,13 @@ export function replaySymptoms(given: SymptomReplayInput): readonly TrackedSympt
   for (let atUnixMs = facts.fromUnixMs; atUnixMs <= facts.toUnixMs; atUnixMs += FLIGHT_REPLAY_STEP_MS) {
     const states = players.map((play) => play(atUnixMs));
     const slowCommits = trend.take(paceOf(states, atUnixMs, given), thresholds);
-    const { situation, findings } = judgeAt(states, { atUnixMs, slowCommits });
+    const verdict = judgeAt(states, { atUnixMs, slowCommits });
+    const { situation } = verdict;
     hasBegun ||= situation.quorum.hasQuorum === true && missingIn(situation).length === 0;
     if (!hasBegun) continue;
     const troubles = [
       // A missing record is not an incident.
-      ...healthProblemsOf({ situation, findings }).filter(({ kind }) => kind !== 'silence'),
+      ...healthProblemsOf(verdict).filter(({ kind }) => kind !== 'silence'),
       ...hosts.flatMap((play) => play(atUnixMs)),
     ];
     const isAccountedFor = (trouble: HealthProblem) => {

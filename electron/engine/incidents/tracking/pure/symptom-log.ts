@@ -61,14 +61,16 @@ export class SymptomLog {
     );
     const real = troubles.filter((trouble) => !isInjected?.(trouble) && !problems.isLate?.(trouble));
     const recurrences = this.#recurrences.take(real, atUnixMs, ALERT_FACTOR * lastsMs);
-    this.recurring = recurrences.map(({ trouble }) => trouble);
+    this.recurring = recurrences.map(({ trouble }) => asRecurring(trouble));
+    const present = new Set<string>();
     for (const trouble of troubles) {
-      const recurrence = recurrences.find((one) => one.trouble.key === trouble.key);
+      const recurrence = recurrences.find((one) => one.trouble.key === trouble.key && one.seenMsAgo === 0);
+      present.add((recurrence ? asRecurring(recurrence.trouble) : trouble).key);
       if (recurrence === undefined) this.#see(trouble, atUnixMs, lastsMs);
       else this.#seeRecurring(recurrence, atUnixMs);
     }
     for (const [key, tracked] of this.#tracked) {
-      if (troubles.some((trouble) => trouble.key === key)) continue;
+      if (present.has(key)) continue;
       const open = this.#open(key);
       if (open !== undefined && isUnknown(open)) continue;
       tracked.goneAtUnixMs ??= atUnixMs;
@@ -84,9 +86,10 @@ export class SymptomLog {
   }
 
   /** A recurring problem opens a symptom at once, starting at its first episode that no other symptom covers. */
-  #seeRecurring({ trouble, spells }: ProblemRecurrence<HealthProblem>, atUnixMs: number): void {
+  #seeRecurring({ trouble: single, spells }: ProblemRecurrence<HealthProblem>, atUnixMs: number): void {
+    const trouble = asRecurring(single);
     if (this.#open(trouble.key) === undefined) this.#tracked.delete(trouble.key);
-    const freeFromUnixMs = this.#beginning(trouble, -Infinity);
+    const freeFromUnixMs = this.#beginning(trouble, this.#beginning(single, -Infinity));
     const { fromMs = atUnixMs } = spells.find(({ toMs }) => toMs > freeFromUnixMs) ?? {};
     this.#see({ ...trouble, hasLastedMs: atUnixMs - fromMs }, atUnixMs, 0);
   }
@@ -99,11 +102,17 @@ export class SymptomLog {
       ? known
       : { sinceUnixMs: this.#beginning(trouble, atUnixMs - hasLastedMs), lead: 0 };
     this.#tracked.set(trouble.key, { sinceUnixMs, seenAtUnixMs: atUnixMs, goneAtUnixMs: null, lead: lead + 1 });
-    const seen = { ...trouble, seenAtUnixMs: atUnixMs };
+    const causeName = open?.causeName ?? trouble.causeName;
+    const seen = { ...trouble, seenAtUnixMs: atUnixMs, ...(causeName && { causeName }) };
     if (open === undefined) {
       if (atUnixMs - sinceUnixMs >= lastsMs)
         this.#add({ ...seen, beganAtUnixMs: sinceUnixMs, endedAtUnixMs: null, isEndKnown: false, foundIn: 'live' });
-    } else if (open.title !== trouble.title || open.text !== trouble.text || atUnixMs - open.seenAtUnixMs >= RENEW_MS) {
+    } else if (
+      open.title !== trouble.title ||
+      open.text !== trouble.text ||
+      open.causeName !== causeName ||
+      atUnixMs - open.seenAtUnixMs >= RENEW_MS
+    ) {
       // A warning that has become a failure is reported again.
       const marks = open.level === 'warn' && trouble.level === 'bad' ? UNREPORTED : {};
       this.put({ ...open, ...seen, ...worstOf(open, trouble), ...marks, partOf: incidentNumberOf(open) ?? undefined });
@@ -196,6 +205,13 @@ export class SymptomLog {
     return this.symptoms.find((symptom) => symptom.key === key && symptom.endedAtUnixMs === null);
   }
 }
+
+/** A recurring problem has a key of its own for each cause, so that an episode with another cause does not continue it. */
+const asRecurring = (trouble: HealthProblem) => ({
+  ...trouble,
+  key: [trouble.key, 'recurring', trouble.causeName ?? []].flat().join('/'),
+  isRecurring: true,
+});
 
 /** Keeps the worst condition so far, so that an outage that ends with an election is still named after its lost quorum. */
 function worstOf({ condition, past }: TrackedSymptom, now: HealthProblem): Pick<TrackedSymptom, 'condition' | 'past'> {

@@ -9,6 +9,8 @@ export const trackedSymptomSchema = incidentSchema.omit({ symptoms: true }).exte
   partOf: z.number().int().optional(),
   /** The symptom's worst condition so far, which `past` describes. */
   condition: z.enum(healthConditionNames).optional().catch(undefined),
+  /** The symptom stands for several short episodes. */
+  isRecurring: z.boolean().optional(),
   past: incidentSchema.pick({ title: true, text: true }).optional(),
 });
 export type TrackedSymptom = z.infer<typeof trackedSymptomSchema>;
