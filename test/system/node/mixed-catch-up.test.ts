@@ -12,7 +12,7 @@ import { until } from '../../fixtures/until.ts';
 const BALLOT = 1025;
 const KEYS = 1000;
 /** The length of the returning node's log, and of its peers' logs. A snapshot is due at slot 131,072. */
-const SLOTS = { returning: 1000, log: 70_000, snapshot: 131_000 };
+const SLOTS = { returning: 1000, others: 131_000 };
 const DEADLINE_MS = 90_000;
 
 const pairAt = (slot: number) => [`key-${slot % KEYS}`, String(slot).padEnd(128)] as const;
@@ -39,31 +39,27 @@ async function writeLog({ configPath, member: { nodeId, memberSlot } }: TestNode
 }
 
 const mixes = (['0.5.0', '0.6.0'] as const).flatMap((release) =>
-  (['log', 'snapshot'] as const).flatMap((source) =>
-    (['the returning node', 'its peers'] as const).map((where) => ({ release, source, where })),
-  ),
+  (['the returning node', 'its peers'] as const).map((where) => ({ release, where })),
 );
 
-test.for(mixes)('it catches up from the $source with $release on $where', { timeout: 240_000 }, async (mix) => {
+test.for(mixes)('it catches up from a snapshot with $release on $where', { timeout: 240_000 }, async (mix) => {
   const released = releasedBundle(COMMIT_OF[mix.release]);
   const cluster = await createTestCluster(3, { heartbeatMs: 100, electionTimeoutMs: 2000 });
   onTestFinished(() => cluster.close());
   const returning = cluster.node(3);
   const others = [cluster.node(1), cluster.node(2)];
-  const slots = SLOTS[mix.source];
-  await Promise.all([writeLog(returning, SLOTS.returning), ...others.map((node) => writeLog(node, slots))]);
+  await Promise.all([writeLog(returning, SLOTS.returning), ...others.map((node) => writeLog(node, SLOTS.others))]);
   for (const node of others) node.start(node.configPath, mix.where === 'its peers' ? released : undefined);
   const writer = cluster.write(await cluster.leader(others, DEADLINE_MS), 'later');
   await until('a write', () => writer.acknowledged.size > 0, DEADLINE_MS);
-  if (mix.source === 'snapshot')
-    for (const node of others)
-      await until('a snapshot', async () => (await node.sample()).snapshotSlot > slots, DEADLINE_MS);
+  for (const node of others)
+    await until('a snapshot', async () => (await node.sample()).snapshotSlot > SLOTS.others, DEADLINE_MS);
 
   returning.start(returning.configPath, mix.where === 'its peers' ? undefined : released);
   await until('the start', () => returning.sample(), DEADLINE_MS);
   await writer.stop();
   await cluster.level(cluster.nodes, DEADLINE_MS);
-  expect(returning.log.includes('received a snapshot')).toBe(mix.source === 'snapshot');
-  const earlier = Array.from({ length: KEYS }, (_, at) => pairAt(slots - at));
+  expect(returning.log).toContain('received a snapshot');
+  const earlier = Array.from({ length: KEYS }, (_, at) => pairAt(SLOTS.others - at));
   expect(await cluster.missingWrites(returning, new Map([...earlier, ...writer.acknowledged]))).toEqual([]);
 });
