@@ -12,6 +12,7 @@ import { readSavedDevices } from '../../../cluster-node/monitoring/hardware/devi
 import { savedDrivesSchema } from '../../../cluster-node/monitoring/hardware/known-drives.ts';
 import { MaintenanceLockFile } from '../../../cluster-node/programs/maintenance/lock-file.ts';
 import { readDiskErrorExits } from '../../../cluster-node/monitoring/recorder/disk-exits.ts';
+import { readExitFile } from '../../../cluster-node/monitoring/recorder/exit-log.ts';
 import { CrashHistory } from '../../../cluster-node/monitoring/recorder/crash-history.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
 import { ClientLimits } from '../../../cluster-node/server/api/client-limits.ts';
@@ -296,5 +297,34 @@ describe('0.5.0', () => {
     await new LeaseGrantorFile(folder, 'c-ywgtld73', logger).load(machine);
     const author = parseAuthor(machine.leases.get(7n)?.grantor.author ?? '');
     expect(author).toEqual({ kind: 'client', address: '10.0.0.7', certificate: 'apps', user: 'shop' });
+  });
+});
+
+describe('0.6.0', () => {
+  test('exits tells crashes from a requested kill', async () => {
+    write('exits', 'killing\n1798442228 KILL\n1798442238 KILL\n1798442248 5\n');
+    expect(await readExitFile(join(folder, nodeLayout.exits))).toEqual([
+      { atUnixMs: 1_798_442_228_000, status: 'requested' },
+      { atUnixMs: 1_798_442_238_000, status: 'KILL' },
+      { atUnixMs: 1_798_442_248_000, status: '5' },
+    ]);
+  });
+
+  test('an entry of alerts.json keeps its advice', () => {
+    const added = { advice: { cause: 'The disk is full.', text: 'Free space.', runbook: 'disk-full' } };
+    expect(alertSchema.parse({ ...notes['an entry of alerts.json']?.note, ...added })).toMatchObject(added);
+  });
+
+  test('the note of a backup keeps its checksum, and the fork of its history', () => {
+    const point = { slot: 9, revision: 4, untilUnixMs: AT - 2000, checksum: 1001, historyId: 'c-ywgtld73' };
+    const added = {
+      slot: 12,
+      checksum: 2002,
+      generationId: `c-ywgtld73/1/${AT}`,
+      fork: { generationId: 'c-ywgtld73', shared: point, discarded: { ...point, slot: 20, revision: 15 } },
+    };
+    expect(backupMetadataSchema.parse({ ...notes['the note of a scheduled backup']?.note, ...added })).toMatchObject(
+      added,
+    );
   });
 });

@@ -50,31 +50,45 @@ it('opens a flight record of 0.4.0 with nothing lost', { timeout: 120_000 }, asy
   expect(await search()).toEqual(expected);
 });
 
-it('opens 13 months that 0.5.0 has recorded, with the detail around problems', { timeout: 120_000 }, async () => {
-  const source = join(dirname(releasedBundle(COMMIT_OF['0.5.0'])), 'cluster-node/monitoring/recorder');
-  const writer = (await import(join(source, 'recorder.ts'))) as { Recorder: typeof FlightRecorder };
-  const reader = (await import(join(source, 'read.ts'))) as { readRecording: typeof readFlightRecord };
-  const incidents = TEN_INCIDENTS.slice(0, 3);
-  const life = { createdAtUnixMs: nowUnixMs - THIRTEEN_MONTHS_MS, nowUnixMs, incidents, fillsTiers: false };
-  const whole = { fromUnixMs: 0, toUnixMs: nowUnixMs, withTraffic: true };
-  const dataDirs = SLOTS.map(() => mkdtempSync(join(tmpdir(), 'released-record-')));
-  for (const [at, dataDir] of dataDirs.entries()) {
-    await new AgedNode(dataDir, at + 1, { ...life, recorderClass: writer.Recorder }).runUntil(nowUnixMs);
-    // Only the compressed copies have the seconds of the incidents.
-    for (const file of globSync(join(dataDir, 'recorder/{seconds,tens}-*'))) rmSync(file);
-  }
-  const found = await searchingConsole(dataDirs, life).search();
-  expect(found.map(({ kind, isApproximate = false }) => [kind, isApproximate])).toEqual([
-    ['slowCommits', false],
-    ['writesStopped', false],
-    ['nodeDown', false],
-  ]);
+it.for(['0.5.0', '0.6.0'] as const)(
+  'opens 13 months that %s has recorded, with the detail around problems',
+  { timeout: 120_000 },
+  async (version) => {
+    const source = join(dirname(releasedBundle(COMMIT_OF[version])), 'cluster-node/monitoring/recorder');
+    const writers = (await import(join(source, 'recorder.ts'))) as Record<
+      'Recorder' | 'FlightRecorder',
+      typeof FlightRecorder
+    >;
+    const readers = (await import(join(source, 'read.ts'))) as Record<
+      'readRecording' | 'readFlightRecord',
+      typeof readFlightRecord
+    >;
+    const [recorderClass, readAsReleased] =
+      version === '0.5.0'
+        ? [writers.Recorder, readers.readRecording]
+        : [writers.FlightRecorder, readers.readFlightRecord];
+    const incidents = TEN_INCIDENTS.slice(0, 3);
+    const life = { createdAtUnixMs: nowUnixMs - THIRTEEN_MONTHS_MS, nowUnixMs, incidents, fillsTiers: false };
+    const whole = { fromUnixMs: 0, toUnixMs: nowUnixMs, withTraffic: true };
+    const dataDirs = SLOTS.map(() => mkdtempSync(join(tmpdir(), 'released-record-')));
+    for (const [at, dataDir] of dataDirs.entries()) {
+      await new AgedNode(dataDir, at + 1, { ...life, recorderClass }).runUntil(nowUnixMs);
+      // Only the compressed copies have the seconds of the incidents.
+      for (const file of globSync(join(dataDir, 'recorder/{seconds,tens}-*'))) rmSync(file);
+    }
+    const found = await searchingConsole(dataDirs, life).search();
+    expect(found.map(({ kind, isApproximate = false }) => [kind, isApproximate])).toEqual([
+      ['slowCommits', false],
+      ['writesStopped', false],
+      ['nodeDown', false],
+    ]);
 
-  const [dataDir = ''] = dataDirs;
-  const { samples } = await reader.readRecording(dataDir, whole);
-  expect(samples.length).toBeGreaterThan(THIRTEEN_MONTHS_MS / (60 * MINUTE_MS));
-  await new AgedNode(dataDir, 1, { ...life, createdAtUnixMs: nowUnixMs }).runUntil(nowUnixMs + MINUTE_MS);
-  // After a downgrade, 0.5.0 reads the continued record too.
-  for (const read of [readFlightRecord, reader.readRecording])
-    expect((await read(dataDir, whole)).samples.slice(0, -1)).toEqual(samples);
-});
+    const [dataDir = ''] = dataDirs;
+    const { samples } = await readAsReleased(dataDir, whole);
+    expect(samples.length).toBeGreaterThan(THIRTEEN_MONTHS_MS / (60 * MINUTE_MS));
+    await new AgedNode(dataDir, 1, { ...life, createdAtUnixMs: nowUnixMs }).runUntil(nowUnixMs + MINUTE_MS);
+    // After a downgrade, the release reads the continued record too.
+    for (const read of [readFlightRecord, readAsReleased])
+      expect((await read(dataDir, whole)).samples.slice(0, -1)).toEqual(samples);
+  },
+);
