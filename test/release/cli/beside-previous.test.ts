@@ -56,11 +56,10 @@ describe.skipIf(!hasReleased())('the previous release (skipped: where this copy 
     expect(await today('--json alert list orders')).toContain('untilUnixMs');
   });
 
-  test('is refused after a change by this one, until it adopts the cluster again', { timeout: 300_000 }, async () => {
+  test('follows an upgrade by this one, and does not undo it unasked', { timeout: 300_000 }, async () => {
     await today('alert silence orders --end');
     await today('cluster apply orders --yes');
-    expect(await previous('cluster restart orders --yes', { code: 1 })).toContain('Another console changed orders');
-    await previous('cluster adopt --host host-1 --yes');
+    expect(await previous('cluster apply orders --yes', { code: 2 })).toContain('--allow-downgrade');
     expect(await previous('--json alert list orders')).not.toContain('untilUnixMs');
     await previous('status orders --exit-code');
   });

@@ -1,12 +1,13 @@
 /** The releases that core/released-state.test.ts leaves out. */
 import { expect, test } from 'vitest';
 import { hasReleased } from '../../fixtures/released-bundle.ts';
-import { type Call, upgradeFrom } from '../../system/cli/upgrade-from.ts';
+import { type Call, upgradeFrom, WITH_CLIENT_LIMIT } from '../../system/cli/upgrade-from.ts';
 
 test.runIf(hasReleased()).for([
   ['0.2.0', {}],
   ['0.3.0', { afterUpgrade: beginRecording }],
   ['0.4.0', {}],
+  ['0.5.0', WITH_CLIENT_LIMIT],
 ] as const)('reads all that %s has stored, and replaces its nodes in turn', { timeout: 300_000 }, ([version, extra]) =>
   upgradeFrom(version, extra),
 );

@@ -3,7 +3,7 @@ import { it } from 'vitest';
 import { hasReleased } from '../../fixtures/released-bundle.ts';
 import { leadInTurn } from '../../system/node/lead-in-turn.ts';
 
-it.runIf(hasReleased()).for(['0.3.0', '0.4.0'] as const)(
+it.runIf(hasReleased()).for(['0.3.0', '0.4.0', '0.5.0'] as const)(
   'each node leads while those of %s are replaced',
   { timeout: 180_000 },
   (release) => leadInTurn(release),

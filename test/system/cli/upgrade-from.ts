@@ -64,6 +64,14 @@ interface Extra {
   readonly afterUpgrade?: (call: Call) => Promise<void>;
 }
 
+/** For releases since 0.5.0. */
+export const WITH_CLIENT_LIMIT: Extra = {
+  writes: ['clients limit billing --rate 100 --ttl 1h --yes'],
+  async afterUpgrade(call) {
+    expect(await call('clients')).toMatchObject({ limits: [{ client: 'billing', rate: 100 }] });
+  },
+};
+
 /** For releases since 0.2.0, which have all of the commands above. */
 export async function upgradeFrom(version: keyof typeof COMMIT_OF, extra: Extra = {}): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'sy-rel-'));

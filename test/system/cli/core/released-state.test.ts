@@ -11,7 +11,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { builtCommand } from '../../../fixtures/built.ts';
 import { releasedCommand, hasReleased, PREVIOUS_RELEASE } from '../../../fixtures/released-bundle.ts';
 import { startSynod } from '../../../fixtures/cli/synod.ts';
-import { type Call, upgradeFrom, VALUE, withConsole } from '../upgrade-from.ts';
+import { upgradeFrom, VALUE, WITH_CLIENT_LIMIT, withConsole } from '../upgrade-from.ts';
 
 describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the repository lacks the release)', () => {
   const place = mkdtempSync(join(tmpdir(), 'sy-rel-'));
@@ -68,7 +68,7 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     // As in the runbook: that release may refuse the converted state folder, so it gets the copy.
     const back = (line: string) => run(line, previous, 'before');
     await back('cluster adopt --host host-1 --cluster orders --yes');
-    expect(await back('cluster apply orders --yes')).toContain('"state":"succeeded"');
+    expect(await back('cluster apply orders --yes --allow-downgrade')).toContain('"state":"succeeded"');
     expect(await back('cluster plan orders')).toContain('"changes":0');
     expect(await back('kv get config/since')).toContain(btoa('upgrade'));
     // This release opens what that one has stored.
@@ -88,11 +88,7 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
   });
 
   // The releases between are in test/release/cli/earlier-releases.test.ts.
-  test('reads all that 0.5.0 has stored, and replaces its nodes in turn', { timeout: 300_000 }, () =>
-    upgradeFrom('0.5.0', { writes: ['clients limit billing --rate 100 --ttl 1h --yes'], afterUpgrade: expectLimit }),
+  test('reads all that 0.6.0 has stored, and replaces its nodes in turn', { timeout: 300_000 }, () =>
+    upgradeFrom('0.6.0', WITH_CLIENT_LIMIT),
   );
 });
-
-async function expectLimit(call: Call): Promise<void> {
-  expect(await call('clients')).toMatchObject({ limits: [{ client: 'billing', rate: 100 }] });
-}

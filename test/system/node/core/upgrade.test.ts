@@ -96,7 +96,7 @@ it.runIf(hasReleased())(
 );
 
 // The releases between these two are in test/release/node/earlier-releases.test.ts.
-it.runIf(hasReleased()).for(['0.2.0', '0.5.0'] as const)('each node leads while those of %s are replaced', (release) =>
+it.runIf(hasReleased()).for(['0.2.0', '0.6.0'] as const)('each node leads while those of %s are replaced', (release) =>
   leadInTurn(release),
 );
 
