@@ -92,20 +92,6 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
 
   const membersByEachNode = () => servingAddresses(under, clusterId);
 
-  it('says what it means, and changes nothing, before it is asked for', async () => {
-    const { hostId, address } = await hostNamed('host-3');
-    const to = await addresses.answersAt('host-3', '127.66.0.3');
-    const preview = await under.client.hosts.previewChange({ hostId, ...to });
-    expect(preview).toMatchObject({
-      title: `Move host-3 from ${address} to 127.66.0.3`,
-      refusals: [],
-      stopsWrites: false,
-    });
-    expect(preview.runs.join('\n')).toContain('certificates for 127.66.0.3');
-    expect((await hostNamed('host-3')).address).toBe(address);
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0 });
-  });
-
   it.for([
     ['', false],
     [', also one that is known there', true],
@@ -180,18 +166,6 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     expect(members.map(({ state }) => state)).toEqual(['seen', 'seen', 'seen']);
   });
 
-  it('is renamed at a console without the key that signs the record, which says that it wrote none', async () => {
-    const { hostId } = (await second.client.fleet.get()).hosts[0] ?? { hostId: '' };
-    const waiting = [expect.stringMatching(/keep their old record of host-1,.* key/)];
-    const preview = await second.client.hosts.previewChange({ hostId, name: 'db1' });
-    expect(preview).toMatchObject({ runs: [expect.stringContaining('log in')], warnings: waiting, refusals: [] });
-    expect(await second.client.hosts.change({ hostId, name: 'db1' })).toMatchObject({
-      host: { name: 'db1' },
-      operationIds: [],
-      waiting,
-    });
-  });
-
   it('has new certificates only where the address is another', async () => {
     const { hosts } = (await readLabState(labRootFor(stateDir))) ?? { hosts: [] };
     const { nodes } = await clusterNow();
@@ -201,21 +175,6 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
       const text = readFileSync(join(home, '.synod/nodes', nodeId, 'tls/client.pem'), 'utf8');
       expect(new X509Certificate(text).checkIP(address)).toBe(address);
     }
-  });
-
-  it('is renamed, by the first of two who do it at once, and the record on its hosts says so', async () => {
-    const { hostId } = await hostNamed('host-1');
-    const names = ['db1', 'db-one'];
-    const previews = await Promise.all(names.map((name) => under.client.hosts.previewChange({ hostId, name })));
-    expect(previews.flatMap(({ refusals }) => refusals)).toEqual([]);
-    const [first, second] = await Promise.allSettled(names.map((name) => under.client.hosts.change({ hostId, name })));
-    if (first?.status !== 'fulfilled') throw first?.reason;
-    expect(second).toMatchObject({ reason: { data: { message: expect.stringContaining('wait for it to finish') } } });
-    const operation = await succeeded(under.client, first.value.operationIds[0] ?? '');
-    expect(operation.steps.map(({ step }) => step)).toEqual(['Lock', 'Record']);
-    const { hosts } = (await readLabState(labRootFor(stateDir))) ?? { hosts: [] };
-    for (const { home } of hosts)
-      expect(readFileSync(join(home, '.synod/clusters', `${clusterId}.json`), 'utf8')).toContain('"name": "db1"');
   });
 
   it('tells peers and clients other addresses than it listens on, also if the engine is killed on the way', async () => {

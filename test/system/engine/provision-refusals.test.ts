@@ -1,6 +1,7 @@
 /**
  * Bad input: each is refused with its cause and the next step, changes nothing that it should not, and once put right the
  * same thing works. The hosts are real SSH servers, added as an operator's own.
+ * The branches that need no real host are in test/system/simulation/core/stories/provision-refusals.ts.
  */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,10 +20,8 @@ import {
   buildResources,
   cleanUp,
   type EngineUnderTest,
-  ended,
   makeStateDir,
   startEngine,
-  succeeded,
   withSmallRuntime,
 } from '../../fixtures/engine/engine-under-test.ts';
 
@@ -116,17 +115,6 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     expect(same).toMatchObject({ name: 'op-1', reachability: { state: 'reachable' } });
   });
 
-  it('a program may give data folders for more hosts than it uses, as with earlier releases', async () => {
-    const dataFolders = { [hostOf(1).hostId]: '/srv' };
-    const plan = await under.client.clusters.plan({
-      name: 'orders',
-      hostIds: [hostOf(0).hostId],
-      dataFolders,
-      ...ports,
-    });
-    expect(plan.refusals).toEqual([]);
-  });
-
   it('a host that does not answer is added, and refused in a cluster', async () => {
     const dead = await under.client.hosts.add({ ...addressOf(0), name: 'dead', address: '127.0.0.77', port: 9 });
     expect(dead.reachability.state).toBe('unreachable');
@@ -180,7 +168,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     expect(plan.puts).toHaveLength(12);
   });
 
-  it('somebody else’s ~/.synod is not touched, no host is changed, and a second run recovers', async () => {
+  it('somebody else’s ~/.synod is not touched, and no host is changed', async () => {
     const foreign = join(labHost(2).home, '.synod');
     mkdirSync(foreign);
     writeFileSync(join(foreign, 'diary.txt'), 'mine');
@@ -194,47 +182,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     expect(existsSync(join(labHost(0).home, '.synod'))).toBe(false);
     expect((await under.client.fleet.get()).clusters).toEqual([]);
     rmSync(foreign, { recursive: true });
-    const { hash } = await under.client.clusters.plan(request);
-    mkdirSync(foreign, { mode: 0o700 });
-    const applied = await under.client.clusters.apply({ name: 'orders', plan: hash?.slice(0, 4) ?? null, why: null });
-    const { clusterId } = applied;
-    expect((await ended(under.client, applied.operationId)).failure).toMatchObject({
-      kind: 'stalePlan',
-      message: expect.stringMatching(/op-3: .*\.synod was absent, is now folder/),
-    });
-    expect(existsSync(join(labHost(0).home, '.synod'))).toBe(false);
-    expect((await under.client.fleet.get()).clusters).toMatchObject([{ lifecycle: 'incomplete' }]);
-    await succeeded(under.client, (await under.client.clusters.resume({ clusterId })).operationId);
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
-    const again = await under.client.clusters.apply({ name: 'orders', plan: hash, why: null });
-    expect((await ended(under.client, again.operationId)).failure).toMatchObject({ kind: 'stalePlan' });
-    expect((await under.client.fleet.get()).clusters).toMatchObject([{ lifecycle: 'provisioned' }]);
-    const { hostId } = hostOf(0);
-    const change = { kind: 'add', clusterId, hostId, peerPort: null, clientPort: null, dataFolder: null } as const;
-    expect((await under.client.clusters.previewMembers(change)).refusals).toEqual([
-      expect.stringMatching(/op-1 already hosts node-1/),
-    ]);
-    await expect(under.client.hosts.remove({ hostId: hostOf(0).hostId })).rejects.toMatchObject({
-      data: { kind: 'hostInUse' },
-    });
-    await destroy(clusterId);
-  });
-
-  it('data of another cluster in the node’s place is not touched', async () => {
-    const hostIds = [hostOf(0).hostId];
-    const { operationId, clusterId } = await under.client.clusters.create({ name: 'solo', hostIds, ...ports });
-    await succeeded(under.client, operationId);
-    const nodeId = (await under.client.fleet.get()).clusters[0]?.nodes[0]?.nodeId ?? '';
-    const config = join(labHost(0).home, '.synod/nodes', nodeId, 'config.json');
-    const own = readFileSync(config, 'utf8');
-    const other = JSON.stringify({ clusterId: 'c-zzzzzzzz', nodeId });
-    writeFileSync(config, other);
-    const again = await ended(under.client, (await under.client.clusters.resume({ clusterId })).operationId);
-    expect(again.failure).toMatchObject({ kind: 'foreignData', host: 'op-1' });
-    expect(readFileSync(config, 'utf8')).toBe(other);
-    writeFileSync(config, own);
-    await succeeded(under.client, (await under.client.clusters.resume({ clusterId })).operationId);
-    await destroy(clusterId);
+    expect((await under.client.clusters.plan(request)).refusals).toEqual([]);
   });
 
   it.skipIf(!isRoot)(
@@ -285,11 +233,4 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     const again = await under.client.hosts.check({ hostId: hostOf(2).hostId });
     expect(again.host.reachability.state).toBe('reachable');
   });
-
-  async function destroy(clusterId: string): Promise<void> {
-    const name = (await under.client.fleet.get()).clusters.find((one) => one.clusterId === clusterId)?.name ?? '';
-    const started = await under.client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName: name });
-    await succeeded(under.client, started.operationId);
-    for (const host of lab.hosts) expect(readdirSync(host.home)).toEqual([]);
-  }
 });

@@ -1,6 +1,7 @@
 /**
  * The runbook for a reinstalled host, and the advice for a changed account, on hosts with their own users, systemd and
  * host keys. Commands that a message names are taken from that message.
+ * The branches that need no real host are in test/system/simulation/core/stories/reinstalled.ts.
  */
 import { copyFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -115,26 +116,22 @@ describe.skipIf(obstacle !== null)(`a changed host (skipped: ${obstacle})`, { ti
   describe('in system mode', () => {
     beforeAll(() => create('--place system --data-dir db1=/srv/data --data-dir db2=/srv/data'), 400_000);
     afterAll(() => synod('cluster destroy orders --confirm orders'), 400_000);
-    const reinstallAll = async () => {
-      await reinstall(lab.hosts.slice(0, 2), withoutSystem(false));
+    const reinstallOthers = async () => {
+      await reinstall([lab.host(2)], withoutSystem(false));
       await reinstall([lab.host(3)], withoutSystem(true));
     };
 
-    it('one host is reinstalled', async () => {
+    it('all hosts are reinstalled, one of them with its data in /var/lib', async () => {
       await reinstall([lab.host(1)], withoutSystem(false));
       expect(await synod('cluster status orders')).toContain('synod cluster apply orders');
-      await follow('Reinstall the nodes');
-      await expectWhole();
-    });
-
-    it('all hosts are reinstalled, one of them with its data in /var/lib', async () => {
-      await reinstallAll();
+      await reinstallOthers();
       await follow('Reinstall the nodes');
       await expectWhole();
     });
 
     it('all hosts are reinstalled, and one has lost its data', async () => {
-      await reinstallAll();
+      await reinstall([lab.host(1)], withoutSystem(false));
+      await reinstallOthers();
       await lab.host(2).root('rm -r /srv/data/synod');
       expect(await synod('cluster apply orders --yes', 3)).toContain('synod cluster recover orders');
       expect(await synod('cluster recover orders', 2)).toContain('Not read yet');

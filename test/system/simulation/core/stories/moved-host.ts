@@ -26,7 +26,48 @@ async function serving(ann: Desk, stage: Stage): Promise<string[]> {
   return files.endpoints.filter((_, at) => answers[at]).map((endpoint) => new URL(endpoint).hostname);
 }
 
+describe('a host with a new name', () => {
+  story('is renamed by the first of two who do it at once, and the record on its hosts says so', async (ann, stage) => {
+    const orders = ['db1', 'db-one'].map((name) => ({ hostId: ann.hostId(1), name }));
+    const previews = await Promise.all(orders.map((order) => ann.calls.hosts.previewChange(order)));
+    expect(previews.flatMap(({ refusals }) => refusals)).toEqual([]);
+    const [first, second] = await Promise.allSettled(orders.map((order) => ann.calls.hosts.change(order)));
+    if (first?.status !== 'fulfilled') throw first?.reason;
+    expect(second).toMatchObject({ reason: { data: { message: saying('wait for it to finish') } } });
+    const { steps } = await ann.done(Promise.resolve({ operationId: first.value.operationIds[0] ?? '' }));
+    expect(steps.map(({ step }) => step)).toEqual(['Lock', 'Record']);
+    for (const host of [1, 2, 3])
+      expect(stage.host(host).files.text(stage.place.clusterRecord(ann.clusterId))).toContain('"name": "db1"');
+  });
+
+  story(
+    'is renamed at a console without the key that signs the record, which says that it wrote none',
+    async (_, stage) => {
+      const bob = await stage.newConsole();
+      await bob.adopt();
+      const order = { hostId: bob.hostId(1), name: 'db1' };
+      const waiting = [expect.stringMatching(/keep their old record of host-1,.* key/)];
+      const preview = await bob.calls.hosts.previewChange(order);
+      expect(preview).toMatchObject({ runs: [saying('log in')], warnings: waiting, refusals: [] });
+      expect(await bob.calls.hosts.change(order)).toMatchObject({ host: { name: 'db1' }, operationIds: [], waiting });
+    },
+  );
+});
+
 describe('a host with a new address', () => {
+  story('says what it means, and changes nothing, before it is asked for', async (ann, stage) => {
+    const { address } = stage.host(3);
+    const preview = await ann.calls.hosts.previewChange(orderOf(ann, 3));
+    expect(preview).toMatchObject({
+      title: `Move host-3 from ${address} to ${addressOf(3)}`,
+      refusals: [],
+      stopsWrites: false,
+    });
+    expect(preview.runs.join('\n')).toContain(`certificates for ${addressOf(3)}`);
+    expect((await ann.calls.fleet.get()).hosts).toContainEqual(expect.objectContaining({ name: 'host-3', address }));
+    await expectNothingToApply(ann);
+  });
+
   story('takes its node along while the others serve', async (ann, stage) => {
     const { steps } = await stage.underLoad(() => ann.done(move(ann, 3)));
     expect(steps.filter(({ step }) => step === 'Catch up')).toHaveLength(3);
