@@ -31,7 +31,13 @@ export function findCluster(fleet: FleetSnapshot, nameOrId: string | undefined):
 /** The cluster as its hosts have it on record, without waiting for observations of its nodes. */
 export async function fetchStoredCluster(client: ReadOnlyClient, nameOrId: string | undefined): Promise<ClusterView> {
   const { clusterId } = findCluster(await client.fleet.get(), nameOrId);
-  return findCluster(await fetchRefreshedFleet(client, clusterId), clusterId);
+  const cluster = findCluster(await fetchRefreshedFleet(client, clusterId), clusterId);
+  noteIfBehind(cluster);
+  return cluster;
+}
+
+export function noteIfBehind({ name, isBehind }: ClusterView): void {
+  if (isBehind) printNote(`This console is behind, so its copy of ${name} is outdated. See "synod status ${name}".`);
 }
 
 /** The fleet after this cluster's hosts were asked for a newer record. null: the hosts of all clusters. */

@@ -5,7 +5,7 @@ import { fromJsonDiffs } from '../contract/json-diff.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, FaultView, HostView, NodeView } from '../contract/model.ts';
 import { printNote } from './context.ts';
-import { clusterIdsContaining, findCluster, findHost, fetchRefreshedFleet } from './find.ts';
+import { clusterIdsContaining, findCluster, findHost, fetchRefreshedFleet, noteIfBehind } from './find.ts';
 import { remedyHintsFor } from './hints.ts';
 import { labelledLines } from './lines.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
@@ -60,7 +60,10 @@ export async function awaitProbedClusters(
   client: ReadOnlyClient,
   nameOrId: string | undefined,
 ): Promise<ClusterView[]> {
-  const observed = await awaitObservedClusters(client, nameOrId);
+  const scope =
+    nameOrId === undefined ? null : { clusterIds: [findCluster(await client.fleet.get(), nameOrId).clusterId] };
+  // The status says itself that the console is behind.
+  const observed = narrowed(await readAndWait(client, scope), scope).clusters;
   // An engine of an earlier release makes no probes.
   if (!observed.some(({ clients }) => clients !== undefined)) return observed;
   await client.probes.settle(nameOrId === undefined ? undefined : { clusterId: observed[0]?.clusterId });
@@ -142,8 +145,14 @@ function narrowed(fleet: FleetSnapshot, scope: Scope, { withLeaving = false } = 
   return { ...fleet, clusters, hosts };
 }
 
-/** Reads the clusters' records first. */
 async function whenHeard(client: ReadOnlyClient, scope: Scope): Promise<FleetSnapshot> {
+  const heard = await readAndWait(client, scope);
+  narrowed(heard, scope).clusters.forEach(noteIfBehind);
+  return heard;
+}
+
+/** Reads the clusters' records first. */
+async function readAndWait(client: ReadOnlyClient, scope: Scope): Promise<FleetSnapshot> {
   const followed = scope?.clusterIds ?? [null];
   const answers = await Promise.all(followed.map((follow) => client.fleet.get({ follow })));
   let heard = await waitForHosts(client, answers.at(-1) ?? (await client.fleet.get()), scope);

@@ -20,6 +20,8 @@ export const auditEntrySchema = z.object({
   signature: auditSignatureSchema.optional(),
   /** The entry was read from the hosts, which keep no steps or commands. */
   isOfOtherConsole: z.literal(true).optional(),
+  /** Says that entries next to this one may be missing, and why. */
+  gap: z.string().optional(),
   /** The operator's reason. null: none given. */
   why: z.string().nullable(),
   /** Hash of the plan that was approved. null: none. */

@@ -148,11 +148,7 @@ export function composeControlPlane(outside: EngineEnvironment) {
   };
   const forgetting = { ...shared, forgetCluster: (clusterId: string) => forgetCluster(shared, clusterId) };
   const following = withClusterRecordSync(store, follower);
-  const {
-    remove,
-    previewRemoval: previewOfRemoval,
-    ...ofLogins
-  } = hostHandlers({
+  const ofLogins = hostHandlers({
     ...shared,
     conflictOn: (cluster) => findConflictingOperation(operations, { cluster }),
     forgetNodesOn: (hostId, confirmName) => forgetNodesOn(forgetting, { hostId, confirmName }),
@@ -160,20 +156,15 @@ export function composeControlPlane(outside: EngineEnvironment) {
   });
   const handlers = {
     fleet: fleetHandlers({ fleet, store, follower }),
-    hosts: {
-      ...ofLogins,
-      ...following.router({ remove, previewRemoval: previewOfRemoval, ...hostChangeHandlers(changing) }),
-    },
-    ...following.router({
-      maintenance: maintenanceHandlers(shared),
-      clusters: clusterHandlers(shared, follower),
-      plans: plannedStepsHandlers(shared),
-      backups: backupHandlers(scheduled, fetched),
-      restores: restoreHandlers(shared, new PointInTimeRestores({ ...scheduled, fetched })),
-      recoveries: recoveryHandlers(shared),
-      actions: actionHandlers(actions),
-      alerts: alertHandlers(shared),
-    }),
+    hosts: { ...ofLogins, ...hostChangeHandlers(changing) },
+    maintenance: maintenanceHandlers(shared),
+    clusters: clusterHandlers(shared, follower),
+    plans: plannedStepsHandlers(shared),
+    backups: backupHandlers(scheduled, fetched),
+    restores: restoreHandlers(shared, new PointInTimeRestores({ ...scheduled, fetched })),
+    recoveries: recoveryHandlers(shared),
+    actions: actionHandlers(actions),
+    alerts: alertHandlers(shared),
     operations: operationHandlers(operations),
     audit: auditHandlers(audit, () => auditCopies.readAll()),
   };
@@ -204,5 +195,5 @@ export function composeControlPlane(outside: EngineEnvironment) {
     await operations.close();
     fetched.clear();
   };
-  return { handlers, start, close, shared, changing, data, faults, fleet, health, archives };
+  return { handlers, following, start, close, shared, changing, data, faults, fleet, health, archives };
 }

@@ -5,7 +5,7 @@
  *
  * This file only creates the parts and connects them. Those that change clusters are in `control.ts`.
  */
-import { createRouterClient } from '@orpc/server';
+import { createRouterClient, os } from '@orpc/server';
 import type { Logger } from 'pino';
 import { installValidationMessages } from '../../cluster-node/shared/contract/common/validation-messages.ts';
 import { EngineCallers } from './callers.ts';
@@ -196,8 +196,9 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     nodes: nodeHandlers(shared),
     lab: labHandlers({ ...shared, root: labRoot }),
   };
-  const clusterFiles = clusterFileHandlers({ ...control.changing, world, calls: createRouterClient(handlers) });
-  const router = createRouter({ ...handlers, clusterFiles }, shared.background);
+  const calls = createRouterClient(os.use(control.following).router(handlers));
+  const clusterFiles = clusterFileHandlers({ ...control.changing, world, calls });
+  const router = createRouter({ ...handlers, clusterFiles }, { ...shared, following: control.following });
   control.start(options);
   return {
     router,

@@ -1,28 +1,72 @@
-/** Syncs the clusters that a call's input names, so that the call answers and plans from current records. */
+/**
+ * Every call passes here. It syncs the clusters that the call's input names, and refuses the call if this console is
+ * behind and the answer would come from its copy. That is the default, so a new call cannot be silently stale.
+ */
 import { os } from '@orpc/server';
 import * as z from 'zod';
 import type { ClusterRecordSyncer } from './changes/adoption/follower.ts';
+import { FailureError } from './state/failures/failure.ts';
 import type { FleetStore } from './state/store/store.ts';
+
+/** Each entry is a group of calls, or one call. */
+const calls = (...lines: string[]) => new Set(lines.flatMap((line) => line.split(' ')));
+
+/** The nodes, a host or this console's own history give the answer. These calls never wait for the record. */
+export const INDEPENDENT_CALLS = calls(
+  'kv leases access.get access.preview access.change nodes journal terminals health probes lab',
+  'events history incidents causes bundles audit drills.reports drills.imitate',
+  'hosts.add hosts.trustKey hosts.setWay hosts.label hosts.provideSecret hosts.check hosts.preflight hosts.fix',
+  'clusters.series clusters.exportKeys clusters.noteKeysSaved backups.list restores.lastRehearsals',
+  'cas.request cas.add cas.remove drills.delete',
+);
+
+/** These refuse in their own way, or must work nevertheless. Their previews get a warning. */
+export const SELF_GUARDED_CALLS = calls(
+  'actions maintenance plans recoveries hosts backups.take backups.configure alerts.change cas.preview cas.change',
+  'clusters.plan clusters.apply clusters.resume clusters.restart clusters.rotateCertificates clusters.configure',
+  'clusters.previewMembers clusters.changeMembers clusters.shared clusters.lookToAdopt clusters.adopt',
+  'clusters.create backups.restore restores.deleteSetAside',
+);
+
+/** These read the hosts first. For the others, a record as recent as the last samples is enough. */
+const REREADING_CALLS = calls('hosts maintenance clusters plans backups restores recoveries actions alerts');
+/** Calls that screens poll. They begin no change, so they read only the hosts whose samples show news. */
+const REPEATED = new Set(['preview', 'previewMembers', 'offers', 'scheduled']);
 
 const namesSchema = z
   .object({ clusterId: z.string(), name: z.string(), hostId: z.string(), hostIds: z.array(z.string()) })
   .partial();
-const inputSchema = namesSchema.extend({ change: namesSchema.optional().catch(undefined) });
+const nested = namesSchema.optional().catch(undefined);
+const inputSchema = namesSchema.extend({ change: nested, on: nested });
 
-/** Calls that screens poll. They begin no change, so they force no sync: a record as recent as the last samples is enough. */
-const REPEATED = new Set(['preview', 'previewMembers', 'offers', 'series', 'list', 'scheduled', 'lastRehearsals']);
+const previewSchema = z.looseObject({ refusals: z.array(z.string()).optional(), warnings: z.array(z.string()) });
 
-export function withClusterRecordSync(store: FleetStore, follower: ClusterRecordSyncer) {
-  return os.use(async ({ next, path }, input) => {
-    const isForced = !REPEATED.has(path.at(-1) ?? '');
-    const { change, ...given } = inputSchema.safeParse(input).data ?? {};
-    const { clusterId, name, hostId, hostIds = hostId === undefined ? [] : [hostId] } = { ...change, ...given };
-    const named = store.listClusters().filter((one) => one.clusterId === clusterId || one.name === name);
+type Follower = Pick<ClusterRecordSyncer, 'follow' | 'followOnce' | 'whyOutdated'>;
+
+export function withClusterRecordSync(
+  store: Pick<FleetStore, 'listClusters' | 'listMembersOnHost'>,
+  follower: Follower,
+) {
+  return os.middleware(async ({ next, path }, input: unknown, answer) => {
+    const isIn = (listed: ReadonlySet<string>) => listed.has(path[0] ?? '') || listed.has(path.join('.'));
+    if (isIn(INDEPENDENT_CALLS)) return next();
+    const { change, on, ...given } = inputSchema.safeParse(input).data ?? {};
+    const { clusterId, name, hostId, hostIds = hostId === undefined ? [] : [hostId] } = { ...change, ...on, ...given };
     const concerned =
-      (clusterId ?? name) === undefined ? hostIds.flatMap((one) => store.listMembersOnHost(one)) : named;
+      (clusterId ?? name) === undefined
+        ? hostIds.flatMap((one) => store.listMembersOnHost(one))
+        : store.listClusters().filter((one) => one.clusterId === clusterId || one.name === name);
+    const clusterIds = [...new Set(concerned.map((one) => one.clusterId))];
+    const isForced = !REPEATED.has(path.at(-1) ?? '');
     await Promise.all(
-      [...new Set(concerned.map((one) => one.clusterId))].map((one) => follower.follow(one, { isForced })),
+      clusterIds.map((one) => (isIn(REREADING_CALLS) ? follower.follow(one, { isForced }) : follower.followOnce(one))),
     );
-    return next();
+    const [outdated] = clusterIds.flatMap((one) => follower.whyOutdated(one) ?? []);
+    if (outdated === undefined) return next();
+    if (!isIn(SELF_GUARDED_CALLS)) throw new FailureError(outdated);
+    const result = await next();
+    const preview = previewSchema.safeParse(result.output).data;
+    if (preview === undefined || preview.refusals?.some((text) => text.includes(outdated.message))) return result;
+    return answer({ ...preview, warnings: [`${outdated.message} ${outdated.nextStep}`, ...preview.warnings] });
   });
 }

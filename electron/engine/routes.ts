@@ -5,6 +5,7 @@ import { toJsonDiffs } from '../contract/json-diff.ts';
 import { type Contract, contract } from '../contract/contract.ts';
 import { fleetCalls } from '../contract/fleet.ts';
 import type { ClusterRecordSyncer } from './changes/adoption/follower.ts';
+import type { withClusterRecordSync } from './following-calls.ts';
 import type { LiveFleet } from './live-fleet.ts';
 import { failureMiddleware } from './state/failures/failed-calls.ts';
 import type { FleetStore } from './state/store/store.ts';
@@ -12,8 +13,13 @@ import type { BackgroundWork } from './state/operations/background.ts';
 
 export type EngineRouter = ReturnType<typeof createRouter>;
 
-export function createRouter(handlers: Router<Contract, object>, background: BackgroundWork) {
-  return implement(contract).use(failureMiddleware).use(trackCalls(background)).router(handlers);
+interface RouterDeps {
+  readonly background: BackgroundWork;
+  readonly following: ReturnType<typeof withClusterRecordSync>;
+}
+
+export function createRouter(handlers: Router<Contract, object>, { background, following }: RouterDeps) {
+  return implement(contract).use(failureMiddleware).use(trackCalls(background)).use(following).router(handlers);
 }
 
 /** A call goes on when its caller has left, so the engine must wait for it. */

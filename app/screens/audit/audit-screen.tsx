@@ -48,6 +48,14 @@ export function AuditScreen() {
         }}
       />
       <FailureNote failure={failure} />
+      {last?.map(
+        ({ operationId, gap }) =>
+          gap && (
+            <p key={operationId} role="note" className="text-sm text-warn">
+              {gap}
+            </p>
+          ),
+      )}
       {last === null && failure === null && (
         <BusyIndicator className="justify-center py-10">Loading the audit log…</BusyIndicator>
       )}

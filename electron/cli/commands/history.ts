@@ -34,6 +34,7 @@ export const historyCommands = [
     async run({ limit, search, ...given }, client) {
       const entries = await client.audit.list({ limit, search });
       printResult(given, { entries }, () => formatTable(entries, auditColumns) ?? 'No entries found.');
+      for (const { gap } of entries) if (gap) printNote(gap);
     },
   }),
   defineCommandGroup('history', 'show recorded metrics for hosts, disks, nodes and clusters'),

@@ -29,13 +29,18 @@ export function eventHandlers(store: FleetStore) {
   });
 }
 
-/** `readHosts` takes the entries of other consoles. */
-export function auditHandlers(audit: AuditLog, readHosts: () => Promise<unknown>) {
+/** `readHosts` takes the entries of other consoles, and returns the names of the clusters that it could not read. */
+export function auditHandlers(audit: AuditLog, readHosts: () => Promise<string[]>) {
   const os = implement(auditCalls);
   return os.router({
     list: os.list.handler(async ({ input }) => {
-      if (!input.isFromCopy) await readHosts();
-      return audit.list(input);
+      const unread = input.isFromCopy ? [] : (await readHosts()).filter((name) => name === (input.cluster ?? name));
+      const [newest, ...older] = audit.list(input);
+      if (newest === undefined) return [];
+      const gaps = unread.map(
+        (name) => `No host of ${name} has answered, so newer entries of other consoles may be missing.`,
+      );
+      return [gaps.length > 0 ? { ...newest, gap: gaps.concat(newest.gap ?? []).join(' ') } : newest, ...older];
     }),
   });
 }

@@ -173,12 +173,13 @@ function startEngine({ name, world, watcher, release }: ConsoleDeps, process: Vi
   const clusterFiles = clusterFileHandlers({
     ...control.changing,
     world: sshConfig,
-    calls: createRouterClient(handlers),
+    calls: createRouterClient(os.use(control.following).router(handlers)),
   });
   const calls = createRouterClient(
     os
       .use(failureMiddleware)
       .use(trackCalls(control.shared.background))
+      .use(control.following)
       .router({ ...handlers, clusterFiles }),
   );
   const { operations, observations } = control.changing;

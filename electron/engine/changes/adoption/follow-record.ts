@@ -1,12 +1,15 @@
 /** Imports a newer record automatically, unless this console would have to trust something new. */
 import { isDeepStrictEqual } from 'node:util';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { Failure } from '../../../contract/model.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
 import { isNewerClusterRecord } from '../cluster-record/judge.ts';
 import { clusterRecordCheckContextOf } from '../cluster-record/read-host-records.ts';
+import { nameIn } from './found-cluster.ts';
+import { scanHost } from './found-on-host.ts';
 import { hostOfMember, remainingMembers } from './recorded-hosts.ts';
 import { type ClusterRecordSearchResult, searchForClusterRecord } from './search.ts';
 import { importClusterRecord, importUnreadNodeFiles } from './take-record.ts';
@@ -39,6 +42,30 @@ export async function syncClusterRecord(
   if (obstacle !== null) throw behind(cluster, search, obstacle);
   if (!isKnown || hasNewRival) await importClusterRecord(deps, search, { isChanging });
   else await importUnreadNodeFiles(deps, search, { isChanging });
+}
+
+/** Another console may have destroyed the cluster, and created a new one under its name. null: these hosts have none. */
+export async function findNamesake(
+  deps: ClusterContext,
+  { clusterId, name, place }: StoredCluster,
+  hostIds: readonly string[],
+): Promise<Failure | null> {
+  const options = { withKeys: false, place, signal: deps.background.signal };
+  const scans = await Promise.all(hostIds.map((one) => scanHost(deps, deps.hosts.get(one), options).catch(() => [])));
+  for (const { host, records } of scans.flat())
+    for (const [otherId, text] of records)
+      if (otherId !== clusterId && nameIn(text) === name)
+        return new FailureError({
+          kind: 'behind',
+          host: host.name,
+          message: `This console is behind: the hosts of ${name} now serve a different cluster of the same name (${otherId}, not ${clusterId}).`,
+          nextStep: `Destroy ${name} here, which deletes only what is left of the old cluster. Then adopt the new cluster.`,
+          remedies: [
+            { kind: 'destroyCluster', cluster: name },
+            { kind: 'adoptCluster', host: host.name, cluster: name },
+          ],
+        }).failure;
+  return null;
 }
 
 interface Obstacle {

@@ -13,7 +13,7 @@ import type { AuditLogReplicator } from '../cluster-record/audit-copies.ts';
 import { clusterRecordCheckContextOf } from '../cluster-record/read-host-records.ts';
 import { staleClusterRecordFailure } from '../cluster-record/record-view.ts';
 import { HOSTS_ANSWER_WITHIN_MS, waitForHosts } from '../cluster-record/wait-for-hosts.ts';
-import { syncClusterRecord } from './follow-record.ts';
+import { findNamesake, syncClusterRecord } from './follow-record.ts';
 import { HostRecordCache, type PendingHostRecordRead } from './host-readings.ts';
 import { runningOperationOn } from './take-record.ts';
 
@@ -31,6 +31,7 @@ interface Followed {
   /** The latest evaluation of the readings. Evaluations run sequentially. */
   judging: Promise<void>;
   isRefreshing: boolean;
+  wasFollowed: boolean;
 }
 
 type RecordSyncerDeps = ApplyContext & { readonly auditCopies: Pick<AuditLogReplicator, 'read'> };
@@ -53,7 +54,8 @@ export class ClusterRecordSyncer {
       agents.listen({
         onSample: ({ hostId, sample }) => {
           for (const clusterId of clustersOn(hostId)) {
-            this.#of(clusterId).readings.takeSample(hostId, sample.records);
+            const followed = this.#of(clusterId);
+            if (followed.readings.takeSample(hostId, sample.records)) followed.dueAtUnixMs = 0;
             this.#refreshIfDue(clusterId);
           }
         },
@@ -79,6 +81,17 @@ export class ClusterRecordSyncer {
     };
   }
 
+  /** Like `behind`, but null if a host merely has a damaged record, which does not make the copy wrong. */
+  whyOutdated(clusterId: string): Failure | null {
+    const behind = this.#followed.get(clusterId)?.behind ?? null;
+    return behind?.kind === 'behind' || behind?.remedies?.some(({ kind }) => kind === 'adoptCluster') ? behind : null;
+  }
+
+  /** Like `follow`, but only until the hosts' records were first compared. Samples keep the copy current after that. */
+  async followOnce(clusterId: string): Promise<unknown> {
+    return this.#of(clusterId).wasFollowed || this.follow(clusterId);
+  }
+
   /**
    * Updates this console's copy from the hosts that answer. false: no host has answered. `isForced`: also reads hosts
    * whose last sample, which may be a second old, showed no change. Never throws.
@@ -91,11 +104,13 @@ export class ClusterRecordSyncer {
       if (cluster === null || background.signal.aborted || runningOperationOn(this.#deps, cluster)) return true;
       const followed = this.#of(clusterId);
       const { readings } = followed;
-      if (isForced && (followed.behind || known?.unread?.length)) followed.dueAtUnixMs = 0;
+      if (isForced && (followed.behind || known?.unread?.length || readings.hasMajorityLeft()))
+        followed.dueAtUnixMs = 0;
       const begun = readings.read(cluster, { isForced, onNews: () => (followed.dueAtUnixMs = 0) });
       await Promise.all([this.#wait(readings, begun), auditCopies.read(clusterId, { isForced })]);
       followed.judging = followed.judging.then(() => this.#judge(clusterId, followed));
       await followed.judging;
+      followed.wasFollowed = true;
       // A new record may name hosts that have a still newer record.
       if (background.signal.aborted || knownClusterRecord(store, clusterId)?.digest === known?.digest)
         return readings.answering().length > 0;
@@ -110,6 +125,7 @@ export class ClusterRecordSyncer {
       dueAtUnixMs: 0,
       judging: Promise.resolve(),
       isRefreshing: false,
+      wasFollowed: false,
     };
     this.#followed.set(clusterId, followed);
     return followed;
@@ -198,6 +214,8 @@ export class ClusterRecordSyncer {
       });
     } catch (error) {
       if (!['noRecord', 'recordNotOurs'].includes(failureOf(error).kind)) throw error;
+      const other = isLeft && (await findNamesake(this.#deps, cluster, hostIds));
+      if (other) return other;
     }
     // An invalid record keeps blocking changes. If a valid record was not imported, the next change rereads it.
     const left = await this.#whyBehind(cluster, readings);

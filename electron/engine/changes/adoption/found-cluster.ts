@@ -55,7 +55,7 @@ function say(named: ReadonlyMap<string, string>): string {
 const namedSchema = z.object({ cluster: z.object({ name: nameSchema }) });
 
 /** The name in a record that is not verified yet. Only used to search. */
-function nameIn(text: string): string | null {
+export function nameIn(text: string): string | null {
   return parseJsonAs(namedSchema, text)?.cluster.name ?? null;
 }
 

@@ -25,6 +25,8 @@ interface Reading {
 interface Sampled {
   readonly digest: string | null;
   readonly isLocked: boolean;
+  /** The ids of all clusters on the host. */
+  readonly clusterIds: string;
   readonly atUnixMs: number;
 }
 
@@ -55,10 +57,13 @@ export class HostRecordCache {
     return this.#hostIds.length;
   }
 
-  takeSample(hostId: string, records: AgentSample['records']): void {
-    if (records === undefined) return;
+  /** true: the host has no record of this cluster, and has gained or lost another cluster. */
+  takeSample(hostId: string, records: AgentSample['records']): boolean {
+    if (records === undefined) return false;
     const { digest = null, isLocked = false } = records.find(({ clusterId }) => clusterId === this.#clusterId) ?? {};
-    this.#samples.set(hostId, { digest, isLocked, atUnixMs: this.#deps.clock() });
+    const [before, clusterIds] = [this.#samples.get(hostId), records.map(({ clusterId }) => clusterId).join()];
+    this.#samples.set(hostId, { digest, isLocked, clusterIds, atUnixMs: this.#deps.clock() });
+    return digest === null && before !== undefined && clusterIds !== before.clusterIds;
   }
 
   isDue(): boolean {

@@ -6,7 +6,7 @@
 import * as z from 'zod';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { loginForInstallMode } from '../../hosts/port/host-port.ts';
-import { MAX_AUDIT_LOG_BYTES } from '../../state/audit/pure/cluster-log.ts';
+import { entryAfterGap, MAX_AUDIT_LOG_BYTES } from '../../state/audit/pure/cluster-log.ts';
 import {
   type LocalAuditEntry,
   type ClusterAuditEntry,
@@ -80,6 +80,8 @@ export class AuditLogReplicator {
   readonly #deps: ApplyContext;
   /** Nodes whose hosts have not yet answered an abandoned request. They get no new request until they do. */
   readonly #overdue = new Set<string>();
+  /** Clusters of which no host has answered since `readAll` last began. */
+  readonly #unread = new Set<string>();
   readonly #sending = new Set<Promise<void>>();
   /** Keyed by node id. */
   readonly #sampled = new Map<string, Sampled>();
@@ -148,8 +150,12 @@ export class AuditLogReplicator {
     return this.#exchange(clusterId, 'read', (member) => isForced || !this.#isCurrent(member));
   }
 
-  async readAll(): Promise<void> {
-    await Promise.all(this.#deps.store.listClusters().map(({ clusterId }) => this.read(clusterId, { isForced: true })));
+  /** Returns the names of the clusters of which no host has answered. */
+  async readAll(): Promise<string[]> {
+    const clusters = this.#deps.store.listClusters();
+    for (const { clusterId } of clusters) this.#unread.add(clusterId);
+    await Promise.all(clusters.map(({ clusterId }) => this.read(clusterId, { isForced: true })));
+    return clusters.flatMap(({ clusterId, name }) => (this.#unread.has(clusterId) ? name : []));
   }
 
   async #exchange(clusterId: string, how: 'read' | 'write', isAsked: (member: StoredMember) => boolean): Promise<void> {
@@ -209,8 +215,10 @@ export class AuditLogReplicator {
         const answer = await (change
           ? port.run(changeAuditLog, { ...at, change }, call)
           : port.read(readAuditLog, at, call));
-        if (answer !== null) await this.#take(target, { copy, change, answer });
-        if (how === 'read' || answer === null || answer.kind === 'written') return;
+        if (answer === null) return;
+        await this.#take(target, { copy, change, answer });
+        this.#unread.delete(cluster.clusterId);
+        if (how === 'read' || answer.kind === 'written') return;
       }
     } catch (error) {
       log.debug({ err: error, nodeId }, 'audit log not exchanged with a host');
@@ -243,10 +251,15 @@ export class AuditLogReplicator {
     const lines = (written ?? answer).text.split('\n').filter((line) => line.startsWith('{'));
     if (written === null) {
       const open = auditLineVerifier(clusterId, (await keysOf(clusterId).authorityHere()).certificates);
-      const known = new Set(audit.logs.entries(clusterId).map(({ sealed }) => sealed?.line));
+      const known = audit.logs.entries(clusterId);
+      const knownLines = new Set(known.map(({ sealed }) => sealed?.line));
+      const added = lines.flatMap((line) => (knownLines.has(line) ? [] : (open(line) ?? [])));
+      const mayBeCut =
+        answer.text.length > MAX_AUDIT_LOG_BYTES / 2 && (answer.kind === 'other' || copy.state.bytes === 0);
+      const afterGap = mayBeCut && entryAfterGap(lines, { known, found: added.map(({ entry }) => entry) });
       audit.logs.merge(
         clusterId,
-        lines.flatMap((line) => (known.has(line) ? [] : (open(line) ?? []))),
+        added.map((one) => (one.entry.operationId === afterGap ? { ...one, followsGap: true } : one)),
       );
     }
     const before = answer.kind === 'added' || written?.kind === 'append' ? copy.lines : [];

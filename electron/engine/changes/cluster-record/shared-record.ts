@@ -48,7 +48,9 @@ export async function staleClusterRecordAdvice(
 ): Promise<Advice | null> {
   try {
     await checkHostRecords(deps, cluster, { signal: new AbortController().signal, log: null, ...asking });
-    return null;
+    // No record shows that the hosts serve a different cluster.
+    const { behind } = deps.nodes.status(cluster.clusterId);
+    return behind?.remedies?.some(({ kind }) => kind === 'destroyCluster') ? failureAsAdvice(behind) : null;
   } catch (error) {
     // The cluster's status has the reason why the record was not imported.
     return failureAsAdvice(deps.nodes.status(cluster.clusterId).behind ?? failureOf(error));

@@ -103,12 +103,13 @@ export function withConflictRefusals(
  */
 function behindFor(
   { store, nodes }: ReadOnlyChangeContext<ChangeRunnerContext>,
-  { cluster, lock }: AnyChangePlanOutline,
+  { cluster, lock, kind }: AnyChangePlanOutline,
 ): FailureError | null {
   if (cluster === null || typeof lock !== 'string' || !takesLock(lock) || !store.getCluster(cluster.clusterId))
     return null;
   const { behind } = nodes.status(cluster.clusterId);
-  return behind ? new FailureError(behind) : null;
+  const isAdvised = kind === 'clusterDestroy' && behind?.remedies?.some((one) => one.kind === 'destroyCluster');
+  return behind && !isAdvised ? new FailureError(behind) : null;
 }
 
 type Shown = Pick<AnyChangePlanOutline, 'title' | 'refusals' | 'warnings' | 'downgrade'> & {

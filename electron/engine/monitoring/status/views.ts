@@ -135,7 +135,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     ...(status.runningChange && !status.behind
       ? []
       : unfinishedWorkOf(status).flatMap(({ advice, isHidden }) => (isHidden ? [] : advice))),
-    ...describeNoRecord(status),
+    ...(status.behind ? [] : describeNoRecord(status)),
     ...describeUnmanagedMembers(status),
     ...describeDamagedKeys(status),
   ];

@@ -92,12 +92,23 @@ export class AuditLog {
   }
 
   /** Another console may have other names for the cluster and its hosts. */
-  #entryFrom({ entry, sealed }: LocalAuditEntry): AuditEntry {
+  #entryFrom({ entry, sealed, followsGap }: LocalAuditEntry): AuditEntry {
     const { clusterId, version: _, operation: _operation, ...reported } = entry;
     const isOfKnownHost =
       reported.cluster === null && this.#store.listHosts().some(({ name }) => name === reported.host);
     const cluster = isOfKnownHost ? null : (this.#store.getCluster(clusterId)?.name ?? reported.cluster);
-    return { ...reported, cluster, signature: sealed?.signature, isOfOtherConsole: true, steps: [], commands: [] };
+    const gap =
+      followsGap &&
+      `Entries before “${entry.title}” may be missing: the hosts had dropped them when this console read their log.`;
+    return {
+      ...reported,
+      ...(gap && { gap }),
+      cluster,
+      signature: sealed?.signature,
+      isOfOtherConsole: true,
+      steps: [],
+      commands: [],
+    };
   }
 
   /** Records every operation from now on. */

@@ -6,6 +6,7 @@ import type { NodeStop } from '../../../contract/authors.ts';
 import type { FleetStore } from '../store/store.ts';
 import {
   type LoggedOperation,
+  LOCAL_AUDIT_BYTES,
   lastStopOrStartByNode,
   operationsIn,
   retainedAuditEntries,
@@ -89,14 +90,14 @@ export class ClusterAuditLogs {
   }
 
   /** Adds what a host has. */
-  merge(clusterId: string, found: readonly Pick<LocalAuditEntry, 'entry' | 'sealed'>[]): void {
+  merge(clusterId: string, found: readonly Pick<LocalAuditEntry, 'entry' | 'sealed' | 'followsGap'>[]): void {
     if (found.length === 0) return;
     const { entries } = this.#log(clusterId);
     this.#store.transaction(() => {
       for (const one of found) {
         const kept = { ...one, receivedAtUnixMs: this.#clock() };
         const known = entries.get(kept.entry.operationId);
-        if (known === undefined || supersedesAuditEntry(kept, known)) this.#put(kept);
+        if (known === undefined || supersedesAuditEntry(kept, known)) this.#put({ ...known, ...kept });
       }
       this.retained(clusterId);
     });
@@ -110,7 +111,8 @@ export class ClusterAuditLogs {
     if (retained.length === log.entries.size) return retained;
     const isProven = ({ isOfOtherConsole, signature }: LoggedOperation) => !isOfOtherConsole || signature === 'signed';
     const operations = this.operations(clusterId).filter(isProven).slice(-MAX_OPERATIONS);
-    const needed = new Set([...retained.map(({ entry }) => entry), ...operations].map((one) => one.operationId));
+    const shown = retainedAuditEntries([...log.entries.values()], nodeIds, LOCAL_AUDIT_BYTES);
+    const needed = new Set([...shown.map(({ entry }) => entry), ...operations].map((one) => one.operationId));
     for (const [operationId, { sealed }] of log.entries) {
       if (sealed === null || needed.has(operationId)) continue;
       this.#store.removeDocument(SHARED, `${clusterId}/${operationId}`);

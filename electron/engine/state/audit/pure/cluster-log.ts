@@ -11,6 +11,8 @@ import {
 export const MAX_AUDIT_LOG_BYTES = 1024 * 1024;
 /** A full log is cut back to this, so that it is rarely written as a whole. */
 const RETAINED_BYTES = (MAX_AUDIT_LOG_BYTES * 3) / 4;
+/** A console keeps more than any host can have, so that it shows all their entries. */
+export const LOCAL_AUDIT_BYTES = MAX_AUDIT_LOG_BYTES * 2;
 
 /** An operation of any console. */
 export interface LoggedOperation
@@ -75,10 +77,14 @@ export function operatorStopsIn(log: readonly LocalAuditEntry[]): Map<string, No
  * entries. Half of the space is reserved for signed entries, so that a host cannot push them out with entries of its
  * own.
  */
-export function retainedAuditEntries(log: readonly LocalAuditEntry[], nodeIds: readonly string[]): LocalAuditEntry[] {
+export function retainedAuditEntries(
+  log: readonly LocalAuditEntry[],
+  nodeIds: readonly string[],
+  maxBytes = RETAINED_BYTES,
+): LocalAuditEntry[] {
   const newestFirst = log.toSorted((a, b) => b.entry.startedAtUnixMs - a.entry.startedAtUnixMs);
   const retained = new Set<LocalAuditEntry>();
-  let freeBytes = RETAINED_BYTES;
+  let freeBytes = maxBytes;
   const take = (candidates: readonly LocalAuditEntry[], shareBytes: number) => {
     const leftBytes = Math.max(0, freeBytes - shareBytes);
     for (const kept of candidates) {
@@ -93,11 +99,28 @@ export function retainedAuditEntries(log: readonly LocalAuditEntry[], nodeIds: r
   const isSigned = ({ sealed }: LocalAuditEntry) => sealed?.signature === 'signed';
   take(
     nodeIds.flatMap((nodeId) => orders.get(nodeId)?.kept ?? []),
-    RETAINED_BYTES,
+    maxBytes,
   );
-  take(newestFirst.filter(isSigned), RETAINED_BYTES / 2);
-  take(newestFirst, RETAINED_BYTES);
+  take(newestFirst.filter(isSigned), maxBytes / 2);
+  take(newestFirst, maxBytes);
   return newestFirst.filter((kept) => retained.has(kept)).reverse();
+}
+
+/**
+ * `lines`: a host's log, which may have been cut back. `found`: its entries that this console did not have. Returns the
+ * id of the oldest of them, unless the log joins what is `known`. Stops and starts prove nothing, because they outlast
+ * a cut.
+ */
+export function entryAfterGap(
+  lines: readonly string[],
+  { known, found }: { known: readonly LocalAuditEntry[]; found: readonly ClusterAuditEntry[] },
+): string | undefined {
+  const isOrdinary = ({ operation }: ClusterAuditEntry) => !operation?.nodes.length;
+  const [oldest] = found.filter(isOrdinary).toSorted((a, b) => a.startedAtUnixMs - b.startedAtUnixMs);
+  const earlier = known.filter(({ entry }) => entry.startedAtUnixMs <= (oldest?.startedAtUnixMs ?? 0));
+  const onHost = new Set(lines);
+  const isJoined = earlier.some(({ entry, sealed }) => isOrdinary(entry) && onHost.has(sealed?.line ?? ''));
+  return earlier.length > 0 && !isJoined ? oldest?.operationId : undefined;
 }
 
 /** Whether `found`, from a host, replaces what is known of its entry. Only a signed version replaces a signed one. */

@@ -77,6 +77,8 @@ export const localAuditEntrySchema = z.object({
   sealed: z.object({ line: z.string(), signature: auditSignatureSchema }).nullable(),
   /** null: this console wrote the entry. */
   receivedAtUnixMs: z.number().nullable(),
+  /** The hosts may have dropped earlier entries that this console never saw. */
+  followsGap: z.literal(true).optional(),
 });
 export type LocalAuditEntry = z.infer<typeof localAuditEntrySchema>;
 

@@ -8,7 +8,7 @@ import { currentProblems } from '../../../../../electron/engine/incidents/tracki
 import { MAX_AUDIT_LOG_BYTES } from '../../../../../electron/engine/state/audit/pure/cluster-log.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
-import { story } from '../../../../simulation/fleet/stories/story.ts';
+import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
 
 /** It does not have the CA key. */
 async function adopted(stage: Stage, hosts?: number[]): Promise<Desk> {
@@ -33,7 +33,40 @@ async function logOn(number: number, desk: Desk, stage: Stage) {
 const usual = { peerPort: null, clientPort: null, dataFolder: null };
 const CREATED = 'clusterCreate succeeded signed';
 
+/** A log that is nearly full, of entries that begin now. */
+function fullLog(real: string, kind: string): string[] {
+  const entry = { ...(JSON.parse(real) as object), kind, operation: undefined, signature: undefined };
+  const lineOf = (at: number) =>
+    JSON.stringify({ ...entry, operationId: `o-${kind}${1000 + at}`, startedAtUnixMs: Date.now() + at });
+  return Array.from({ length: Math.floor(MAX_AUDIT_LOG_BYTES / (lineOf(0).length + 2)) }, (_, at) => lineOf(at));
+}
+
+const gapsAt = async ({ calls }: Desk) =>
+  (await calls.audit.list({ limit: 10_000 })).flatMap(({ operationId, gap }) => (gap ? { operationId, gap } : []));
+
 describe('the audit log of a cluster', () => {
+  story(
+    'is shown whole when it is full, with a mark where the hosts have dropped unseen entries',
+    async (ann, stage) => {
+      const bob = await adopted(stage);
+      const logs = await Promise.all([1, 2, 3].map((host) => logOn(host, ann, stage)));
+      const lines = fullLog(logs[0]?.read().split('\n').at(-1) ?? '', 'late');
+      expect(await gapsAt(bob)).toEqual([]);
+      for (const log of logs) log.write(lines.join('\n'));
+      expect((await othersAt(bob)).filter((one) => one.startsWith('late'))).toHaveLength(lines.length);
+      expect(await gapsAt(bob)).toEqual([{ operationId: 'o-late1000', gap: saying('the hosts had dropped them') }]);
+      expect(await gapsAt(await adopted(stage))).toEqual([]);
+    },
+  );
+
+  story('says that newer entries may be missing while no host answers', async (ann, stage) => {
+    stage.powerOff(2, 3);
+    await ann.reopen();
+    expect(await gapsAt(ann)).toEqual([]);
+    stage.powerOff(1);
+    expect(await gapsAt(ann)).toMatchObject([{ gap: saying('No host of main has answered') }]);
+  });
+
   story('shows each console the changes of the other, once, and who has stopped a node', async (ann, stage) => {
     const bob = await adopted(stage);
     const { clusterId } = ann;

@@ -277,6 +277,70 @@ describe('a console stays behind, and changes nothing', () => {
     expect((await current(bob)).unfinished).toEqual([]);
   });
 
+  story('and every call about the cluster says so', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage, [1, 2, 3, 5]);
+    await ann.done(replace(ann, 3, 4));
+    const { calls, clusterId } = bob;
+    const [{ nodeId }, hostId] = [await bob.nodeOn(1), bob.hostId(1)];
+    const source = { kind: 'setAside', generation: null } as const;
+    const asked: Record<string, () => Promise<unknown>> = {
+      access: () => calls.clusters.access({ clusterId }),
+      file: () => calls.clusterFiles.write({ clusterId }),
+      cas: () => calls.cas.ofCluster({ clusterId }),
+      backups: () => calls.backups.scheduled({ clusterId }),
+      setAside: () => calls.restores.setAside({ clusterId }),
+      plan: () => bob.plan(),
+      apply: () => bob.ended(bob.apply()),
+      resume: () => bob.ended(calls.clusters.resume({ clusterId })),
+      restart: () => bob.ended(bob.restart()),
+      rotate: () => bob.ended(bob.rotate()),
+      configure: () => configure(bob, { quotaBytes: 512 * MIB }),
+      previewMembers: () => calls.clusters.previewMembers({ kind: 'remove', clusterId, nodeId }),
+      changeMembers: () => bob.ended(bob.changeMembers({ kind: 'remove', clusterId, nodeId }, 'node-1')),
+      shared: () => calls.clusters.shared({ clusterId }),
+      alert: () => bob.ended(calls.alerts.change({ clusterId, changes: [receiver('ops')], why })),
+      stop: () => calls.actions.preview({ kind: 'nodeStop', clusterId, nodeId }),
+      maintenance: () => calls.plans.steps({ kind: 'enterMaintenance', hostId }),
+      recovery: () => calls.recoveries.preview({ clusterId }),
+      previewRestore: () => calls.restores.preview({ clusterId, source }),
+      restore: () => bob.ended(bob.restore(source)),
+    };
+    const silent: Record<string, string> = {};
+    for (const [name, ask] of Object.entries(asked)) {
+      const said = JSON.stringify(await ask().catch((error: unknown) => error));
+      if (!/console is behind|"kind":"behind"/.test(said)) silent[name] = said.slice(0, 600);
+    }
+    expect(silent).toEqual({});
+    await bob.adopt();
+    await bob.whole();
+    expect(await endpointsAt(bob)).toEqual(await endpointsAt(ann));
+  });
+
+  for (const isOpen of [true, false])
+    story(`if the hosts have another cluster of the same name (console open: ${isOpen})`, async (ann, stage) => {
+      const bob = await secondConsole(ann, stage);
+      if (!isOpen) bob.close();
+      await ann.done(ann.destroy());
+      await sleep(5000);
+      const hostIds = [1, 2, 3].map((host) => ann.hostId(host));
+      const created = ann.calls.clusters.create({ name: 'main', hostIds, peerPort: null, clientPort: null });
+      ann.clusterId = (await ann.done(created)).clusterId ?? '';
+      if (!isOpen) await bob.reopen();
+      const status = await bob.view(({ isBehind }) => isBehind === true);
+      expect(status.unfinished).toEqual([saying('now serve a different cluster of the same name')]);
+      expect(
+        JSON.stringify(status).match(/.{0,80}(recover|restoreInPlace|replaceNode|hasLostMajority).{0,40}/gi),
+      ).toBeNull();
+      expect(status.wayOut?.remedies).toMatchObject([{ kind: 'destroyCluster' }, { kind: 'adoptCluster' }]);
+      await expect(endpointsAt(bob)).rejects.toThrow('different cluster');
+      const { refusals } = await bob.calls.recoveries.preview({ clusterId: bob.clusterId });
+      expect(refusals).toContainEqual(saying('different cluster'));
+      await bob.done(bob.destroy());
+      bob.clusterId = (await bob.adopt()).clusterId;
+      await Promise.all([ann.whole(), bob.whole()]);
+      await expectNothingToApply(ann);
+    });
+
   story('only until that host is added', async (ann, stage) => {
     const bob = await secondConsole(ann, stage, [1, 2, 3]);
     await ann.done(replace(ann, 3, 4));

@@ -1,0 +1,64 @@
+import { isContractProcedure } from '@orpc/contract';
+import { call, os } from '@orpc/server';
+import { expect, it } from 'vitest';
+import * as z from 'zod';
+import { contract } from '../contract/contract.ts';
+import { INDEPENDENT_CALLS, SELF_GUARDED_CALLS, withClusterRecordSync } from './following-calls.ts';
+import { FailureError } from './state/failures/failure.ts';
+import type { StoredCluster } from './state/store/records.ts';
+
+const clusterId = 'c-00000001';
+
+function callsIn(group: object, path: string[] = []): { path: string[]; schema: z.ZodType | undefined }[] {
+  if (isContractProcedure(group)) return [{ path, schema: group['~orpc'].inputSchema as z.ZodType | undefined }];
+  return Object.entries(group).flatMap(([name, one]) => callsIn(one as object, [...path, name]));
+}
+
+/** An input for each place at which the schema names a cluster. */
+function inputsOf(schema: z.core.JSONSchema._JSONSchema): object[] {
+  if (typeof schema === 'boolean') return [];
+  const { properties = {}, anyOf = [], oneOf = [], allOf = [] } = schema;
+  return [
+    ...[...anyOf, ...oneOf, ...allOf].flatMap(inputsOf),
+    // A consent repeats the cluster that the rest of the input names.
+    ...Object.entries(properties)
+      .filter(([name]) => name !== 'consent')
+      .flatMap(([name, one]): object[] =>
+        name === 'clusterId' ? [{ clusterId }] : inputsOf(one).map((inner) => ({ [name]: inner })),
+      ),
+  ];
+}
+
+async function outcomeWhileBehind(path: string[], input: object): Promise<string> {
+  let outcome = 'answers at once';
+  const follow = async () => ((outcome = 'answers after a sync'), true);
+  const store = { listClusters: () => [{ clusterId } as StoredCluster], listMembersOnHost: () => [] };
+  const whyOutdated = () => new FailureError({ kind: 'behind', message: 'refused', nextStep: '' }).failure;
+  const guard = withClusterRecordSync(store, { follow, followOnce: follow, whyOutdated });
+  const answer = os.use(guard).handler(() => outcome);
+  return call(answer, input, { path }).catch((error: Error) => error.message);
+}
+
+const all = callsIn(contract);
+
+it('refuses each call about a cluster while the console is behind, unless it is listed with a reason', async () => {
+  const refused = new Set<string>();
+  for (const { path, schema } of all) {
+    const name = path.join('.');
+    const isIn = (listed: ReadonlySet<string>) => listed.has(name) || listed.has(path[0] ?? '');
+    const other = isIn(SELF_GUARDED_CALLS) ? 'answers after a sync' : 'refused';
+    for (const input of schema ? inputsOf(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })) : []) {
+      const outcome = await outcomeWhileBehind(path, input);
+      expect(outcome, `${name} ${JSON.stringify(input)}`).toBe(isIn(INDEPENDENT_CALLS) ? 'answers at once' : other);
+      if (outcome === 'refused') refused.add(name);
+    }
+  }
+  expect([...refused].toSorted().join(' ')).toBe(
+    'access.certificates alerts.test backups.scheduled backups.test cas.ofCluster clients.sizes clients.traffic clusterFiles.write clusters.access drills.check drills.run drills.simulate drills.whatIf restores.preview restores.run restores.setAside slots.get slots.window',
+  );
+});
+
+it('lists only calls that exist', () => {
+  const names = new Set(all.flatMap(({ path }) => [path[0], path.join('.')]));
+  expect([...INDEPENDENT_CALLS, ...SELF_GUARDED_CALLS].filter((name) => !names.has(name))).toEqual([]);
+});
