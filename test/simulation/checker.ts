@@ -53,6 +53,7 @@ export class Checker {
   #acceptors = new Map<MemberSlot, Acceptor>();
   #proposers = new Map<Ballot, string>();
   #refused = new Set<number>();
+  #openWrites = new Set<number>();
   #compared = new WeakSet<Configuration>();
   /** The applied slot of the state from which the value of a reservation was made. */
   #checkedAt = new Map<number, Slot>();
@@ -183,9 +184,19 @@ export class Checker {
     else if (known !== stateHash) throw new Violation('equal states at equal slots', `member ${member}, slot ${slot}`);
   }
 
+  /** Writes that clients have sent, and that were neither refused nor carried out. */
+  get openWriteCount(): number {
+    return this.#openWrites.size;
+  }
+
+  onWriteSent(request: RequestId): void {
+    this.#openWrites.add(numberOf(request));
+  }
+
   /** A machine carried this request out in this slot. */
   onCarriedOut(request: RequestId, slot: Slot): void {
     const number = numberOf(request);
+    this.#openWrites.delete(number);
     if (this.#refused.has(number)) throw new Violation('refused is never proposed', `slot ${slot}`);
     const checkedAt = this.#checkedAt.get(number) ?? slot - 1;
     if (checkedAt !== slot - 1)
@@ -207,6 +218,7 @@ export class Checker {
   /** A client was told that its request is not and will not be proposed. */
   onRefused(request: RequestId): void {
     this.#refused.add(numberOf(request));
+    this.#openWrites.delete(numberOf(request));
   }
 
   onVisible(slot: Slot): void {

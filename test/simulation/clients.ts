@@ -36,7 +36,7 @@ export class Clients {
     this.#world = world;
     this.#member = member;
     const random = world.stream(FIRST_LOCK_STREAM + member);
-    this.locks = new LockClient({ world, member, random, nextRequest: () => this.nextRequest(), propose });
+    this.locks = new LockClient({ world, member, random, nextRequest: () => this.#nextWrite(), propose });
   }
 
   get waitingCount(): number {
@@ -52,7 +52,7 @@ export class Clients {
   }
 
   write(key: number, fillBytes: number): { readonly request: RequestId; readonly value: Uint8Array } {
-    const request = this.nextRequest();
+    const request = this.#nextWrite();
     const value = encodeCommand({ request, action: { kind: 'write', key } }, fillBytes);
     this.#wait(request, { key, writes: numberOf(request) });
     return { request, value };
@@ -130,6 +130,12 @@ export class Clients {
   nextRequest(): RequestId {
     this.#sequence += 1;
     return { origin: this.#member, boot: this.#life, sequence: this.#sequence };
+  }
+
+  #nextWrite(): RequestId {
+    const request = this.nextRequest();
+    this.#world.checker.onWriteSent(request);
+    return request;
   }
 
   #wait(request: RequestId, { key, writes }: { key: number; writes: number | null }): void {

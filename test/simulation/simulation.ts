@@ -271,9 +271,12 @@ class Simulation {
   #lagSlots(core: readonly SeededNode[]): number {
     // A node outside the core may lead.
     const waiting = sum([...this.#nodes.values()], (node) => node.clients.waitingCount);
-    // A leader's queue also holds writes that nobody has accepted yet, and whose clients have gone.
-    const queueEnds = [...this.#nodes.values()].map((node) => node.decidedUpTo + (node.status()?.undecidedSlots ?? 0));
-    const end = Math.max(this.#world.checker.votes.lastAccepted + waiting, ...queueEnds);
+    const { votes, openWriteCount } = this.#world.checker;
+    // A leader's queue also holds writes whose clients have gone. The clients' count limits it, so that a bug which
+    // inflates the queue buys no time. That count includes lost writes, so a node's shorter queue counts instead.
+    const reported = [...this.#nodes.values()].map((node) => node.decidedUpTo + (node.status()?.undecidedSlots ?? 0));
+    const queueEnd = Math.min(votes.lastAccepted + openWriteCount, Math.max(...reported));
+    const end = Math.max(votes.lastAccepted + waiting, queueEnd);
     return end - Math.min(...core.map((node) => node.decidedUpTo));
   }
 }

@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { Checker } from '../../simulation/checker.ts';
 import { EventHeap } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { CONTROLS } from '../../simulation/controls.ts';
 import { SeedRunner } from '../../simulation/seeds.ts';
@@ -63,6 +64,11 @@ describe('the simulator', () => {
 
   it('sees a leader work off thousands of queued writes whose clients have gone', () => {
     expect(simulate(5_002_729, { only: [] }).violation).toBeNull();
+  });
+
+  it('gives a leader no time for a queue of writes that no client has sent', () => {
+    using _unsent = vi.spyOn(Checker.prototype, 'onWriteSent').mockReturnValue();
+    expect(simulate(5_002_729, { only: [] }).violation?.invariant).toBe('liveness');
   });
 
   it.for([
