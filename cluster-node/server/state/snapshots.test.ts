@@ -1,5 +1,6 @@
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pino } from 'pino';
@@ -7,6 +8,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { createHelloFrame } from '../peer/codec.ts';
+import { FrameSplitter } from '../peer/frame-splitter.ts';
+import { decodeSnapshotFrame, encodeSnapshotFrame } from '../peer/snapshot-frames.ts';
 import { openSnapshotStore, SnapshotStore } from '../../storage/snapshot-store.ts';
 import { AlarmRegistry } from '../events/alarms.ts';
 import { WorkProgressMeter } from '../telemetry/work-meter.ts';
@@ -96,4 +99,43 @@ test('a third transfer is refused while two are in progress', async () => {
   onTestFinished(() => sockets.forEach((socket) => socket.destroy()));
   for (const socket of sockets) snapshots.serve('node-2', socket);
   expect(sockets.map(({ destroyed }) => destroyed)).toEqual([false, false, true]);
+});
+
+/** The slot of the snapshot that a peer is offered. null: none. */
+async function offeredSlot(snapshots: SnapshotManager, maxSlot: number | null = null): Promise<number | null> {
+  const server = createServer((socket) => snapshots.serve('node-2', socket));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const peer = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  peer.write(encodeSnapshotFrame({ kind: 'request', minSlot: 1, maxSlot }));
+  const [chunk] = (await once(peer, 'data')) as [Buffer];
+  const [answer] = [...new FrameSplitter().push(chunk)].map(decodeSnapshotFrame);
+  peer.destroy();
+  await once(server.close(), 'close');
+  return answer?.kind === 'offer' ? answer.slot : null;
+}
+
+async function withSnapshotsAt(...slots: number[]) {
+  const opened = await openSnapshots();
+  const machine = new KeyValueMachine(rule);
+  for (const slot of slots) {
+    while (machine.appliedUpTo < slot) machine.apply(machine.appliedUpTo + 1, new Uint8Array(0));
+    await new Promise((resolve) =>
+      opened.snapshots.take(machine, firstConfiguration([self]), { onTaken: () => setImmediate(resolve) }),
+    );
+  }
+  return { ...opened, machine };
+}
+
+test('a peer gets an unscheduled snapshot only after a majority has confirmed its content', async () => {
+  const { snapshots, audit } = await withSnapshotsAt(1024, 1100);
+  expect(await offeredSlot(snapshots)).toBe(1024);
+  for (const member of [1, 2]) audit.note(member, { slot: 1100, digest: 'ab' }, [1, 2, 3]);
+  expect(await offeredSlot(snapshots)).toBe(1100);
+});
+
+test('a peer gets no snapshot that is disputed, or that is newer than it has asked for', async () => {
+  const { snapshots, audit } = await withSnapshotsAt(1024, 2048);
+  expect([await offeredSlot(snapshots, 2048), await offeredSlot(snapshots, 2047)]).toEqual([2048, 1024]);
+  for (const member of [1, 2]) audit.note(member, { slot: 2048, digest: `a${member}` }, [1, 2, 3]);
+  expect(await offeredSlot(snapshots)).toBe(1024);
 });

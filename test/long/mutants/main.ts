@@ -10,7 +10,7 @@
  * A run counts as hung when it uses much more CPU time than it did without the mutant, exceeds 3 GiB of memory, or
  * stays idle. Time spent waiting for a core does not count, so a busy machine does not improve the score.
  *
- * A mutant of `storage` or `server` may write to or delete a wrong path. These targets therefore require root, so that
+ * Most targets' mutants may write to or delete a wrong path. These targets therefore require root, so that
  * the runner can switch to an unprivileged user that owns only a scratch directory. Tests that need root are skipped
  * and catch nothing.
  *
@@ -31,9 +31,12 @@ import { z } from 'zod';
 import { say } from '../../run/test-run.ts';
 import { drawSample, listMutants, type Mutant } from './mutants.ts';
 import { canChangeUser, createSandboxes, type Sandbox } from './sandbox.ts';
+import { backups } from './targets/backups.ts';
 import { machine } from './targets/machine.ts';
 import { paxos } from './targets/paxos.ts';
 import { server } from './targets/server.ts';
+import { startup } from './targets/startup.ts';
+import { state } from './targets/state.ts';
 import { storage } from './targets/storage.ts';
 import { syncs } from './targets/syncs.ts';
 import type { Target } from './targets/target.ts';
@@ -50,7 +53,7 @@ interface Options {
   readonly report: string;
 }
 
-const TARGETS = { paxos, storage, machine, server, syncs };
+const TARGETS = { paxos, storage, machine, server, startup, state, backups, syncs };
 const reportSchema = z.array(z.object({ id: z.string(), status: z.string() }));
 
 function positiveInteger(text: string): number {
