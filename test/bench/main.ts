@@ -3,6 +3,7 @@
  *
  *   limits     the times that Synod promises: writes during restarts, failovers and partitions
  *   etcd       three nodes beside three of etcd: the table of docs/reference/performance.md
+ *   previous   ordinary work beside the previous release; it fails for a regression
  *   neighbours  what a quiet client sees beside floods and leaks of another, beside etcd
  *   lost-majority  `cluster recover` with 100 MB, after two hosts of three lost power
  *   far        whether every job works over a thin line, on busy hosts and with a large store
@@ -39,6 +40,7 @@ const suites: Readonly<Record<string, Suite>> = {
   ...trials,
   limits: { load: async () => (await import('./limits.ts')).benchLimits, file: 'limits.ts' },
   etcd: { load: async () => (await import('./etcd/suite.ts')).benchEtcd, file: 'etcd/suite.ts' },
+  previous: { load: async () => (await import('./previous/suite.ts')).benchPrevious, file: 'previous/suite.ts' },
   neighbours: {
     load: async () => (await import('./neighbours/suite.ts')).benchNeighbours,
     file: 'neighbours/suite.ts',

@@ -5,6 +5,11 @@ export function parseCount(option: string, text: string): number {
   return Number(text);
 }
 
+export function parseScale(text: string): number {
+  if (!(Number(text) > 0)) throw new Error(`--scale ${text}: a number above zero is expected`);
+  return Number(text);
+}
+
 /** Applies `--only`, and keeps the order of `rows`. */
 export function selectRows<Row extends { readonly name: string }>(rows: readonly Row[], only?: string): Row[] {
   const names = rows.map(({ name }) => name);

@@ -26,9 +26,11 @@ export const resultsSchema = z.object({
 });
 export type Results = z.infer<typeof resultsSchema>;
 
+export type ShownRow = Omit<Row, 'workload'>;
+
 const UNKNOWN = 'unknown';
 
-export function markdownOf(results: Results, rows: readonly Row[]): string {
+export function markdownOf(results: Results, rows: readonly ShownRow[]): string {
   const { machine, scale, contestants, measurements } = results;
   const [own, ...others] = contestants;
   const rounds = new Set(measurements.map(({ round }) => round)).size;
@@ -58,7 +60,7 @@ export function markdownOf(results: Results, rows: readonly Row[]): string {
 }
 
 /** Compares the first contestant with `other`, in the rounds in which both have a figure. */
-function pairedRatioOf(results: Results, row: Row, other: string): PairedRatio | null {
+export function pairedRatioOf(results: Results, row: ShownRow, other: string): PairedRatio | null {
   const others = figuresByRound(results, row, other);
   const ratios = [...figuresByRound(results, row, results.contestants[0])].flatMap(([round, own]) => {
     const figure = others.get(round);
@@ -67,7 +69,7 @@ function pairedRatioOf(results: Results, row: Row, other: string): PairedRatio |
   return summariseRatios(ratios);
 }
 
-function figuresByRound({ measurements }: Results, row: Row, contestant: string): Map<number, number> {
+function figuresByRound({ measurements }: Results, row: ShownRow, contestant: string): Map<number, number> {
   const byRound = new Map<number, number>();
   for (const one of measurements) {
     const figure = one.figures[row.figure];

@@ -24,7 +24,7 @@ import { COMMIT_OF, releasedCommand } from '../../fixtures/released-bundle.ts';
 import { buildLoad } from '../load/program.ts';
 import { startEtcdCluster, startSynodCluster } from '../node/clusters.ts';
 import { short } from '../node/figures.ts';
-import { parseCount, selectRows } from '../options.ts';
+import { parseCount, parseScale, selectRows } from '../options.ts';
 import { peerName } from '../peer-etcd.ts';
 import { markdownOf, type Measurement, type Results, resultsSchema } from './results.ts';
 import { type Contestant, measureRound } from './round.ts';
@@ -34,12 +34,12 @@ type Options = ReturnType<typeof parseOptions>;
 
 export async function benchEtcd(args: readonly string[]): Promise<void> {
   const options = parseOptions(args);
-  const results = options.show ? resultsSchema.parse(readJson(options.show)) : await compare(options);
+  const results = options.show ? resultsSchema.parse(readJson(options.show)) : await compareClusters(options);
   process.stdout.write(markdownOf(results, options.rows));
   if (results.measurements.some(({ error }) => error !== undefined)) process.exitCode = 1;
 }
 
-async function compare(options: Options): Promise<Results> {
+export async function compareClusters(options: Options): Promise<Results> {
   const contestants = contestantsOf(options);
   const [own, ...others] = contestants;
   const results: Results = {
@@ -121,7 +121,6 @@ function parseOptions(args: readonly string[]) {
       show: { type: 'string' },
     },
   });
-  const scale = Number(values.scale);
-  if (!(scale > 0)) throw new Error(`--scale ${values.scale}: a number above zero is expected`);
+  const scale = parseScale(values.scale);
   return { ...values, scale, rows: selectRows(allRows, values.only), rounds: parseCount('rounds', values.rounds) };
 }

@@ -1,8 +1,9 @@
 /** Everything that a release needs, with the quick stages first. */
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
+import { goObstacle } from '../../bench/load/program.ts';
 import { root } from '../../fixtures/built.ts';
-import { PREVIOUS_RELEASE } from '../../fixtures/released-bundle.ts';
+import { hasReleased, PREVIOUS_RELEASE } from '../../fixtures/released-bundle.ts';
 import { modelObstacle } from '../../long/model/spin.ts';
 import { releaseFiles, systemFiles, testFiles } from '../groups.ts';
 import { resumeScript, resumeTestFiles } from '../results/resume.ts';
@@ -59,6 +60,12 @@ function modelStage(): Stage {
   return { ...stage, obstacle: modelObstacle };
 }
 
+function comparisonStage(): Stage {
+  const scripts = { comparison: ['test/bench/main.ts', 'previous'] };
+  const obstacle = () => goObstacle() ?? (hasReleased() ? null : 'this clone lacks the history of the releases');
+  return { ...scriptStage('comparison', 'ordinary work beside the previous release', scripts), obstacle };
+}
+
 export const releaseStages = (): Stage[] => [
   scriptStage('checks', 'types, lint, format, layers and dead code', { checks: ['test/run/check.ts'] }),
   unitStage(),
@@ -66,4 +73,5 @@ export const releaseStages = (): Stage[] => [
   systemStage('release', 'older releases, packages, third-party programs and the test tools', releaseFiles),
   seedsStage(),
   modelStage(),
+  comparisonStage(),
 ];
