@@ -112,7 +112,7 @@ let stopCalling = () => {};
 /** A reinstalled host needs its own users and host key, so reinstalled.test.ts follows that runbook. */
 export const cases: Readonly<Record<Exclude<Runbook, 'host-reinstalled'>, RunbookCase>> = {
   'keys-deleted': {
-    // In test/system/clients/namespace-undo.test.ts.
+    // In test/release/clients/namespace-undo.test.ts.
     elsewhere: ['If a Kubernetes namespace was deleted'],
     before: {
       async [LOOKS](testbed) {
@@ -136,8 +136,21 @@ export const cases: Readonly<Record<Exclude<Runbook, 'host-reinstalled'>, Runboo
     },
   },
   'quota-reached': {
-    before: { [LOOKS]: fillQuota, 'Or raise the quota': fillQuota },
-    after: { 'Delete keys and compact the history': (testbed) => put(testbed, 'room', 'again') },
+    before: {
+      [LOOKS]: fillQuota,
+      // The first endpoint lags, so that it answers from a state without the previous command.
+      async 'Delete keys and compact the history'({ site }) {
+        await site.run('synod failover node-2');
+        await site.succeeds('synod fault inject slow-links node-1 --partition deafen --delay 300ms --yes');
+      },
+      'Or raise the quota': fillQuota,
+    },
+    after: {
+      async 'Delete keys and compact the history'(testbed) {
+        await testbed.site.succeeds('synod fault heal');
+        await put(testbed, 'room', 'again');
+      },
+    },
   },
   'disk-full': {
     obstacle: ({ smallDisk }) => (smallDisk === null ? 'only root can mount a small disk' : null),

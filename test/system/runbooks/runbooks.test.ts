@@ -1,12 +1,15 @@
 /** Each runbook is followed on a cluster that has its trouble: every command as written, then a client's write and read. */
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';
 import { until } from '../../fixtures/until.ts';
 import { cases, type Testbed } from './cases.ts';
 import { sectionsOf, type WrittenCommand } from '../../fixtures/runbooks/page.ts';
 import { Site } from './site.ts';
 
+type Runbook = keyof typeof cases;
+
+const RUNBOOKS = Object.keys(cases) as Runbook[];
 const SEEN_WITHIN_MS = 60_000;
 const IMPAIRED = 3;
 
@@ -17,33 +20,47 @@ function isOnlyRecurring(status: string): boolean {
   return allWork && others.length > 0 && others.every((point) => point.endsWith('on several occasions.'));
 }
 
+/** The quota and db1's disk are small until their runbooks have enlarged them. */
+async function createCluster(site: Site, first: Runbook): Promise<Testbed> {
+  const isAhead = (runbook: Runbook) => RUNBOOKS.indexOf(first) <= RUNBOOKS.indexOf(runbook);
+  const quota = isAhead('quota-reached') ? '8MiB' : '2GiB';
+  const disk = isAhead('disk-full') ? 'small' : 'large';
+  await site.open();
+  await site.succeeds(
+    `synod cluster create orders --hosts db1,db2,db3 --quota ${quota} --data-dir db1=${site.dir}/${disk}`,
+  );
+  const client = await site.newClient();
+  await client.put('first', 'kept');
+  return { site, client };
+}
+
+async function follow(site: Site, { line, exitCode }: WrittenCommand): Promise<true> {
+  // The one thing that is not as written: a test may not use a folder in /srv.
+  const { code, said } = await site.run(line.replace('/srv/large', join(site.dir, 'large')));
+  const isMended = exitCode === 0 && code === IMPAIRED && line.includes('--exit-code') && isOnlyRecurring(said);
+  expect(isMended ? 0 : code, said).toBe(exitCode);
+  if (line.startsWith('synod cluster access')) await site.useAccess(line);
+  return true;
+}
+
 describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
-  const site = new Site();
-  let testbed: Testbed;
+  let sharedSite: Site | null = null;
+  let testbed: Testbed | null = null;
 
-  beforeAll(async () => {
-    await site.open();
-    await site.succeeds(
-      `synod cluster create orders --hosts db1,db2,db3 --quota 8MiB --data-dir db1=${site.dir}/small`,
-    );
-    testbed = { site, client: await site.newClient() };
-    await testbed.client.put('first', 'kept');
-  }, 400_000);
-  afterAll(async () => {
+  async function discardCluster(): Promise<void> {
+    const site = sharedSite;
     testbed?.client.close();
-    await site.close();
-  }, 120_000);
-
-  async function follow({ line, exitCode }: WrittenCommand): Promise<true> {
-    // The one thing that is not as written: a test may not use a folder in /srv.
-    const { code, said } = await site.run(line.replace('/srv/large', join(site.dir, 'large')));
-    const isMended = exitCode === 0 && code === IMPAIRED && line.includes('--exit-code') && isOnlyRecurring(said);
-    expect(isMended ? 0 : code, said).toBe(exitCode);
-    if (line.startsWith('synod cluster access')) await site.useAccess(line);
-    return true;
+    [sharedSite, testbed] = [null, null];
+    await site?.close();
   }
 
-  it.for(Object.keys(cases) as (keyof typeof cases)[])('%s', async (runbook, { skip }) => {
+  // A runbook that has failed may leave its trouble behind, so the next one gets a new cluster.
+  afterEach(({ task }) => (task.result?.state === 'fail' ? discardCluster() : undefined));
+  afterAll(discardCluster);
+
+  it.for(RUNBOOKS)('%s', async (runbook, { skip }) => {
+    const site = (sharedSite ??= new Site());
+    const own = (testbed ??= await createCluster(site, runbook));
     const { before, after = {}, elsewhere = [], obstacle } = cases[runbook];
     const why = obstacle?.(site) ?? null;
     skip(why !== null, why ?? '');
@@ -52,15 +69,17 @@ describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
       expect.arrayContaining(Object.keys({ ...before, ...after })),
     );
     for (const { heading, commands } of sections) {
-      await before[heading]?.(testbed);
+      await before[heading]?.(own);
       // Those that only look are repeated, because a status takes some seconds to follow.
       const onlyLooks = ['Symptoms', 'Verify the result'].includes(heading);
       for (const command of commands)
-        await (onlyLooks ? until(command.line, () => follow(command), SEEN_WITHIN_MS) : follow(command));
-      await after[heading]?.(testbed);
+        await (onlyLooks || command.isRepeatable
+          ? until(command.line, () => follow(site, command), SEEN_WITHIN_MS)
+          : follow(site, command));
+      await after[heading]?.(own);
     }
-    await until("a client's put", () => testbed.client.put('followed', runbook));
-    expect(Buffer.from((await testbed.client.get('first'))?.value ?? []).toString()).toBe('kept');
+    await until("a client's put", () => own.client.put('followed', runbook));
+    expect(Buffer.from((await own.client.get('first'))?.value ?? []).toString()).toBe('kept');
   });
 });
 
