@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, Locator } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { clusterTabs } from '../../../app/route/route.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
@@ -52,6 +52,14 @@ describe.skipIf(!runs)('the console', () => {
     expect(result).toMatchObject({ ok: true, residue: [] });
     rmSync(stateDir, { recursive: true });
   }, 60_000);
+
+  // A test that has failed may leave a dialog, a fault or a stopped node behind, which would fail the next tests too.
+  afterEach(async ({ task }) => {
+    if (task.result?.state !== 'fail') return;
+    for (const words of [['fault', 'heal'], ...nodeNames.map((name) => ['node', 'start', name])])
+      await startSynod(['--state', stateDir, ...words]).exited;
+    await console.page.keyboard.press('Escape');
+  });
 
   const at = (id: string): Locator => cluster.at(id);
   const tab = (name: string) => console.page.getByRole('link', { name: new RegExp(`^${name}`) });
@@ -196,6 +204,8 @@ describe.skipIf(!runs)('the console', () => {
     await cluster.goTo('Charts');
     await at('charts-pause').click();
     await shown(at('charts-behind'), / ago/);
+    // Until the paused period has loaded, a live sample that was on its way can still lengthen the axis under the keys.
+    await at('charts').getByText('Loading…').first().waitFor({ state: 'detached' });
     // The axis of this young cluster begins at its birth. Two pages are a fifth of it.
     expect(shownMs()).toBeLessThanOrEqual(300_000);
     const edge = async (name: string) =>
