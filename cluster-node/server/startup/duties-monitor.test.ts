@@ -46,3 +46,19 @@ test.each([
   rmSync(path, { recursive: true });
   expect(await check()).toBe(false);
 });
+
+test('a follower hears each change of the duties, and keeps them while the file is damaged', async () => {
+  const path = join(temporaryDisk(), 'duties.json');
+  const watch = new DutiesFileMonitor(path, pino({ enabled: false }));
+  const heard: (number | undefined)[] = [];
+  watch.follow((file) => heard.push(file?.duties.revision));
+  const withRevision = (revision: number) => serializeDuties({ duties: { revision }, secrets: {} });
+  for (const text of [withRevision(1), '{', withRevision(20)]) {
+    writeFileSync(path, text);
+    await watch.poll();
+    await watch.poll();
+  }
+  rmSync(path);
+  await watch.poll();
+  expect(heard).toEqual([undefined, 1, 20, undefined]);
+});
