@@ -2,8 +2,9 @@ import { existsSync, mkdtempSync, rmSync, utimesSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { accepted, open, segmentPaths } from '../../storage/storage-under-test.ts';
+import { accepted, entry, open, segmentPaths } from '../../storage/storage-under-test.ts';
 import { DataFileGuard } from './file-guard.ts';
+import type { SnapshotManager } from './snapshots.ts';
 
 /** A guard of real files, for which no snapshot can be written. */
 async function guarded() {
@@ -11,7 +12,7 @@ async function guarded() {
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   const dataDir = join(root, 'data');
   const { storage, write } = await open(dataDir);
-  const takeNow = vi.fn<() => Promise<void>>(() => Promise.reject(new Error('no space')));
+  const takeNow = vi.fn<SnapshotManager['takeNow']>(() => Promise.reject(new Error('no space')));
   const acknowledged: number[] = [];
   const guard = new DataFileGuard({
     dataDir,
@@ -19,7 +20,7 @@ async function guarded() {
     snapshots: { newestFile: null, takeNow },
     alarms: { raise: () => undefined, raiseFor: () => undefined, clear: () => undefined },
     state: () => expect.unreachable(),
-    acceptedAbove: () => [],
+    acceptedAbove: (slot) => [1, 2].filter((one) => one > slot).map((one) => entry(one, 1025, 'value')),
     onDurable: (upTo) => acknowledged.push(upTo),
   });
   const accept = async (slot: number) => {
@@ -54,4 +55,23 @@ test('nothing is acknowledged from the write on that finds its segment missing',
   await guard.poll();
   expect([takeNow.mock.calls.length, acknowledged]).toEqual([2, []]);
   await storage.close();
+});
+
+test('a lost log is replaced by a snapshot and a new log, and only then are its writes acknowledged', async () => {
+  const { dataDir, storage, guard, accept, acknowledged, takeNow } = await guarded();
+  takeNow.mockImplementation(async (_, onBegin) => onBegin(1));
+  await accept(1);
+  // This check has begun before the loss, and must not be taken for a check after it.
+  const earlier = Promise.withResolvers<never[]>();
+  vi.spyOn(storage.files, 'lost').mockReturnValueOnce(earlier.promise);
+  void guard.poll();
+  for (const path of segmentPaths(dataDir)) rmSync(path);
+  const rechecked = guard.recheck();
+  earlier.resolve([]);
+  expect([await rechecked, await guard.recheck()]).toEqual([true, false]);
+  expect([acknowledged, storage.firstSlot]).toEqual([[1, 1], 2]);
+  await storage.close();
+  const again = await open(dataDir, 1);
+  expect(again.storage.recovered.accepted.map(({ slot }) => slot)).toEqual([2]);
+  await again.storage.close();
 });

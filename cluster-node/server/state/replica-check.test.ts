@@ -194,3 +194,26 @@ it('notes a member whose log differs, also across a restart, until it agrees at 
   hear(2, 9);
   expect([...seen.differing]).toEqual([]);
 });
+
+it('is not confirmed by a node of an earlier release whose hash differs', () => {
+  const { logs, digest } = nodeAt(1030, { isEarlier: true, configuration: configurationOf(2) });
+  digest(2, 'changes', 1024, hex(7));
+  logs.confirmAgain();
+  for (let nowMs = 50; nowMs < 1000; nowMs += 50) logs.tick(nowMs);
+  expect(logs.standing).toBe('inDoubt');
+});
+
+it('is not confirmed by nodes of an earlier release that are silent', () => {
+  const { logs } = nodeAt(5, { isEarlier: true });
+  for (let nowMs = 50; nowMs < 1000; nowMs += 50) logs.tick(nowMs);
+  logs.confirmAgain();
+  expect(logs.standing).toBe('unconfirmed');
+});
+
+it('takes requests and empty proposals from a peer that is not compared yet, but no values', () => {
+  const { logs } = nodeAt(5);
+  const entry = { slot: 6, ballot: 1026, value: new Uint8Array(0), digest: 0 };
+  const accept = { kind: 'accept', ballot: 1026, decidedUpTo: 5 } as const;
+  const messages = [REQUEST, { ...accept, entries: [] }, { ...accept, entries: [entry] }];
+  expect(messages.map((message) => logs.admits(2, message))).toEqual([true, true, false]);
+});

@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pino } from 'pino';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { createHelloFrame } from '../peer/codec.ts';
@@ -13,6 +13,7 @@ import { decodeSnapshotFrame, encodeSnapshotFrame } from '../peer/snapshot-frame
 import { openSnapshotStore, SnapshotStore } from '../../storage/snapshot-store.ts';
 import { AlarmRegistry } from '../events/alarms.ts';
 import { WorkProgressMeter } from '../telemetry/work-meter.ts';
+import { snapshotSinkOf } from './snapshot-sink.ts';
 import { SnapshotManager } from './snapshots.ts';
 import { StateAudit } from './state-audit.ts';
 
@@ -25,10 +26,12 @@ async function openSnapshots() {
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const audit = new StateAudit(1);
   const done: string[] = [];
+  const store = await openSnapshotStore({ dataDir, clusterId });
+  const alarms = new AlarmRegistry({ record: () => undefined });
   const snapshots = new SnapshotManager({
     grantors: { save: () => Promise.resolve(), load: () => Promise.resolve() },
     work: new WorkProgressMeter(),
-    store: await openSnapshotStore({ dataDir, clusterId }),
+    store,
     hello: createHelloFrame(self, { clusterId, incarnation: 'first', log: { syncedUpTo: 0 } }),
     tls: { ca: '', cert: '', key: '' },
     rule,
@@ -36,11 +39,11 @@ async function openSnapshots() {
     recorder: { event: () => undefined },
     peers: () => [],
     audit,
-    alarms: new AlarmRegistry({ record: () => undefined }),
+    alarms,
     waitForLog: () => Promise.resolve(),
     trim: (slot) => done.push(`trim ${slot}`),
   });
-  return { snapshots, audit, done, dataDir };
+  return { snapshots, audit, done, dataDir, store, alarms };
 }
 
 test('the newest snapshot that falls due during another is written next, and an extra one trims nothing', async () => {
@@ -138,4 +141,36 @@ test('a peer gets no snapshot that is disputed, or that is newer than it has ask
   expect([await offeredSlot(snapshots, 2048), await offeredSlot(snapshots, 2047)]).toEqual([2048, 1024]);
   for (const member of [1, 2]) audit.note(member, { slot: 2048, digest: `a${member}` }, [1, 2, 3]);
   expect(await offeredSlot(snapshots)).toBe(1024);
+});
+
+test('a failed snapshot trims nothing and raises an alarm, until a later attempt succeeds', async () => {
+  const { snapshots, machine, store, alarms, done } = await withSnapshotsAt(1024);
+  const state = { machine, configuration: firstConfiguration([self]) };
+  const write = vi.spyOn(store, 'write').mockRejectedValueOnce(new Error('no space'));
+  while (machine.appliedUpTo < 2048) machine.apply(machine.appliedUpTo + 1, new Uint8Array(0));
+  snapshots.take(machine, state.configuration, {});
+  await expect.poll(() => snapshots.isAtRest).toBe(true);
+  snapshots.retry(() => state, 0);
+  expect([snapshots.isAtRest, alarms.list().map(({ kind }) => kind), done]).toEqual([true, ['snapshotFailed'], []]);
+  snapshots.retry(() => state, performance.now() + 60_000);
+  await expect.poll(() => snapshots.isAtRest).toBe(true);
+  expect([write.mock.calls.length, alarms.list(), done]).toEqual([2, [], ['trim 1024']]);
+});
+
+test("a peer's snapshot is stored and built once it has arrived whole", async () => {
+  const [peer, { store }] = [await withSnapshotsAt(1024), await openSnapshots()];
+  const [offer, bytes] = [peer.snapshots.newest!, readFileSync(peer.store.pathOf(1024))];
+  const built: number[] = [];
+  const sink = snapshotSinkOf(store, {
+    work: new WorkProgressMeter(),
+    onBegin: () => undefined,
+    build: (stream) => KeyValueMachine.restore(stream),
+    onComplete: (snapshot) => built.push(snapshot.built.appliedUpTo),
+  });
+  await sink.begin(offer);
+  await sink.append([bytes]);
+  await expect(sink.append([bytes])).rejects.toThrow('more bytes came than were offered');
+  await sink.finish();
+  await sink.leave();
+  expect([built, await store.slots()]).toEqual([[1024], [1024]]);
 });

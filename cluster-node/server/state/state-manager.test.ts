@@ -51,6 +51,7 @@ test('two states of peers that a slow disk let through together take over one af
 
 test.for([
   { isOlder: false, slot: 131_072, isTaken: true },
+  { isOlder: false, slot: 2, isTaken: false },
   { isOlder: true, slot: 131_072, isTaken: false },
   { isOlder: true, slot: 1_048_576, isTaken: true },
 ])('beside an older member ($isOlder), the snapshot of slot $slot is taken: $isTaken', ({ isOlder, slot, isTaken }) => {

@@ -57,7 +57,7 @@ export async function runBackupJob(): Promise<number> {
     const job = jobIn(line);
     // Archiving jobs keep their priority: they are short, and must keep up even on a busy host.
     if (!['sendPiece', 'findEnds', 'checkChain'].includes(job.kind)) lowerPriority();
-    await carryOut(job, { input: rest, onProgress });
+    await carryOutBackupJob(job, { input: rest, output: process.stdout, onProgress });
     return 0;
   } catch (error) {
     writeSync(process.stderr.fd, `${(error as Error).message}\n`);
@@ -97,9 +97,9 @@ function jobIn(line: string): BackupJob {
   }
 }
 
-async function carryOut(
+export async function carryOutBackupJob(
   job: BackupJob,
-  { input, onProgress }: { input: ByteChunks; onProgress: () => void },
+  { input, output, onProgress }: { input: ByteChunks; output: NodeJS.WritableStream; onProgress: () => void },
 ): Promise<void> {
   async function* moving(bytes: ByteChunks) {
     for await (const segment of bytes) {
@@ -119,7 +119,7 @@ async function carryOut(
   const toWrite = async (to: BackupJobOf<'send' | 'sendPiece'>) =>
     watched(await storeOf(to.store, onProgress, (await isOnLogDisk(to)) ? to.keepFreeBytes : 0));
   const print = (result: BackupMetadata | UnreadableBackup | ArchiveExtent | BackupChainCheck) =>
-    writeAndWait(process.stdout, Buffer.from(`${JSON.stringify(result)}\n`));
+    writeAndWait(output, Buffer.from(`${JSON.stringify(result)}\n`));
   switch (job.kind) {
     case 'take': {
       const own = new FolderBackupStorage(job.folder, job.keepFreeBytes);
@@ -136,7 +136,7 @@ async function carryOut(
       );
     }
     case 'send':
-      return send(job, await toWrite(job));
+      return send(job, await toWrite(job), output);
     case 'sendPiece': {
       const { piece, recipients, sentBy, link } = job;
       const [store, isEncrypted] = [await toWrite(job), recipients.length > 0];
@@ -158,15 +158,15 @@ async function carryOut(
       return;
     case 'read':
       for await (const segment of watched(await storeOf(job.store, onProgress)).read(job.name))
-        await writeAndWait(process.stdout, segment);
+        await writeAndWait(output, segment);
       return;
     case 'listPieces': {
       const store = watched(await storeOf(job.store, onProgress));
-      return writeAndWait(process.stdout, Buffer.from(await listArchivedSegments(store, job)));
+      return writeAndWait(output, Buffer.from(await listArchivedSegments(store, job)));
     }
     case 'readPieces':
       for await (const bytes of streamBackupFiles(watched(await storeOf(job.store, onProgress)), job.names))
-        await writeAndWait(process.stdout, bytes);
+        await writeAndWait(output, bytes);
   }
 }
 
@@ -240,7 +240,11 @@ async function encrypted(bytes: AsyncIterable<Uint8Array>, recipients: readonly 
 }
 
 /** Prunes only after the newest backup has arrived, and only what a node of this cluster has put there. */
-async function send({ folder, clusterId, notes, keep }: BackupJobOf<'send'>, store: BackupStorage): Promise<void> {
+async function send(
+  { folder, clusterId, notes, keep }: BackupJobOf<'send'>,
+  store: BackupStorage,
+  output: NodeJS.WritableStream,
+): Promise<void> {
   const names = await store.names();
   const noted = backupsWithMetadata(names, clusterId);
   const there = noted.filter(({ isThere }) => isThere);
@@ -271,5 +275,5 @@ async function send({ folder, clusterId, notes, keep }: BackupJobOf<'send'>, sto
     (await pruneBackups(store, [...old, ...unfinished])) ??
     (oldest ? await pruneArchivedSegments(store, oldest) : null) ??
     (oldest && previous ? await pruneSegmentReceipts(store, { oldest, previous }) : null);
-  if (reason !== null) await writeAndWait(process.stdout, Buffer.from(reason));
+  if (reason !== null) await writeAndWait(output, Buffer.from(reason));
 }

@@ -280,3 +280,10 @@ it('tells all nodes that a backup has stayed on its host, until one has left it'
   await site.pass(MINUTE);
   expect(reported()).toEqual([undefined, undefined, undefined]);
 });
+
+it('does not count a backup at the former destination as sent after the settings have changed', async () => {
+  const site = await new Site(6 * HOUR).start(1, 2, 3);
+  await site.pass(20 * MINUTE);
+  const sent = (revision: number) => site.host(2).keeper?.sentUnixMs(revision);
+  expect([sent(1), sent(2)]).toEqual([site.taken[0]?.createdAtUnixMs, 0]);
+});

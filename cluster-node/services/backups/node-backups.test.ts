@@ -1,0 +1,92 @@
+/** A single node with real jobs and a real folder as its destination. */
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Decrypter, generateIdentity, identityToRecipient } from 'age-encryption';
+import { pino } from 'pino';
+import { expect, onTestFinished, test } from 'vitest';
+import { temporaryDisk } from '../../../test/fixtures/temporary-disk.ts';
+import { until } from '../../../test/fixtures/until.ts';
+import { exampleMember } from '../../programs/simulator/example-member.ts';
+import type { DutiesFile } from '../../shared/contract/services/duties.ts';
+import { parseArchivedSegmentName } from '../../shared/contract/services/segments.ts';
+import { ArchivedSegmentReader } from '../../shared/formats/segment-format.ts';
+import { entry } from '../../storage/storage-under-test.ts';
+import { NodeBackups } from './node-backups.ts';
+
+const CLUSTER = 'c-test0001';
+const checksumAt = (slot: number) => 101 * slot;
+
+/** `file` null: the duties cannot be read. */
+function startNode(file: DutiesFile | null) {
+  const program = process.argv.splice(1, 1, join(import.meta.dirname, '../../../test/fixtures/backup-job.ts'));
+  const dataDir = temporaryDisk();
+  const node = { slot: 5, keptFrom: null as number | null };
+  const applied = async () => ({ slot: node.slot, revision: node.slot, checksum: checksumAt(node.slot) });
+  const config = { clusterId: CLUSTER, clusterName: 'test' };
+  const backups = new NodeBackups({
+    loaded: { config, self: exampleMember(1), dataDir, dutiesPath: 'duties', peerTls: { ca: '', cert: '', key: '' } },
+    everyMs: 3_600_000,
+    duties: { follow: (listener) => listener(file), loaded: Promise.resolve(), areUnknown: file === null },
+    logger: pino({ enabled: false }),
+    standing: () => ({ leads: true, hasQuorum: true, voters: [1] }),
+    peers: () => [],
+    tell: () => undefined,
+    stateBytes: () => 100,
+    snapshot: async () => ({ ...(await applied()), bytes: [Buffer.from('the state')], close: () => undefined }),
+    history: {
+      generationId: CLUSTER,
+      log: () => ({ appliedUpTo: node.slot, checksumAt }),
+      catchUp: async () => undefined,
+    },
+    log: {
+      applied,
+      cut: async () => ({ ...(await applied()), untilUnixMs: Date.now() }),
+      nowUnixMs: () => Date.now(),
+      tell: () => undefined,
+      isAgreed: () => true,
+      standing: () => ({ leads: true, isAble: true, appliedUpTo: node.slot }),
+      log: {
+        firstSlot: 1,
+        bytesBetween: () => 100,
+        readEntries: async (from) => [from, from + 1].map((slot) => entry(slot, 1, `value ${slot}`)),
+      },
+      keep: (retention) => (node.keptFrom = retention?.fromSlot ?? null),
+      keptBytes: () => 0,
+    },
+  });
+  onTestFinished(() => {
+    backups.close();
+    process.argv.splice(1, 1, ...program);
+  });
+  return { node, backups, dataDir };
+}
+
+test('a node sends an encrypted backup, keeps the log after it, and archives that log when it stops', async () => {
+  const [path, identity] = [temporaryDisk(), await generateIdentity()];
+  const settings = { store: { kind: 'folder' as const, path }, recipients: [await identityToRecipient(identity)] };
+  const { node, backups } = startNode({ duties: { revision: 1, backups: settings }, secrets: {} });
+  await until('the backup is found at the destination', () => (backups.schedule(), node.keptFrom === 6), 120_000);
+  expect(backups.report()).toMatchObject({ sent: { revision: 5 }, log: { restorable: { slot: 5 } } });
+  node.slot = 8;
+  await backups.prepareStop()?.();
+
+  const decrypter = new Decrypter();
+  decrypter.addIdentity(identity);
+  const read = async (name = '') => Buffer.from(await decrypter.decrypt(readFileSync(join(path, name))));
+  expect(String(await read(globSync('*.backup.age', { cwd: path })[0]))).toContain('the state');
+  const segment = globSync('*/**', { cwd: path })
+    .flatMap((name) => parseArchivedSegmentName(name) ?? [])
+    .find(({ lastSlot }) => lastSlot === 8);
+  const reader = new ArchivedSegmentReader(segment ?? expect.unreachable('no segment ends at slot 8'));
+  const values = reader.add(await read(segment?.name)).map(({ value }) => String(Buffer.from(value)));
+  expect(values).toEqual(['value 6', 'value 7', 'value 8']);
+  expect(reader.end()).toMatchObject({ firstSlot: 6, revision: 8, checksum: checksumAt(8) });
+});
+
+test('a node that cannot read its duties keeps its whole log, and takes no backup, which might be unencrypted', async () => {
+  const { node, backups, dataDir } = startNode(null);
+  const result = await backups.test({ testId: 't', timeoutMs: 60_000 });
+  backups.schedule();
+  expect(result).toMatchObject({ state: 'failed', reason: expect.stringContaining('duties cannot be used') });
+  expect([node.keptFrom, globSync('**/*.backup', { cwd: dataDir })]).toEqual([1, []]);
+});
