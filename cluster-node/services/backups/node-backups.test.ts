@@ -77,8 +77,9 @@ test('a node sends an encrypted backup, keeps the log after it, and archives tha
   const segment = globSync('*/**', { cwd: path })
     .flatMap((name) => parseArchivedSegmentName(name) ?? [])
     .find(({ lastSlot }) => lastSlot === 8);
-  const reader = new ArchivedSegmentReader(segment ?? expect.unreachable('no segment ends at slot 8'));
-  const values = reader.add(await read(segment?.name)).map(({ value }) => String(Buffer.from(value)));
+  if (segment === undefined) throw new Error('no segment ends at slot 8');
+  const reader = new ArchivedSegmentReader(segment);
+  const values = reader.add(await read(segment.name)).map(({ value }) => String(Buffer.from(value)));
   expect(values).toEqual(['value 6', 'value 7', 'value 8']);
   expect(reader.end()).toMatchObject({ firstSlot: 6, revision: 8, checksum: checksumAt(8) });
 });

@@ -34,9 +34,11 @@ export async function benchPrevious(args: readonly string[]): Promise<void> {
   });
   const rows = selectRows([...nodeRows, statusRow], values.only);
   const size = { rounds: parseCount('rounds', values.rounds), scale: parseScale(values.scale) };
+  const onNodes = nodeRows.filter((row) => rows.includes(row));
   const results = await compareClusters({
-    ...size,
-    rows: nodeRows.filter((row) => rows.includes(row)),
+    scale: size.scale,
+    rounds: onNodes.length > 0 ? size.rounds : 0,
+    rows: onNodes,
     alone: true,
     beside: Object.keys(COMMIT_OF).slice(-1),
     out: join(root, 'node_modules/.cache/bench-previous.json'),
