@@ -292,6 +292,7 @@ function momentOf(observation: NodeObservation, at: number): ReplayedNodeState {
     isStill: false,
     absence: way && { way, text: '' },
     alarms: sample?.activeAlarms ?? [],
+    slowSyncs: { slowSyncMs: sample?.slowSyncMs, slowSyncPauseMs: sample?.slowSyncPauseMs },
     refusals: sample?.refusals,
     pathFlaws: sample?.pathFlaws,
   };

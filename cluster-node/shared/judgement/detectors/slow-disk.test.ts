@@ -24,7 +24,7 @@ it.each([
   ['slow syncs after three seconds, until two fast seconds', 'ssss.s...', '..#####..'],
   ['no short spike', 'ss....S....ss', '.............'],
   ['stalls among fast syncs, and each further stall at once', 'SSSS...S...S', '..###..##..#'],
-  ['an idle disk as it was, for 15 s', `sss${'_'.repeat(17)}`, `..${'#'.repeat(17)}.`],
+  ['an idle disk as it was, for 15 s', `sss${'_'.repeat(17)}`, `..${'#'.repeat(16)}..`],
   ['no idle disk after a single stall', 'SSSS___', '..###..'],
   ['no pause of the process, even if its sync ends a second later', 'pSpSpS', '......'],
   ['no full disk', 'ffff', '....'],

@@ -28,7 +28,7 @@ import {
 import { anomalyThreshold, highest, lowerQuartile, total, type ValueGetter } from '../../../shared/statistics.ts';
 import { type ClientEffect, type DetectedCause, type EffectReach, type NamedCause, nodeSeriesKeys } from './cause.ts';
 import { trafficInPeriod } from './culprits.ts';
-import { failedCallCount, risingEpisodes, sustainedEpisodes, totalRateIn } from './experience.ts';
+import { baselinePeriodBefore, failedCallCount, risingEpisodes, sustainedEpisodes, totalRateIn } from './experience.ts';
 import {
   diskHangOf,
   type IndexedIncidentFacts,
@@ -150,7 +150,7 @@ function stops(facts: IndexedIncidentFacts): ClientEffect[] {
  * cannot record their attempts, so this looks for them at the other nodes.
  */
 function untilServedElsewhere(facts: IndexedIncidentFacts, node: NodeIncidentFacts, period: Period): Period {
-  const before = periodEndingAt(period.fromUnixMs, RECENT_WRITES_MS);
+  const before = baselinePeriodBefore(widenPeriod(period, MIN_STOP_MS / 2));
   const own = itemsDuring(node.samples, period);
   if (own.some(failedCallCount) && own.slice(-PATIENCE_MS / 1000).some(failedCallCount)) return toPeriod(period);
   if (!hadWriters(node, period)) return periodEndingAt(period.fromUnixMs, 0);

@@ -287,7 +287,6 @@ test.each([
   ['revokes abandoned leases', [revoked, revoked], []],
   ['revokes abandoned leases and loses its own', [revoked, revoked, { ...lost, ...client('batch') }], []],
   ['revokes only two leases', [revoked, lost], []],
-  ['keeps a lock', [held(7), held(7)], ['revokeLeases batch at 10.0.0.7']],
   ['takes a lock repeatedly', [held(7), held(9)], []],
 ])('advice about a client that %s', (_, conflicts, expected) => {
   for (const [index, conflict] of conflicts.entries()) {
@@ -297,6 +296,14 @@ test.each([
   expect(advised()).toEqual(expected);
   expect(named()).toHaveLength(expected.length);
   expect(JSON.stringify(withoutClientNames(facts))).not.toContain('batch');
+});
+
+test('a client that keeps a lock for which others give up is named, but may be a primary', () => {
+  for (const index of [0, 1]) {
+    record(30 + 10 * index, []);
+    node(2).traffic![index]!.conflicts = [held(7)];
+  }
+  expect([named(), advised()]).toEqual([['lockHeld'], []]);
 });
 
 test.each([

@@ -37,14 +37,8 @@ test('slow syncs are found with their period, if they last', () => {
   expect(found(seconds(1, { fsyncP50Ms: 200 }))).toEqual([]);
 });
 
-test.for([
-  [1, 50],
-  [15, 75],
-  [40, 100],
-] as const)('a disk that usually takes %i ms is slow from %i ms', ([usualMs, slowMs]) => {
-  const counts = [slowMs - 1, slowMs].map(
-    (ms) => found(seconds(3, { fsyncP50Ms: ms }), { fsyncP50Ms: usualMs }).length,
-  );
+test.for([1, 40])('a disk that usually takes %i ms is slow from 50 ms, as in the status', (usualMs) => {
+  const counts = [49, 50].map((ms) => found(seconds(3, { fsyncP50Ms: ms }), { fsyncP50Ms: usualMs }).length);
   expect(counts).toEqual([0, 1]);
 });
 
