@@ -30,6 +30,8 @@ export const auditEntrySchema = z.object({
   /** null: the console did not see the operation end. */
   endedAtUnixMs: z.number().nullable(),
   result: z.enum(['succeeded', 'failed', 'unknown']),
+  /** The operator has stopped it. Its result is then not known, because it may have stopped in the middle of a step. */
+  isCancelled: z.literal(true).optional(),
   /** One sentence. */
   outcome: z.string().nullable(),
   /** What the failure recommended at that time. Missing if there was no failure, and in entries of older releases. */
@@ -59,6 +61,9 @@ export const auditEntrySchema = z.object({
   ),
 });
 export type AuditEntry = z.infer<typeof auditEntrySchema>;
+
+export const auditResultOf = ({ result, isCancelled }: Pick<AuditEntry, 'result' | 'isCancelled'>) =>
+  isCancelled ? 'cancelled' : result;
 
 export const auditQuerySchema = z.object({
   limit: z.number().int().min(1).max(10_000),

@@ -10,7 +10,7 @@ import {
   encryptedCaKeySchema,
   clusterRecordStatusSchema,
 } from './adoption.ts';
-import { baseCall } from './call.ts';
+import { baseCall, optionalWhySchema } from './call.ts';
 import { certificateFilesSchema } from './cas.ts';
 import { certificateRotationRequestSchema } from './certificates.ts';
 import { consentSchema } from './consent.ts';
@@ -50,6 +50,8 @@ export const clusterPlanSchema = objectionsSchema.extend({
   runs: changePreviewSchema.shape.runs.optional(),
   /** The restarts may lose the quorum, even with three or more voters. The consent must accept that. */
   stopsWrites: z.boolean().optional(),
+  /** One line for each setting that changes. Missing for a new cluster, and from engines of earlier releases. */
+  settingChanges: z.array(z.string()).optional(),
   /** Number of steps on all hosts. 0: nothing to do. */
   changes: z.number().int(),
 });
@@ -89,10 +91,10 @@ export const newClusterRequestSchema = z.object({
 /** The input type: fields with a default are optional. */
 export type NewClusterRequest = z.input<typeof newClusterRequestSchema>;
 
-const configureRequestSchema = clusterTimeoutsSchema.extend({
-  clusterId: clusterIdSchema,
-  settings: settingsChangeSchema.optional(),
-});
+const wantedSettingsSchema = clusterTimeoutsSchema.extend({ settings: settingsChangeSchema.optional() });
+export type WantedSettings = z.infer<typeof wantedSettingsSchema>;
+
+const configureRequestSchema = wantedSettingsSchema.extend({ clusterId: clusterIdSchema, why: optionalWhySchema });
 export type ConfigureClusterRequest = z.infer<typeof configureRequestSchema>;
 
 /** The user name is also used in file names. It cannot be the console's name, which contains a colon. */
@@ -104,9 +106,14 @@ export const certificateUserSchema = z
 const consent = consentSchema.optional();
 
 export const clusterCalls = {
-  /** Plans a new cluster or changes to an existing one. Changes nothing on any host. */
+  /** Plans a new cluster or changes to an existing one. `configure`: as if these values were saved. Changes nothing. */
   plan: baseCall
-    .input(z.union([newClusterRequestSchema, z.object({ clusterId: clusterIdSchema })]))
+    .input(
+      z.union([
+        newClusterRequestSchema,
+        z.object({ clusterId: clusterIdSchema, configure: wantedSettingsSchema.optional() }),
+      ]),
+    )
     .output(clusterPlanSchema),
   /**
    * Carries out the plan for the cluster of this name. `plan`: the hash of that plan; refused if the hosts or the
@@ -126,7 +133,9 @@ export const clusterCalls = {
       }),
     )
     .output(operationStartedSchema.extend({ clusterId: clusterIdSchema })),
-  create: baseCall.input(newClusterRequestSchema).output(operationStartedSchema.extend({ clusterId: clusterIdSchema })),
+  create: baseCall
+    .input(newClusterRequestSchema.extend({ why: optionalWhySchema }))
+    .output(operationStartedSchema.extend({ clusterId: clusterIdSchema })),
   /** Continues provisioning from the step that failed. */
   resume: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(operationStartedSchema),
   /** Restarts the nodes one at a time, the leader last. Refused while changes are pending. */

@@ -1,7 +1,7 @@
 /** Changing a host's name, address or login, and the effect on the clusters whose nodes it carries. */
 import * as z from 'zod';
 import { addressInputSchema } from './address.ts';
-import { baseCall } from './call.ts';
+import { baseCall, optionalWhySchema } from './call.ts';
 import { consentSchema } from './consent.ts';
 import { hostNetworkChangeSchema } from './host-network.ts';
 import { jumpHostsInputSchema, hostAuthSchema, sshTransportSchema } from './login.ts';
@@ -29,6 +29,7 @@ export const hostChangeSchema = z.object({
   fingerprint: z.string().optional(),
   /** The consents that the preview returned. */
   consents: z.array(consentSchema).max(1000).optional(),
+  why: optionalWhySchema,
 });
 export type HostChange = z.infer<typeof hostChangeSchema>;
 

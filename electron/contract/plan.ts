@@ -11,6 +11,8 @@ export const planStepSchema = z.object({
   /** Lines that begin with `- ` and `+ `. Secrets appear as digests only. null: no difference to show. */
   diff: z.string().nullable(),
   why: z.string(),
+  /** The step only writes the plan's `settingChanges` into a node's configuration. */
+  isOfSettings: z.literal(true).optional(),
 });
 
 export const hostPlanSchema = z.object({

@@ -282,6 +282,21 @@ export function changedSettingNames(before: ConfiguredSettings, after: Configure
   return configuredNames.filter((name) => describeSetting(name, before) !== describeSetting(name, after));
 }
 
+/** One line for each changed setting, such as "backup-every: 6h -> 1h". */
+export function describeSettingChanges(before: ConfiguredSettings, after: ConfiguredSettings): string[] {
+  return changedSettingNames(before, after).map((name) => {
+    if (name === 'heartbeatMs' || name === 'electionTimeoutMs')
+      return `${name === 'heartbeatMs' ? 'heartbeat' : 'election-timeout'}: ${before[name]}ms -> ${after[name]}ms`;
+    const { flag, show } = settingTexts[name];
+    return `${flag.slice(2, flag.indexOf(' '))}: ${show(before.settings ?? {})} -> ${show(after.settings ?? {})}`;
+  });
+}
+
+/** Such as "Configure orders (backup-every: 6h -> 1h)". */
+export function titleWithChanges(title: string, changes: readonly string[]): string {
+  return changes.length === 0 ? title : `${title} (${changes.join(', ')})`;
+}
+
 /** The wanted values that wait for an apply. */
 export function pendingSettingsOf(
   cluster: ConfiguredSettings & { lastApplied?: ConfiguredSettings | undefined },

@@ -3,7 +3,7 @@ import { formatBytes } from '../../cluster-node/shared/contract/common/wording.t
 import type { ListedCertificate } from './access.ts';
 import { certificateLabel, certificateStateLabels } from './access-words.ts';
 import type { ClusterAdoption } from './adoption.ts';
-import type { AuditEntry } from './audit.ts';
+import { type AuditEntry, auditResultOf } from './audit.ts';
 import { describeAuthor } from './authors.ts';
 import { type DrillOutcome, type DrillExpectation, expectationLabel } from './drills.ts';
 import type { KeySize, KeySizes } from './key-search.ts';
@@ -23,7 +23,7 @@ export const auditColumns = {
   who: describeAuthor,
   what: (one) => one.title,
   target: (one) => one.cluster ?? one.host ?? '',
-  result: (one) => one.result,
+  result: auditResultOf,
   commands: (one) => (one.isOfOtherConsole ? null : one.commands.length),
   why: (one) => one.why ?? '',
 } satisfies TableColumns<AuditEntry>;

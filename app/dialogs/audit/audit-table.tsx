@@ -4,7 +4,7 @@ import { ChevronRight } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { useState } from 'react';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { AuditEntry } from '../../../electron/contract/audit.ts';
+import { type AuditEntry, auditResultOf } from '../../../electron/contract/audit.ts';
 import { type Operation } from '../../../electron/contract/model.ts';
 import { auditColumns, type TableColumns } from '../../../electron/contract/tables.ts';
 import { useCluster } from '../../live/fleet.ts';
@@ -86,15 +86,16 @@ function Title({ entry, isOpen, onOpen }: { entry: AuditEntry; isOpen: boolean; 
   );
 }
 
-function Result({ operationId, result }: AuditEntry) {
+function Result(entry: AuditEntry) {
+  const { operationId } = entry;
   const operations = useOperations();
   const [newest] = operations;
   const state = operations.some((each) => each.operationId === operationId && isOperationRunning(each))
     ? 'running'
-    : result;
+    : auditResultOf(entry);
   return (
     <span className="flex items-center gap-1.5">
-      <StepStateIcon state={state} />
+      <StepStateIcon state={state === 'cancelled' ? 'skipped' : state} />
       {state}
       {newest?.operationId === operationId && <UndoButton operation={newest} />}
     </span>

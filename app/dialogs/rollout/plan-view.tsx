@@ -27,6 +27,11 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
           {text}
         </p>
       ))}
+      {plan.settingChanges?.map((change) => (
+        <p key={change} className="font-mono font-semibold [overflow-wrap:anywhere]">
+          {change}
+        </p>
+      ))}
       {plan.hash !== null && (
         <p>
           <b className="font-semibold" data-testid="plan-summary">
@@ -111,7 +116,8 @@ const openFirst = new Set<Step['change']>(['update', 'remove']);
 function HostSteps({ host }: { host: HostPlan }) {
   const [toggled, setToggled] = useState<ReadonlySet<string>>(new Set());
   const [all, setAll] = useState(false);
-  const isOpen = (step: Step) => isFolded(step) && (all || openFirst.has(step.change) !== toggled.has(keyOf(step)));
+  const isOpenFirst = (step: Step) => openFirst.has(step.change) && !step.isOfSettings;
+  const isOpen = (step: Step) => isFolded(step) && (all || isOpenFirst(step) !== toggled.has(keyOf(step)));
   const toggle = (step: Step) => {
     const next = new Set(toggled);
     if (!next.delete(keyOf(step))) next.add(keyOf(step));

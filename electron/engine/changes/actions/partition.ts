@@ -25,7 +25,10 @@ import { VERIFY_FAULT_STEP, verifyPartition, whyPartitionUnverified } from './ve
 
 export const partitionAction: ActionKind<ActionOf<'partition'>> & FaultKind<'partition'> = {
   recordedAs: 'faultInject',
-  title: (_, { links }) => `Cut ${pluralize(links.length, 'link')}`,
+  title: ({ members }, { links }) => {
+    const isolated = isolatedBy(links, members);
+    return isolated ? `Isolate ${isolated.name}` : `Partition: ${partitionTitle(links, members)}`;
+  },
   words: (status, { links, ttlMs }) => {
     const { clusterId, name } = status.cluster;
     const isolated = isolatedBy(links, status.members);

@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import {
   type BackupDestination,
+  type BackupSettings,
   backupSettingsSchema,
   formatBackupDestination,
   S3_KEY_SECRET_NAME,
@@ -9,7 +10,12 @@ import {
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type BackupSettingsChange, describeBackupSettings } from '../../../contract/scheduled-backups.ts';
+import {
+  type BackupSettingsChange,
+  describeBackupSettings,
+  formatRetention,
+} from '../../../contract/scheduled-backups.ts';
+import { titleWithChanges } from '../../../contract/settings.ts';
 import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
@@ -53,8 +59,9 @@ export const backupSettingsChange: Change<BackupSettingsChange & { clusterId: st
     const missing = settings?.backupEveryMs === undefined ? 'set a backup interval' : "apply the cluster's plan";
     const storeBefore = facts.present.duties.backups?.store;
     const left = storeBefore && formatBackupDestination(storeBefore);
+    const changes = describeBackupChanges(facts.present.duties.backups ?? {}, wanted);
     return planDuties(facts, {
-      title: `Change the backup settings of ${name}`,
+      title: titleWithChanges(`Change the backup settings of ${name}`, changes),
       edit: (present) => withBackupSettings(present, wanted),
       outcome: ({ duties: { backups = {} } }) =>
         [
@@ -71,6 +78,17 @@ export const backupSettingsChange: Change<BackupSettingsChange & { clusterId: st
     });
   },
 };
+
+/** Such as "keep: 12h,5d -> 7d". Credentials are left out. */
+function describeBackupChanges(before: BackupSettings, { keep, recipients, store }: BackupSettingsChange): string[] {
+  const encryption = (keys: readonly string[] = []) => keys.map((key) => `${key.slice(0, 12)}…`).join() || 'off';
+  const values = [
+    keep !== undefined && ['keep', formatRetention(before.keep), formatRetention(keep ?? undefined)],
+    recipients !== undefined && ['encrypt-to', encryption(before.recipients), encryption(recipients ?? undefined)],
+    store !== undefined && ['to', ...[before.store, store].map((one) => (one ? formatBackupDestination(one) : 'off'))],
+  ];
+  return values.flatMap((one) => (one && one[1] !== one[2] ? `${one[0]}: ${one[1]} -> ${one[2]}` : []));
+}
 
 /** This check only warns, because the directory may be created or mounted afterwards. */
 async function checkDirectory(

@@ -1,6 +1,6 @@
 /** Changes to what this console stores about clusters. They change no node, and are recorded in the audit log. */
-import type { ConfigureClusterRequest } from '../../../contract/clusters.ts';
-import { applySettingsChange, describeSettings } from '../../../contract/settings.ts';
+import type { ConfigureClusterRequest, WantedSettings } from '../../../contract/clusters.ts';
+import { applySettingsChange, describeSettingChanges, titleWithChanges } from '../../../contract/settings.ts';
 import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
@@ -17,9 +17,12 @@ import { refuseIfUnfinished, refuseIfConflicting } from '../runner/conflicts.ts'
  */
 export async function configureCluster(deps: ClusterContext, wanted: ConfigureClusterRequest, askedBy?: string) {
   const { store, audit, operations, nodes } = deps;
-  const { clusterId, heartbeatMs, electionTimeoutMs, settings: change } = wanted;
-  const { name } = store.cluster(clusterId);
-  const verb = Object.keys(change ?? {}).length > 0 ? 'Change the settings' : 'Set the timeouts';
+  const { clusterId, why } = wanted;
+  const before = store.cluster(clusterId);
+  const title = titleWithChanges(
+    `Configure ${before.name}`,
+    describeSettingChanges(before, withWantedSettings(before, wanted)),
+  );
   await refuseUnsignable(deps, wanted);
   const put = () => {
     const cluster = store.cluster(clusterId);
@@ -27,17 +30,22 @@ export async function configureCluster(deps: ClusterContext, wanted: ConfigureCl
     const status = nodes.status(clusterId);
     if (status.behind) throw new FailureError(status.behind);
     refuseIfUnfinished(blockingChangeAdvice(status, 'clusterCreate'));
-    const settings = applySettingsChange(cluster.settings, change);
-    const changed = withPendingSettings(cluster, { heartbeatMs, electionTimeoutMs, settings });
+    const changed = withWantedSettings(cluster, wanted);
     store.putCluster(changed);
     return changed;
   };
-  const stored = await audit.act({ kind: 'clusterConfigure', title: `${verb} of ${name}`, cluster: name }, put, say);
+  const stored = await audit.act({ kind: 'clusterConfigure', title, cluster: before.name, why }, put, say);
   return { heartbeatMs: stored.heartbeatMs, electionTimeoutMs: stored.electionTimeoutMs, settings: stored.settings };
 }
 
-function say({ heartbeatMs, electionTimeoutMs, settings }: StoredCluster): string {
-  return `heartbeat ${heartbeatMs} ms, election timeout ${electionTimeoutMs} ms, ${describeSettings(settings)}, effective at the next apply`;
+const say = ({ lastApplied }: StoredCluster): string =>
+  lastApplied ? 'Saved. It takes effect at the next apply.' : 'The nodes already have these settings.';
+
+export function withWantedSettings(cluster: StoredCluster, wanted: WantedSettings | undefined): StoredCluster {
+  if (wanted === undefined) return cluster;
+  const { heartbeatMs, electionTimeoutMs } = wanted;
+  const settings = applySettingsChange(cluster.settings, wanted.settings);
+  return withPendingSettings(cluster, { heartbeatMs, electionTimeoutMs, settings });
 }
 
 /** Refuses names that the CA cannot sign. A recovery or restore would find them only after stopping the nodes. */

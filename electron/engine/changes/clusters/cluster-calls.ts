@@ -17,7 +17,7 @@ import { beginMembershipChange, previewMembershipChange } from '../members/membe
 import { readClusterRecordStatus } from '../cluster-record/shared-record.ts';
 import type { AcceptedRisks } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
-import { getClientAccess, configureCluster } from './cluster-acts.ts';
+import { getClientAccess, configureCluster, withWantedSettings } from './cluster-acts.ts';
 import { createClusterChange, previewClusterCreation, restoreAsNewClusterChange } from './new-cluster.ts';
 import { clusterApplyChange, previewApply } from './provisioning.ts';
 
@@ -27,11 +27,11 @@ export function clusterHandlers(deps: ProvisioningDeps, follower: ClusterRecordS
   return os.router({
     plan: os.plan.handler(({ input }) =>
       'clusterId' in input
-        ? previewApply(deps, deps.store.cluster(input.clusterId))
+        ? previewApply(deps, withWantedSettings(deps.store.cluster(input.clusterId), input.configure))
         : previewClusterCreation(deps, input),
     ),
-    create: os.create.handler(async ({ input }) =>
-      started(await beginChange(deps, createClusterChange, { order: input })),
+    create: os.create.handler(async ({ input: { why = null, ...order } }) =>
+      started(await beginChange(deps, createClusterChange, { order, why })),
     ),
     apply: os.apply.handler(async ({ input }) => started(await beginApply(deps, input))),
     resume: os.resume.handler(({ input }) => resume(deps, input.clusterId)),

@@ -8,6 +8,7 @@ import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { downgradeTo } from '../../../contract/downgrade.ts';
 import type { HostAddress } from '../../../contract/model.ts';
 import { hasRestarts } from '../../../contract/plan.ts';
+import { describeSettingChanges, titleWithChanges } from '../../../contract/settings.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
@@ -100,8 +101,8 @@ export function readClusterApplyFacts(deps: ClusterContext, clusterId: string): 
 
 export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts): ChangePlan<ProvisioningDeps> {
   const { before, wanted, hosts, leftovers = [] } = facts;
-  const usualTitle = `Apply to ${before.name}`;
-  const { title = usualTitle, agreed = null, follows = false, says = linesOf(agreed) } = options;
+  const settingChanges = describeSettingChanges(before.lastApplied ?? before, before);
+  const { title = `Apply to ${before.name}`, agreed = null, follows = false, says = linesOf(agreed) } = options;
   const hostRows = hosts.flatMap((host) => stepNamesForHosts([host], ...hostStepTitlesOf('present', before.place)));
   const { steps, rollout } = createRolloutSteps([
     phase.readClusterRecordStep,
@@ -133,7 +134,7 @@ export function planApply(options: ClusterApplyOptions, facts: ClusterApplyFacts
   return {
     kind: 'clusterCreate',
     title,
-    audit: { title: follows ? title : usualTitle, plan: agreed?.hash ?? null },
+    audit: { title: titleWithChanges(title, settingChanges), plan: agreed?.hash ?? null },
     cluster: { ...wanted, lifecycle: 'provisioning' },
     downgrade: downgradeTo(wanted.releaseVersion, [before.releaseVersion]),
     resume: { order: { kind: 'applyPlan', cluster: before.name } },

@@ -169,7 +169,7 @@ export async function previewHostChange(deps: Reader, change: HostChange): Promi
 export function beginHostChange(deps: HostChangeDeps, change: HostChange, whole?: Order['whole']): Promise<Followed> {
   const [followed, onFollowed] = sharedStepValue<Followed>();
   return deps.hostChanges(async () => {
-    const order = { change, whole, onFollowed, why: whole?.asPart.why ?? null };
+    const order = { change, whole, onFollowed, why: whole?.asPart.why ?? change.why ?? null };
     const { operationId } = await beginChange(deps, hostChange, { order, why: order.why });
     const { failure } = await deps.operations.settled(operationId);
     if (failure !== null) throw new FailureError(failure);
@@ -353,7 +353,7 @@ function followOrder(facts: Facts, { clusterId, name }: StoredCluster): FollowOr
 
 async function beginFollowing(
   { deps, run }: ChangeStepContext<HostChangeDeps, null>,
-  { change, whole }: Order,
+  { change, whole, why }: Order,
   facts: Facts,
 ): Promise<Followed> {
   // Hosts that are reached through this host may have become reachable only now.
@@ -366,6 +366,7 @@ async function beginFollowing(
     beginChange(deps, propagateHostChange, {
       order: followOrder(facts, cluster),
       consent: consentFor(change, cluster),
+      why,
       ...(cluster.clusterId === whole?.clusterId && whole.asPart),
     });
   return {

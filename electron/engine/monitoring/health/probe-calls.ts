@@ -17,9 +17,14 @@ interface ProbeCallDeps extends LiveFleetContext {
 export function probeHandlers(deps: ProbeCallDeps) {
   return os.router({
     settle: os.settle.handler(({ input }) => deps.probes.settle(input?.clusterId).then(() => ({}))),
-    unwatch: os.unwatch.handler(async ({ input: { clusterId } }) => {
+    unwatch: os.unwatch.handler(async ({ input: { clusterId, why } }) => {
       const { name: cluster } = deps.nodes.status(clusterId).cluster;
-      const act = { kind: 'portsUnwatch', title: `Stop monitoring the closed client ports of ${cluster}`, cluster };
+      const act = {
+        kind: 'portsUnwatch',
+        title: `Stop monitoring the closed client ports of ${cluster}`,
+        cluster,
+        why,
+      };
       const say = (paths: string[]) => (paths.length === 0 ? 'no path was broken' : formatList(paths));
       return { paths: await deps.audit.act(act, () => unwatch(deps, clusterId), say) };
     }),

@@ -1,12 +1,15 @@
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { auditResultOf } from '../../../contract/audit.ts';
 import { FailureError } from '../failures/failure.ts';
 import { OperationManager } from '../operations/operations.ts';
 import { FleetStore } from '../store/store.ts';
 import { AuditLog } from './audit.ts';
+import { clusterAuditFieldsOf } from './pure/shared-entry.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'synod-audit-'));
 let now = 1_000_000;
@@ -47,6 +50,18 @@ describe('the audit', () => {
         steps: [{ host: 'db2', step: 'Hand over', state: 'succeeded', detail: 'under ballot 7.2', tookMs: 40 }],
       },
     ]);
+  });
+
+  it('calls a stopped operation cancelled, and leaves its result unknown for scripts', async () => {
+    const { operationId } = operations.begin(failover, async ({ signal }) => {
+      await once(signal, 'abort');
+      throw signal.reason;
+    });
+    await operations.stop(operationId);
+    const entries = audit.list({ limit: 10, search: 'cancelled' });
+    expect(entries).toMatchObject([{ result: 'unknown', outcome: 'It was stopped.' }]);
+    expect(entries.map(auditResultOf)).toEqual(['cancelled']);
+    expect(entries.map(clusterAuditFieldsOf)).toMatchObject([{ isCancelled: true }]);
   });
 
   it('keeps what the failure of an operation recommended', async () => {

@@ -27,6 +27,7 @@ export interface AuditedAction {
   readonly cluster?: string;
   readonly host?: string;
   readonly address?: string;
+  readonly why?: string | null | undefined;
   /** If omitted, the action affects only this console, and its entry is sent with the cluster's next change. */
   readonly changesCluster?: boolean;
 }
@@ -241,6 +242,7 @@ export class AuditLog {
         cluster: act.cluster ?? null,
         host: act.host ?? null,
         address: act.address,
+        why: act.why ?? null,
         startedAtUnixMs,
         endedAtUnixMs: this.#clock(),
         result,
@@ -278,6 +280,7 @@ export class AuditLog {
       startedAtUnixMs,
       endedAtUnixMs,
       result: state === 'succeeded' || state === 'failed' ? state : 'unknown',
+      ...(isCancellation(failure) && { isCancelled: true }),
       outcome,
       ...adviceOf(failure),
     };
@@ -311,6 +314,8 @@ function emptyEntry(operationId: string, { kind, title }: { kind: string; title:
   };
 }
 
+const isCancellation = (failure: Failure | null) => failure?.kind === 'aborted' || failure?.kind === 'stoppedMidway';
+
 function adviceOf(failure: Failure | null): Pick<AuditEntry, 'nextStep' | 'remedies'> {
   return failure === null ? {} : { nextStep: failure.nextStep, remedies: failure.remedies };
 }
@@ -326,5 +331,6 @@ function textOf(entry: AuditEntry): string {
     ...steps.flatMap((each) => [each.host, each.detail]),
     ...commands.flatMap((c) => [c.host, c.command]),
   ];
-  return [title, cluster, host, who, why, outcome, operationId, ...inside].join('\n').toLowerCase();
+  const cancelled = entry.isCancelled ? 'cancelled' : '';
+  return [title, cluster, host, who, why, outcome, operationId, cancelled, ...inside].join('\n').toLowerCase();
 }

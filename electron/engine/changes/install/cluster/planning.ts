@@ -14,7 +14,7 @@ import type { ClusterPlan, newClusterRequestSchema } from '../../../../contract/
 import { describeDowngrade, downgradeTo } from '../../../../contract/downgrade.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { HostAddress } from '../../../../contract/model.ts';
-import { applySettingsChange, newClusterSettings } from '../../../../contract/settings.ts';
+import { applySettingsChange, newClusterSettings, describeSettingChanges } from '../../../../contract/settings.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { emptyLeaderSiteWarning } from '../../../monitoring/status/leader-site.ts';
 import { plannedDomainTolerance, domainLossWarnings } from '../../../monitoring/status/survival.ts';
@@ -56,6 +56,7 @@ import {
   storedHostPlanOf,
   storedPlanSchema,
 } from '../plan/plan-record.ts';
+import { isSettingsStep } from '../plan/settings-step.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
 import { checkPendingSettings, settingLossWarnings } from './new-settings.ts';
 import { plannedCas, signingRefusals } from './planned-cas.ts';
@@ -109,6 +110,7 @@ export async function planStoredCluster(
       clientPort: member.clientPort,
     })),
     puts: [],
+    settingChanges: describeSettingChanges(cluster.lastApplied ?? cluster, cluster),
     ...refusalAndWarningFields(
       [],
       [
@@ -361,7 +363,9 @@ async function planOnHosts(
     hosts: inOrder.map(({ desired, found }, at) => ({
       hostId: desired.host.hostId,
       host: desired.host.name,
-      steps: planned[at]?.steps ?? [],
+      steps: (planned[at]?.steps ?? []).map((step, index) =>
+        isSettingsStep(found.steps[index], found.observed, desired.cluster) ? { ...step, isOfSettings: true } : step,
+      ),
       hints: firewallHints(found.observed.firewalls, desired),
     })),
     changes: planned.reduce((sum, host) => sum + host.steps.length, 0),

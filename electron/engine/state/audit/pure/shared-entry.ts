@@ -64,6 +64,7 @@ export const clusterAuditEntrySchema = z.object({
   startedAtUnixMs: unixMsSchema,
   endedAtUnixMs: unixMsSchema.nullable(),
   result: auditEntrySchema.shape.result,
+  isCancelled: auditEntrySchema.shape.isCancelled,
   outcome: textSchema.nullable(),
   /** Missing: the change was made without an operation. */
   operation: sharedOperationSchema.optional(),
@@ -101,6 +102,7 @@ export function clusterAuditFieldsOf(
     startedAtUnixMs,
     endedAtUnixMs,
     result: entry.result,
+    ...(entry.isCancelled && { isCancelled: true }),
     outcome: outcome === null || WRITES_VALUE.has(kind) ? null : cleaned(outcome, MAX_TEXT),
   };
 }

@@ -125,7 +125,7 @@ describe('a second console', () => {
         standing: 'new',
         hasKey: false,
         isAuthorityKnown: false,
-        lastOperation: { title: 'Apply to main', result: 'succeeded' },
+        lastOperation: { title: 'Create main', result: 'succeeded' },
         differences: [],
         newHosts: [{ name: 'host-3', address: stage.host(3).address }],
       });
