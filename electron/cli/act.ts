@@ -54,7 +54,7 @@ export function actionStepLines({ runs }: Pick<ActionConsequence, 'runs'>): stri
 export async function runActions(
   client: EngineClient,
   actions: readonly Action[],
-  given: ConsentOptions,
+  given: ConsentOptions & { readonly why?: string | undefined },
 ): Promise<Operation[]> {
   const pauses = actions.filter((action) => action.kind === 'pause');
   const [first, second] = pauses;
@@ -65,7 +65,7 @@ export async function runActions(
     const { clusterId, ttlMs } = first;
     const nodeIds = pauses.map(({ nodeId }) => nodeId);
     const together = await client.actions.preview({ kind: 'kill', clusterId, nodeIds, ttlMs });
-    if (await agreeIfWritesStop(given, together, false)) consent = { yes: true };
+    if (await agreeIfWritesStop(given, together, false)) consent = { yes: true, why: given.why };
   }
   const operations: Operation[] = [];
   for (const action of actions) operations.push(await runAction(client, action, consent));

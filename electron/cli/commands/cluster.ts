@@ -53,9 +53,10 @@ export const clusterCommands = [
   defineCommand('cluster unwatch <cluster>', {
     about:
       'dismiss the current warnings about unreachable client ports, for example after you close a port on purpose; each port is monitored again once it is reachable',
+    options: auditReasonOption,
     async run(given, client) {
       const { clusterId } = await awaitObservedCluster(client, given.cluster);
-      const { paths } = await client.probes.unwatch({ clusterId });
+      const { paths } = await client.probes.unwatch({ clusterId, why: given.why });
       printResult(given, { paths }, () =>
         paths.length === 0 ? 'No path to a client port is broken.' : paths.map((path) => `Not monitored: ${path}.`),
       );
@@ -64,6 +65,7 @@ export const clusterCommands = [
   defineCommand('cluster disarm <cluster>', {
     about:
       'clear the NOSPACE and CORRUPT alarms that a client raised through the etcd API; alarms that Synod raised clear automatically when their cause is resolved',
+    options: auditReasonOption,
     async run(given, client) {
       const { clusterId } = await awaitObservedCluster(client, given.cluster);
       printOperationOutcome(given, await runAction(client, { kind: 'alarmsDisarm', clusterId }, given));
@@ -84,7 +86,7 @@ export const clusterCommands = [
   defineCommand('cluster abandon <cluster>', {
     about:
       'cancel an unfinished change, such as adding a node; if the change is still running, stop it first with "cluster stop-operation"',
-    options: consentOptions('cluster'),
+    options: { ...consentOptions('cluster'), ...auditReasonOption },
     notes: `
 If a new node is still joining the cluster, the node is not added. If a node's data was being
 moved, the node uses the old or the new directory, whichever has all the data. Changes from
@@ -108,7 +110,7 @@ recovery, the nodes start immediately with their previous data.`,
   }),
   defineCommand('cluster destroy <cluster>', {
     about: 'delete all nodes of a cluster and their data',
-    options: consentOptions('cluster'),
+    options: { ...consentOptions('cluster'), ...auditReasonOption },
     async run({ cluster: name, ...given }, client) {
       const { clusterId, backups } = await fetchStoredCluster(client, name);
       const action = { kind: 'clusterDestroy', clusterId, confirmName: name } as const;
@@ -121,7 +123,7 @@ recovery, the nodes start immediately with their previous data.`,
       await awaitObservedCluster(client, clusterId);
       printOperationOutcome(
         given,
-        await runAction(client, action, { yes: true, shown: consent && { ...consent, outage: true } }),
+        await runAction(client, action, { yes: true, why: given.why, shown: consent && { ...consent, outage: true } }),
       );
     },
   }),

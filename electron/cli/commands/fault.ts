@@ -40,7 +40,7 @@ import { type GlobalOptions, printResult, UsageError } from '../context.ts';
 import { printOperationOutcome } from '../follow.ts';
 import type { OutputLines } from '../lines.ts';
 import { awaitObservedCluster, awaitObservedClusters } from '../observed.ts';
-import { parsedNumberOrThrow, clusterOption, repeatedOption, yesOption } from '../options.ts';
+import { auditReasonOption, parsedNumberOrThrow, clusterOption, repeatedOption, yesOption } from '../options.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
 import { formatTable } from '../table.ts';
 
@@ -91,6 +91,7 @@ const injectOptions = {
   ...settingOptions,
   ...clusterOption,
   ...yesOption,
+  ...auditReasonOption,
 };
 type FaultOrder = OptionValues<typeof injectOptions> & {
   readonly kind: FaultKindName;
@@ -131,12 +132,13 @@ export const faultCommands = [
       ),
       ...clusterOption,
       ...yesOption,
+      ...auditReasonOption,
     },
     run: (given, client) => inject({ ...given, targets: given.node, kind: 'pause' }, client),
   }),
   defineCommand('fault heal [fault]', {
     about: 'remove an injected fault, or all faults if no ID is specified',
-    options: clusterOption,
+    options: { ...clusterOption, ...auditReasonOption },
     async run({ fault: faultId, ...given }, client) {
       if (faultId !== undefined) await findCommands(client, faultId);
       const { clusterId, faults } = await awaitObservedCluster(client, given.cluster);

@@ -32,7 +32,7 @@ import { findHost, parseNewName } from '../find.ts';
 import { followOperation } from '../follow.ts';
 import { remedyHintsFor } from '../hints.ts';
 import { resolveLocalPath } from '../local-path.ts';
-import { commaListOption, parseHostKeyFingerprint, portOption, yesOption } from '../options.ts';
+import { auditReasonOption, commaListOption, parseHostKeyFingerprint, portOption, yesOption } from '../options.ts';
 import { exitAsInterrupted, onFirstInterrupt } from '../signals.ts';
 import { confirm } from '../terminal.ts';
 import { secretFromStdin } from '../text-input.ts';
@@ -126,7 +126,7 @@ export const hostLoginCommands = [
   }),
   defineCommand('host change <host>', {
     about: "change a host's name, address or login, and update the clusters that use the host",
-    options: { '--name <name>': 'new name for the host', ...loginOptions, ...yesOption },
+    options: { '--name <name>': 'new name for the host', ...loginOptions, ...yesOption, ...auditReasonOption },
     notes: `
 Synod tests new SSH settings by logging in, and rejects them if the host key has changed.
 If you change an address that a node uses, Synod asks before it restarts the cluster's nodes.
@@ -135,7 +135,7 @@ To reset a peer, client or listen address, set it to "default". If the command i
 Exit code 1 means that the change was rejected or failed, possibly partway through.
 Exit code 2 means that you did not confirm the change, or that some nodes are not updated yet.`,
     prepare({ flags }) {
-      if (flags.every((flag) => flag === '--yes' || flag === '--fingerprint'))
+      if (flags.every((flag) => ['--yes', '--why', '--fingerprint'].includes(flag)))
         throw new UsageError('specify what to change, for example with --address');
     },
     async run(given, client) {
@@ -145,7 +145,11 @@ Exit code 2 means that you did not confirm the change, or that some nodes are no
       // An engine of an earlier release omits `restartsNodes`, so infer it. The first step is the login.
       const { consents, restartsNodes = given.address !== undefined && preview.runs.length > 1 } = preview;
       await confirmPreview({ ...given, yes: given.yes || !restartsNodes }, preview);
-      const { host, operationIds, waiting, remedies } = await client.hosts.change({ ...change, consents });
+      const { host, operationIds, waiting, remedies } = await client.hosts.change({
+        ...change,
+        consents,
+        why: given.why,
+      });
       const operations: Operation[] = [];
       const { clusters } = await client.fleet.get();
       for (const operationId of operationIds) {

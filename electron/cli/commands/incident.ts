@@ -1,5 +1,6 @@
 /** What went wrong, and why. */
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { auditResultOf } from '../../contract/audit.ts';
 import { describeAuthor } from '../../contract/authors.ts';
 import type { IncidentExplanation } from '../../contract/causes.ts';
 import { certificateRenewalRemedy } from '../../contract/certificates.ts';
@@ -243,7 +244,9 @@ function symptomLines(symptom: Symptom): string[] {
 function chronicle({ events, actions, notes }: Pick<PeriodActivity, 'events' | 'actions' | 'notes'>): string[] {
   return [
     ...events.map(({ atUnixMs, subject, text }) => [atUnixMs, `${subject} ${text}`] as const),
-    ...actions.map((one) => [one.startedAtUnixMs, `${describeAuthor(one)}: ${one.title} (${one.result})`] as const),
+    ...actions.map(
+      (one) => [one.startedAtUnixMs, `${describeAuthor(one)}: ${one.title} (${auditResultOf(one)})`] as const,
+    ),
     ...notes.map(({ atUnixMs, noteId, who, text }) => [atUnixMs, `note ${noteId} by ${who}: ${text}`] as const),
   ]
     .sort(([a], [b]) => a - b)

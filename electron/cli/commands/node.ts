@@ -17,14 +17,14 @@ const verbs = [
   { word: 'kill', kind: 'nodeKill', what: 'kill a node with SIGKILL; its service manager restarts it' },
 ] as const satisfies readonly { word: string; kind: Action['kind']; what: string }[];
 
-const options = { ...clusterOption, ...yesOption };
+const options = { ...clusterOption, ...yesOption, ...auditReasonOption };
 
 export const nodeCommands = [
   defineCommandGroup('node', 'start, stop, restart or kill a node, or read its logs'),
   ...verbs.map(({ word, kind, what }) =>
     defineCommand(`node ${word} <node>`, {
       about: what,
-      options: { ...options, ...auditReasonOption },
+      options,
       async run(given, client) {
         const cluster = await awaitObservedCluster(client, given.cluster);
         const { nodeId } = findNode(cluster, given.node);
