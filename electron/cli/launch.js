@@ -234,7 +234,7 @@ function hasTerminal() {
 // `node` before the pinned one is installed.
 const args = process.argv.slice(2);
 const [first, ...rest] = args;
-if (args.length === 1 && (first === '--version' || first === '-V')) {
+if (args.length === 1 && ['--version', '-V', 'version'].includes(first)) {
   process.stdout.write(`${JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version}\n`);
   process.exit(0);
 }

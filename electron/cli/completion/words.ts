@@ -38,7 +38,11 @@ const kindsOf: Readonly<Record<string, string>> = {
   cluster: 'cluster',
   node: 'node',
   of: 'host node cluster',
+  drill: 'builtInDrill savedDrill',
 };
+
+/** For the commands whose placeholder does not tell. */
+const kindsAt: Readonly<Record<string, string>> = { ' drill delete': 'savedDrill', ' drill save': '' };
 
 export function commandCompletionsOf(program: Command): CommandCompletions[] {
   const everywhere = program.options.filter(({ long }) => long !== '--version').map(optionWord);
@@ -51,8 +55,8 @@ export function commandCompletionsOf(program: Command): CommandCompletions[] {
       ],
       options:
         command === program ? program.options.map(optionWord) : [...command.options.map(optionWord), ...everywhere],
-      kinds: command.registeredArguments.flatMap((argument) => kindsOf[argument.name()] ?? []).join(' '),
-      takesFile: command.registeredArguments.some((argument) => argument.name() === 'file'),
+      kinds: kindsAt[at] ?? command.registeredArguments.flatMap((argument) => kindsOf[argument.name()] ?? []).join(' '),
+      takesFile: command.registeredArguments.some((argument) => ['file', 'drill'].includes(argument.name())),
     },
     ...command.commands.flatMap((one) => visit(one, `${at} ${one.name()}`)),
   ];

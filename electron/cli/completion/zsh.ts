@@ -39,7 +39,7 @@ ${words.join('\n')}
   esac
   if [[ $PREFIX == -* ]]; then _describe -o option options
   elif (( $#commands )); then _describe command commands
-  elif [[ -n $kinds ]]; then ${fleet('"$kinds"')}
+  elif [[ -n $kinds ]]; then ${fleet('"$kinds"')}; [[ -z $files ]] || _files
   elif [[ -n $files ]]; then _files
   fi
 }

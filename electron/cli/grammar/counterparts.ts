@@ -75,7 +75,6 @@ export const equivalentCommands: Readonly<Record<string, readonly string[]>> = {
   'kv del KEY': ['del'],
   'runbook upgrade-gone-wrong': ['downgrade', 'cluster downgrade', 'rollout|upgrade undo|rollback'],
   start: ['ui|gui|dashboard|console'],
-  '--version': ['version'],
 };
 
 /** Requests that the nodes serve, but for which Synod has no command. */

@@ -113,7 +113,7 @@ it.each([
   ['kv put c a 1', 'kv put KEY [VALUE] --cluster NAME'],
   ['node add --host db4', 'cluster add-node HOST'],
   ['host add db1 --ssh-user a', 'mean --user'],
-  ['host list -o json', '--json'],
+  ['host list -o yaml', '--json'],
   ['--endpoints=a get b', '--cluster'],
 ])('advises on "%s" with "%s"', (typed, advice) => expect(suggested(typed)).toContain(advice));
 
@@ -188,4 +188,22 @@ it('checks a restore with --cluster like one with --into', async () => {
   // The invalid --bump-revision ends the command before it opens any state.
   const words = ['cluster', 'restore', 'f', '--cluster', 'c', '--bump-revision', 'x'];
   await expect(createCliProgram('', {}).parseAsync(words, { from: 'user' })).rejects.toThrow(/whole number from [1-9]/);
+});
+
+it.for([
+  ['version', '--version'],
+  ['host list -o json', 'host list --json'],
+  ['-o json host list', '--json host list'],
+  ['status -ojson orders', 'status --json orders'],
+  ['kv get a --output=json --rev 3', 'kv get a --json --revision 3'],
+  ['kv put a -- -o json', 'kv put a -- -o json'],
+  ['kv get version', 'kv get version'],
+] as const)('reads "%s" as "%s"', ([typed, meant]) => {
+  expect(respelled(typed)).toBe(meant);
+});
+
+it('lists every cluster command under a task, with the daily ones first', () => {
+  const cluster = program.commands.find((one) => one.name() === 'cluster');
+  expect(cluster?.commands.filter((one) => one.helpGroup() === '').map(nameOf)).toEqual([]);
+  expect(cluster?.helpInformation()).toMatch(/\nEveryday use:\n {2}status /);
 });

@@ -1,4 +1,4 @@
-/** Groups the commands of `synod --help` by job, and gives the common ones examples. */
+/** Groups the commands of `synod --help` and `synod cluster --help` by job, and gives the common ones examples. */
 import type { Command } from 'commander';
 import { commandPathOf } from './spellings.ts';
 
@@ -11,6 +11,15 @@ const jobs = {
   'Other commands:': ['serve', 'completion'],
 };
 
+const clusterJobs = {
+  'Everyday use:': ['status', 'list', 'access', 'configure', 'plan', 'apply', 'restart', 'backup'],
+  'Creating and removing:': ['create', 'file', 'destroy'],
+  'Members:': ['add-node', 'remove-node', 'replace-node', 'move-node'],
+  'Restoring and recovering:': ['restore', 'undo-restore', 'recover', 'set-aside'],
+  'Certificates and other consoles:': ['rotate-certificates', 'export-keys', 'import-keys', 'adopt', 'shared'],
+  'Unfinished changes and alarms:': ['stop-operation', 'abandon', 'disarm', 'unwatch'],
+};
+
 /** Keyed by the path of the command. */
 export const commandExamples: Readonly<Record<string, readonly string[]>> = {
   '': ['demo', 'host add db1 --address 192.0.2.11 --user ops', 'cluster create orders --hosts db1,db2,db3', 'status'],
@@ -18,7 +27,7 @@ export const commandExamples: Readonly<Record<string, readonly string[]>> = {
   'host add': ['db1 --address 192.0.2.11 --user ops --key ~/.ssh/id_ed25519'],
   'host check': ['db1 db2 db3'],
   'cluster create': ['orders --hosts db1,db2,db3', 'orders --hosts db1,db2,db3 --place system --quota 4GiB'],
-  'cluster configure': ['orders --quota 8GiB'],
+  'cluster configure': ['orders --quota 8GiB --apply'],
   'cluster apply': ['orders', '--file orders.yaml'],
   'cluster access': ['orders', 'orders --user billing'],
   'cluster replace-node': ['orders node-2 db4'],
@@ -47,13 +56,18 @@ export const commandExamples: Readonly<Record<string, readonly string[]>> = {
 };
 
 export function addHelpOverview(program: Command): void {
-  const order = Object.values(jobs).flat();
-  // The help lists the groups in the order of their first commands.
-  (program.commands as Command[]).sort((a, b) => order.indexOf(a.name()) - order.indexOf(b.name()));
-  for (const [heading, names] of Object.entries(jobs))
-    for (const one of program.commands) if (names.includes(one.name())) one.helpGroup(heading);
+  groupByJob(program, jobs);
+  for (const one of program.commands) if (one.name() === 'cluster') groupByJob(one, clusterJobs);
   addExamples(program);
   program.addHelpText('after', '\nIf you have several clusters, select one with --cluster NAME.');
+}
+
+function groupByJob({ commands }: Command, groups: Readonly<Record<string, readonly string[]>>): void {
+  const order = Object.values(groups).flat();
+  // The help lists the groups in the order of their first commands.
+  (commands as Command[]).sort((a, b) => order.indexOf(a.name()) - order.indexOf(b.name()));
+  for (const [heading, names] of Object.entries(groups))
+    for (const one of commands) if (names.includes(one.name())) one.helpGroup(heading);
 }
 
 function addExamples(command: Command): void {

@@ -31,6 +31,7 @@ const synonymousOptions = [
   ['--for', '--ttl', '--duration'],
   ['--why', '--reason', '--comment'],
   ['--revision', '--rev'],
+  ['--backup-every', '--every', '--interval'],
   ['--file', '--filename', '-f'],
 ];
 
@@ -97,6 +98,8 @@ export function normalizeCommand(program: Command, typed: readonly string[]): No
   let command = program;
   for (let [word] = rest; word !== undefined; [word] = rest) {
     if (command.commands.length === 0 && word.startsWith('-')) break;
+    if (command === program && word === 'version') rest[0] = word = '--version';
+    if (jsonRequestLength(rest) > 0) rest.splice(0, jsonRequestLength(rest), (word = '--json'));
     const [flag, value] = word.split('=');
     const global = program.options.find(({ long }) => long === flag);
     const length = value === undefined && (global?.required ?? true) ? 2 : 1;
@@ -136,7 +139,16 @@ function respellOptions(command: Command, words: readonly string[]): string[] {
       ?.find((other) => command.options.some(({ long }) => long === other)) ??
     flag;
   const respelled = [...words];
-  for (const [at, word] of words.entries())
-    if (isUnknownOption(command, respelled, at)) respelled[at] = word.replace(/^[^=]+/, meant);
+  for (const [at, word] of respelled.entries()) {
+    if (!isUnknownOption(command, respelled, at)) continue;
+    const length = jsonRequestLength(respelled.slice(at));
+    respelled.splice(at, length || 1, length > 0 ? '--json' : word.replace(/^[^=]+/, meant));
+  }
   return respelled;
+}
+
+/** The number of leading words that ask for JSON as in kubectl or etcdctl, such as "-o json". */
+function jsonRequestLength([first = '', second]: readonly string[]): number {
+  if (/^((-o|-w)=?|(--output|--write-out)=)json$/.test(first)) return 1;
+  return /^(-o|-w|--output|--write-out)$/.test(first) && second === 'json' ? 2 : 0;
 }

@@ -77,6 +77,7 @@ describe.runIf(noTerminals === '')('the Tab key', () => {
         ['synod cluster create orders --hosts db-w\t', 'synod cluster create orders --hosts db-west'],
         ['synod help exit\t', 'synod help exit-codes'],
         ['synod help cluster cre\t', 'synod help cluster create'],
+        ['synod drill run leader-al\t', 'synod drill run leader-alone'],
         ['synod completion zs\t', 'synod completion zsh'],
         // A file is offered where one is read, and nowhere else.
         ['synod backup verify kni\t', 'synod backup verify knip.json'],
