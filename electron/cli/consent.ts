@@ -36,8 +36,6 @@ interface Mode {
   readonly by: readonly [keyof typeof flags, ...(keyof typeof flags)[]];
   /** What happens without these options in a script. All but `warn` end the command with exit code 2. */
   readonly otherwise: 'refuse' | 'warn' | 'show';
-  /** A terminal is treated like a script. */
-  readonly neverAsks?: boolean;
   /** The words before the command that gives consent. */
   readonly lead?: string;
 }
@@ -50,8 +48,8 @@ const modes = {
   downgrade: { by: ['allowDowngrade'], otherwise: 'refuse', lead: 'Upgrade this console. To downgrade instead' },
   preview: { by: ['yes', 'confirm'], otherwise: 'show' },
   members: { by: ['yes'], otherwise: 'show' },
-  plan: { by: ['yes'], otherwise: 'show', neverAsks: true },
-  adoption: { by: ['yes'], otherwise: 'show', neverAsks: true, lead: 'Nothing was adopted. To adopt the cluster' },
+  plan: { by: ['yes'], otherwise: 'show' },
+  adoption: { by: ['yes'], otherwise: 'show', lead: 'Nothing was adopted. To adopt the cluster' },
   file: { by: ['yes', 'plan'], otherwise: 'show' },
   // Omitting a line from the cluster file is enough to delete a node, so require `--confirm` rather than `--yes`.
   deletingFile: { by: ['confirm'], otherwise: 'show' },
@@ -83,10 +81,10 @@ export function hasConsent(given: ConsentOptions, { mode = 'question', names = [
 export async function requireConsent(given: ConsentOptions, matter: ConsentRequest): Promise<void> {
   if (hasConsent(given, matter)) return;
   const { mode = 'question', what, names = [], pinned } = matter;
-  const { by, otherwise, neverAsks, lead = 'Nothing was changed. To run it' }: Mode = modes[mode];
+  const { by, otherwise, lead = 'Nothing was changed. To run it' }: Mode = modes[mode];
   matter.show?.();
   // Do not ask in a `show` mode with --json: the preview has already been printed as the command's only result.
-  const asks = !neverAsks && !(otherwise === 'show' && given.json) && isAtTerminal();
+  const asks = !(otherwise === 'show' && given.json) && isAtTerminal();
   if (asks && (await saysYes(matter))) return;
   const consent: OptionOverrides =
     names.length > 0 && by.includes('confirm') ? { '--confirm': names.join() } : { [flags[by[0]]]: true };
@@ -197,4 +195,4 @@ export async function confirmDowngrade(
   return downgrade;
 }
 
-const votersOf = ({ nodes }: ClusterView): number => nodes.filter(({ standing }) => standing === 'voter').length;
+export const votersOf = ({ nodes }: ClusterView): number => nodes.filter(({ standing }) => standing === 'voter').length;

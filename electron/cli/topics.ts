@@ -11,13 +11,12 @@ exit with 64 on a usage error.`,
 
   consent: `Commands that stop writes, delete data or show a preview ask for confirmation. At a
 terminal, answer yes or no, or type the name of the object to be deleted.
-"cluster adopt", and "cluster apply" without --file, do not ask: they only show a
-preview unless you pass --yes. "cluster apply" also accepts --plan HASH instead.
 
 In a script, pass --yes, or --confirm NAME if the command supports it. Without either
 option, nothing is changed and the exit code is 2. Exceptions:
   "node stop", "node kill", restarts, failovers and partitions run even without --yes,
   after printing a warning.
+  "cluster apply" also accepts --plan HASH.
   Membership changes require --yes, even if you pass --confirm.
   A cluster file that deletes nodes requires --confirm with the names of those nodes.
   Shell commands in a drill file require --allow-commands.`,

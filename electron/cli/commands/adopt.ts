@@ -28,7 +28,7 @@ export const adoptCommands = [
       '--host <host>': { ...repeatedOption("a host that runs one of the cluster's nodes"), isRequired: true },
       '--authority <SHA256:…>': 'fail unless the cluster CA has this fingerprint, which "cluster export-keys" prints',
       '--yes':
-        'save the cluster configuration on this computer; without --yes, only show what was found on the hosts and exit with code 2',
+        'adopt the cluster without asking; a script without --yes only shows what was found, and exits with code 2',
       ...clusterOption,
     },
     async run(given, client) {
@@ -38,10 +38,14 @@ export const adoptCommands = [
       const request = { hostIds, cluster: given.cluster ?? null, authority: given.authority ?? null };
       const found = await client.clusters.lookToAdopt(request);
       const show = () => printResult(given, { adopted: false, adoption: found }, () => describe(found));
-      await requireConsent(given, { mode: 'adoption', show });
+      await requireConsent(given, { mode: 'adoption', show, question: `Adopt ${found.name}?` });
       const { digest, newHosts } = found;
       const adoption = { ...(await client.clusters.adopt({ ...request, digest })), newHosts };
-      printResult(given, { adopted: true, adoption }, () => [describe(found), `${adoption.name} was adopted.`]);
+      printResult(given, { adopted: true, adoption }, () => ({
+        outcome: `${adoption.name} was adopted.`,
+        details: given.yes ? describe(found) : [],
+        full: () => [given.yes ? describe(found) : [], `${adoption.name} was adopted.`],
+      }));
       for (const { name } of newHosts) printNote(`${name} was added. Trust its host key: synod host trust ${name}`);
     },
   }),

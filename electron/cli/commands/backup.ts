@@ -31,17 +31,19 @@ import {
   partialS3LoginOf,
   backupSourceOptions,
 } from '../backup-source.ts';
-import { defineCommand, defineCommandGroup, type OptionValues } from '../command.ts';
+import { clusterSettingOptions } from '../cluster-options.ts';
+import { type CommandArgs, defineCommand, defineCommandGroup, type OptionValues } from '../command.ts';
 import { printPlannedSteps } from '../consent.ts';
 import { printNote, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster, findNodeOrFormerMember, fetchStoredCluster } from '../find.ts';
-import { followAndPrintOperation } from '../follow.ts';
+import { followAndPrintOperation, followOperation, printOperationOutcome } from '../follow.ts';
 import { withWaitIndicator } from '../progress.ts';
 import { resolveLocalPath } from '../local-path.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { parseOrThrow, repeatedOption, requiredOption, integerParser, auditReasonOption } from '../options.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
 import { describeRestoreRehearsals, isBackupDestination, runRestoreRehearsal } from '../rehearsal.ts';
+import { applyingOptions, prepareSettingsChange } from './change-settings.ts';
 import { singleNodeReadOption } from './data.ts';
 
 export const generationOption = {
@@ -59,6 +61,7 @@ const listOptions = {
   ...s3Options,
 };
 const configureOptions = {
+  '--backup-every <time>': clusterSettingOptions['--backup-every <time>'],
   '--keep <ages>': `backups to keep: 12h,5d,2w means 12 hourly, 5 daily and 2 weekly backups (default: ${formatRetention()})`,
   '--encrypt-to <key>': repeatedOption(
     'encrypt backups with this public key from age-keygen; "off" disables encryption',
@@ -68,7 +71,7 @@ const configureOptions = {
   ...s3Options,
   '--s3-sse <algorithm>': { about: 'request server-side encryption', choices: [...S3_ENCRYPTION_ALGORITHMS, 'off'] },
   '--s3-sse-kms-key-id <key>': 'the KMS key for --s3-sse aws:kms',
-  ...auditReasonOption,
+  ...applyingOptions,
 };
 
 export const backupCommands = [
@@ -112,23 +115,10 @@ export const backupCommands = [
     },
   }),
   defineCommand('backup configure <cluster>', {
-    about: 'set the retention, encryption and destination of scheduled backups; the nodes do not need a restart',
+    about: 'set the interval, retention, encryption and destination of scheduled backups',
     options: configureOptions,
-    notes: 'To set the backup interval: synod cluster configure CLUSTER --backup-every 6h',
-    async run(given, client) {
-      const { clusterId, name, backups } = await fetchStoredCluster(client, given.cluster);
-      const { settings = {} } = backups ?? {};
-      const change = await changeOf(given, settings.store);
-      if (Object.keys(change).length === 0)
-        throw new UsageError(`specify at least one option. Backups of ${name} are ${describeBackupSettings(settings)}`);
-      await printPlannedSteps(given, client, { ...change, kind: 'backupSettings', clusterId });
-      await followAndPrintOperation(
-        given,
-        client,
-        client.backups.configure({ ...change, clusterId, why: given.why ?? null }),
-      );
-      printNote(`To test the settings: ${formatSynodCommand(['backup', 'test', name])}`);
-    },
+    notes: 'A new interval restarts the nodes, so it waits for --apply. All other options take effect at once.',
+    run: configure,
   }),
   defineCommand('backup test <cluster>', {
     about: 'test the backup settings by taking a backup now and sending it to the backup destination',
@@ -181,6 +171,37 @@ or if backup files are damaged or missing.`,
     },
   }),
 ];
+
+async function configure(given: CommandArgs<typeof configureOptions> & { cluster: string }, client: EngineClient) {
+  const cluster = await fetchStoredCluster(client, given.cluster);
+  const { clusterId, name, heartbeatMs, electionTimeoutMs, backups: { settings = {} } = {} } = cluster;
+  const change = await changeOf(given, settings.store);
+  const hasChange = Object.keys(change).length > 0;
+  const wanted = { heartbeatMs, electionTimeoutMs, settings: given.backupEvery };
+  const changeInterval =
+    given.backupEvery &&
+    (await prepareSettingsChange(given, client, { cluster, wanted, followsOtherChange: hasChange }));
+  if (!hasChange) {
+    if (!changeInterval)
+      throw new UsageError(`specify at least one option. Backups of ${name} are ${describeBackupSettings(settings)}`);
+    const { result, report } = await changeInterval();
+    return printResult(given, result, () => report);
+  }
+  if (!changeInterval) await printPlannedSteps(given, client, { ...change, kind: 'backupSettings', clusterId });
+  // The interval comes last, so that the first scheduled backup already has the new encryption and destination.
+  const { operationId } = await client.backups.configure({ ...change, clusterId, why: given.why ?? null });
+  const operation = await followOperation(client, operationId);
+  const interval = changeInterval && (await changeInterval());
+  if (!interval) printOperationOutcome(given, operation);
+  else {
+    const { outcome, next } = interval.report;
+    printResult(given, { operation, interval: interval.result }, () => ({
+      outcome: [operation.outcome ?? operation.title, outcome],
+      next,
+    }));
+  }
+  printNote(`To test the settings: ${formatSynodCommand(['backup', 'test', name])}`);
+}
 
 /** Collects public keys of age. The message does not repeat the value, which may be a secret key by mistake. */
 function recipientsOf(texts: readonly string[]): string[] {

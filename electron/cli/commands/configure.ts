@@ -6,11 +6,12 @@ import { describeSettings, pendingSettingsOf } from '../../contract/settings.ts'
 import { clusterSettingOptions, settingsChangeOf } from '../cluster-options.ts';
 import { defineCommand, type OptionValues } from '../command.ts';
 import { printPlannedSteps } from '../consent.ts';
-import { printNote, printResult, UsageError } from '../context.ts';
+import { printResult, UsageError } from '../context.ts';
 import { fetchStoredCluster } from '../find.ts';
 import { followAndPrintOperation } from '../follow.ts';
 import { appendCommaListOption, millisecondsParser } from '../options.ts';
 import { secretFromStdin } from '../text-input.ts';
+import { applyingOptions, prepareSettingsChange } from './change-settings.ts';
 
 const proxyOptions = {
   '--proxy <url>':
@@ -24,7 +25,7 @@ const proxyOptions = {
 };
 
 export const clusterConfigureCommand = defineCommand('cluster configure <cluster>', {
-  about: 'change timeouts and settings; run "cluster apply" afterwards to update the nodes',
+  about: 'change timeouts and settings; add --apply to update the nodes now',
   options: {
     '--heartbeat <ms>': {
       about: 'interval at which the leader sends heartbeats to the other nodes',
@@ -36,8 +37,11 @@ export const clusterConfigureCommand = defineCommand('cluster configure <cluster
     },
     ...clusterSettingOptions,
     ...proxyOptions,
+    ...applyingOptions,
   },
-  async run({ cluster: name, flags, ...given }, client) {
+  async run(given, client) {
+    const name = given.cluster;
+    const flags = given.flags.filter((flag) => !Object.keys(applyingOptions).some((one) => one.split(' ')[0] === flag));
     const found = await fetchStoredCluster(client, name);
     const { clusterId, lastApplied } = found;
     if (flags.length === 0)
@@ -51,22 +55,21 @@ export const clusterConfigureCommand = defineCommand('cluster configure <cluster
       return followAndPrintOperation(
         given,
         client,
-        client.alerts.change({ clusterId, changes: [{ kind: 'proxy', proxy }] }),
+        client.alerts.change({ clusterId, changes: [{ kind: 'proxy', proxy }], why: given.why }),
       );
     }
     if (flags.some(isOfProxy))
       throw new UsageError(
-        'proxy settings take effect immediately, but other settings require "cluster apply". Change them in two separate commands',
+        'proxy settings take effect immediately, but other settings restart the nodes. Change them in two separate commands',
       );
-    const chosen = await client.clusters.configure({
-      clusterId,
+    const wanted = {
       heartbeatMs: given.heartbeat ?? found.heartbeatMs,
       electionTimeoutMs: given.electionTimeout ?? found.electionTimeoutMs,
       settings: settingsChangeOf(given),
-    });
-    const saved = `heartbeat ${chosen.heartbeatMs} ms, election timeout ${chosen.electionTimeoutMs} ms, ${describeSettings(chosen.settings)}`;
-    printResult(given, chosen, () => `Saved for ${name}: ${saved}. No node was changed yet.`);
-    printNote(`To see the changes: synod cluster plan ${name}`);
+    };
+    const change = await prepareSettingsChange(given, client, { cluster: found, wanted });
+    const { result, report } = await change();
+    printResult(given, result, () => report);
   },
 });
 

@@ -3,13 +3,14 @@ import { pluralize, formatList } from '../../../cluster-node/shared/contract/com
 import { describeSecretFiles, type ClusterFilePlan, isClusterFilePlanEmpty } from '../../contract/cluster-files.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
 import type { QuorumAtStage } from '../../contract/members.ts';
-import type { HostPlan } from '../../contract/plan.ts';
+import { hasRestarts, type HostPlan } from '../../contract/plan.ts';
 import { describeToleratedLosses } from '../../contract/survival.ts';
 import { formatSynodCommand } from '../rerun-command.ts';
 import { throwIfRefused, numberedLines } from '../consent.ts';
 import { printNote } from '../context.ts';
 import { remedyHintsFor } from '../hints.ts';
 import { indented, type OutputLines, labelledLines } from '../lines.ts';
+import type { Report } from '../report.ts';
 
 /** Throws CommandFailure if the plan is refused. */
 export function throwIfPlanRefused(
@@ -25,17 +26,51 @@ export function warnOfOnlyCaKeyCopy(cluster: string): void {
   printNote("This computer has the only copy of the cluster's CA key.", ...indented(hints));
 }
 
-export function describePlan(plan: ClusterPlan): OutputLines {
+/** The short form leaves out the steps that only carry the changed settings to the nodes. */
+export function reportPlan(plan: ClusterPlan, voters = plan.members.length): Report {
+  const { name, settingChanges = [], hosts, warnings, refusals } = plan;
+  const full = () => [describePlanChanges(plan), plan.changes > 0 ? planApplyHint(plan) : []];
+  if (refusals.length > 0)
+    return { outcome: refusals.map((refusal) => `refused: ${refusal}`), next: remedyHintsFor(plan), full };
+  const isImplied = ({ isOfSettings, change }: HostPlan['steps'][number]) =>
+    isOfSettings === true || (change === 'restart' && settingChanges.length > 0);
+  const others = hosts.map((host) => ({ ...host, steps: host.steps.filter((step) => !isImplied(step)) }));
+  const changed = others.filter(({ steps }) => steps.length > 0);
+  return {
+    outcome:
+      plan.changes === 0
+        ? `Nothing to do: ${name} needs no changes.`
+        : [settingChanges, changed.length > 0 ? countChanges(plan) : [], describeRestarts(plan, voters)],
+    notes: [...describeToleratedLosses(plan), ...warnings],
+    details: [changed.map(describeHost), remedyHintsFor(plan)],
+    full,
+  };
+}
+
+/** The full form, without the command that applies the plan. */
+export function describePlanChanges(plan: ClusterPlan): OutputLines {
   const notes = notesOf(plan);
   if (plan.refusals.length > 0) return notes;
   if (plan.changes === 0) return [...notes, `Nothing to do: ${plan.name} needs no changes.`];
-  return [
-    ...notes,
-    ...plan.hosts.map(describeHost),
-    `${pluralize(plan.changes, 'change')} on ${pluralize(plan.hosts.filter((host) => host.steps.length > 0).length, 'host')}, plan ${plan.hash}.`,
-    numberedLines(plan.runs),
-    `To apply exactly this plan: ${formatSynodCommand(['cluster', 'apply', plan.name])} --plan ${plan.hash}${plan.downgrade ? ' --allow-downgrade' : ''}`,
-  ];
+  return [notes, plan.settingChanges ?? [], plan.hosts.map(describeHost), countChanges(plan), numberedLines(plan.runs)];
+}
+
+export function planApplyHint({ name, hash, downgrade }: ClusterPlan): string {
+  return `To apply exactly this plan: ${formatSynodCommand(['cluster', 'apply', name])} --plan ${hash}${downgrade ? ' --allow-downgrade' : ''}`;
+}
+
+function countChanges({ changes, hosts, hash }: ClusterPlan): string {
+  return `${pluralize(changes, 'change')} on ${pluralize(hosts.filter((host) => host.steps.length > 0).length, 'host')}, plan ${hash}.`;
+}
+
+function describeRestarts({ hosts, stopsWrites }: ClusterPlan, voters: number): string[] {
+  const restarted = hosts.filter((host) => hasRestarts({ hosts: [host] })).map(({ host }) => host);
+  if (restarted.length === 0) return [];
+  const who =
+    restarted.length === 1 ? `The node on ${formatList(restarted)} restarts.` : 'Nodes restart one at a time.';
+  const writes =
+    stopsWrites || voters < 3 ? 'Writes stop during each restart.' : 'Writes pause briefly when the leader changes.';
+  return [`${who} ${writes}`];
 }
 
 export function describeClusterFilePlan(plan: ClusterFilePlan): OutputLines {
@@ -80,8 +115,8 @@ const marks: Readonly<Record<string, string>> = {
 function describeHost({ host, steps, hints }: HostPlan): OutputLines {
   if (steps.length === 0) return `${host}: nothing to do`;
   const lines = steps.flatMap((step) => [
-    `  ${marks[step.change]} ${step.change} ${step.kind === 'shipped' ? 'file' : step.kind} ${step.target} (${step.why})`,
-    ...(step.diff === null ? [] : labelledLines('      ', step.diff)),
+    `  ${marks[step.change]} ${step.change} ${step.kind === 'shipped' ? 'file' : step.kind} ${step.target} (${step.isOfSettings ? 'the settings change' : step.why})`,
+    ...(step.diff === null || step.isOfSettings ? [] : labelledLines('      ', step.diff)),
   ]);
   return [`${host}:`, ...lines, ...hints.map((hint) => `  firewall: ${hint}`)];
 }

@@ -3,7 +3,6 @@ import type { NewClusterRequest } from '../../contract/clusters.ts';
 import type { ClusterView } from '../../contract/model.ts';
 import { describeToleratedLosses } from '../../contract/survival.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatSynodCommand } from '../rerun-command.ts';
 import {
   type NewClusterOptionValues,
   loadClusterRequest,
@@ -13,21 +12,16 @@ import {
   checkCaOptionsMatchCluster,
 } from '../cluster-options.ts';
 import { defineCommand, type CommandArgs } from '../command.ts';
-import {
-  requireConsent,
-  confirmDowngrade,
-  confirmPlan,
-  type ConsentOptions,
-  printStepsBeforeConsent,
-} from '../consent.ts';
+import { confirmPlan, type ConsentOptions, printStepsBeforeConsent, votersOf } from '../consent.ts';
 import { printNote, planExitCodes, printResult, UsageError, withEngine } from '../context.ts';
 import { parseNewName, fetchStoredCluster } from '../find.ts';
-import { followOperation, printOperationOutcome } from '../follow.ts';
+import { followOperation } from '../follow.ts';
 import { remedyHintsFor } from '../hints.ts';
 import { awaitObservedCluster } from '../observed.ts';
-import { commaListOption, yesOption } from '../options.ts';
+import { auditReasonOption, commaListOption, yesOption } from '../options.ts';
+import { agreeToPlan, reportApplied, runApply } from './apply-plan.ts';
 import { applyClusterFile, clusterApplyOptions, clusterFileOption, planFromClusterFile } from './cluster-file.ts';
-import { throwIfPlanRefused, describePlan, warnOfOnlyCaKeyCopy } from './plan-text.ts';
+import { throwIfPlanRefused, planApplyHint, reportPlan, warnOfOnlyCaKeyCopy } from './plan-text.ts';
 
 const notes = 'Exit codes: 0 applied, or nothing to do; 1 failed; 2 changes are pending; 3 refused; 64 usage error.';
 
@@ -38,6 +32,7 @@ export const planCommands = [
       ...newClusterOptions,
       '--hosts <hosts>': { ...commaListOption("hosts that will run the cluster's nodes"), isRequired: true },
       ...yesOption,
+      ...auditReasonOption,
     },
     prepare: (given) => parseNewName(given.name),
     async run(given, client, name) {
@@ -46,7 +41,7 @@ export const planCommands = [
         printNote(`${name} exists. Continuing with the missing steps.`);
       const consent = existing && (await confirmPlan(given, existing, await planOf(client, existing)));
       const { clusterId, operationId } = existing
-        ? await client.clusters.apply({ name, plan: null, why: null, consent })
+        ? await client.clusters.apply({ name, plan: null, why: given.why ?? null, consent })
         : await create(given, client, await loadClusterRequest(fleet, name, given));
       const operation = await followOperation(client, operationId);
       const access = await client.clusters.access({ clusterId });
@@ -69,7 +64,10 @@ export const planCommands = [
         const request = existing ? { clusterId: existing.clusterId } : await loadClusterRequest(fleet, name, given);
         const plan = await client.clusters.plan(request);
         const ok = plan.refusals.length === 0;
-        printResult(given, { ok, plan }, () => describePlan(plan));
+        printResult(given, { ok, plan }, () => ({
+          ...reportPlan(plan, existing && votersOf(existing)),
+          ...(ok && plan.changes > 0 && { next: planApplyHint(plan) }),
+        }));
         process.exitCode = planExitCodes[!ok ? 'refused' : plan.changes === 0 ? 'nothingToDo' : 'pending'];
       });
     },
@@ -106,13 +104,13 @@ async function findDescribed(client: EngineClient, name: string, given: NewClust
   return { fleet, existing };
 }
 
-async function create(given: ConsentOptions, client: EngineClient, request: NewClusterRequest) {
+async function create(given: ConsentOptions & { why?: string }, client: EngineClient, request: NewClusterRequest) {
   const plan = await client.clusters.plan(request);
   for (const warning of [...describeToleratedLosses(plan), ...plan.warnings]) printNote(`  note: ${warning}`);
   throwIfPlanRefused(plan);
   for (const hint of remedyHintsFor(plan)) printNote(`  ${hint}`);
   printStepsBeforeConsent(given, plan.runs);
-  return client.clusters.create(request);
+  return client.clusters.create({ ...request, why: given.why });
 }
 
 async function apply(
@@ -124,27 +122,17 @@ async function apply(
   const plan = existing && (await planOf(client, existing));
   if (existing && plan && given.plan === undefined) {
     throwIfPlanRefused(plan);
-    const result = { changes: plan.changes, plan };
-    if (plan.changes > 0 || existing.lifecycle !== 'provisioned')
-      await requireConsent(given, { mode: 'plan', show: () => printResult(given, result, () => describePlan(plan)) });
+    const isDone = plan.changes === 0 && existing.lifecycle === 'provisioned';
     // Only the nodes know about members that an etcd client has added, so wait until a new engine has heard from them.
-    else if (!(await awaitObservedCluster(client, existing.clusterId)).hasUnrecordedMembers)
-      return printResult(given, result, () => `Nothing to do: ${name} needs no changes.`);
+    if (isDone && !(await awaitObservedCluster(client, existing.clusterId)).hasUnrecordedMembers)
+      return printResult(given, { changes: 0, plan }, () => `Nothing to do: ${name} needs no changes.`);
   }
   if (existing === undefined && given.plan === undefined && !given.yes)
     throw new UsageError(`there is no cluster ${name} yet. Plan it first: synod cluster plan ${name} --hosts a,b,c`);
-  const acceptDowngrade = plan && (await confirmDowngrade(given, plan));
-  const consent = existing && plan && (await confirmPlan(given, existing, plan));
-  const { plan: hash = null, why = null } = given;
-  const { operationId, clusterId } = await client.clusters.apply({ name, plan: hash, why, consent, acceptDowngrade });
-  // The command that resumes omits --plan, because the remaining steps form a plan with a different hash.
-  const rest = formatSynodCommand([
-    'cluster',
-    'apply',
-    name,
-    '--yes',
-    ...(acceptDowngrade ? ['--allow-downgrade'] : []),
-  ]);
-  const operation = await followOperation(client, operationId, rest);
-  printOperationOutcome(given, operation, { clusterId });
+  const agreed = existing && plan ? await agreeToPlan(given, existing, plan) : { plan: given.plan ?? null };
+  const applied = await runApply(client, { ...agreed, name, why: given.why });
+  printResult(given, applied, () => ({
+    ...reportApplied(applied.operation, plan?.settingChanges ?? []),
+    full: () => [applied.operation.outcome ?? applied.operation.title, remedyHintsFor(applied.operation)],
+  }));
 }

@@ -1,0 +1,56 @@
+/** Applies the plan of an existing cluster, for `cluster apply` and for the commands that change settings with `--apply`. */
+import type { ClusterPlan } from '../../contract/clusters.ts';
+import { consentToRestarts } from '../../contract/consent.ts';
+import type { ClusterView, Operation } from '../../contract/model.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
+import {
+  confirmDowngrade,
+  confirmPlan,
+  type ConsentOptions,
+  hasConsent,
+  requireConsent,
+  votersOf,
+} from '../consent.ts';
+import { printResult } from '../context.ts';
+import { followOperation } from '../follow.ts';
+import { remedyHintsFor } from '../hints.ts';
+import type { Report } from '../report.ts';
+import { formatSynodCommand } from '../rerun-command.ts';
+import { reportPlan } from './plan-text.ts';
+
+export type ApplyOptions = ConsentOptions & { readonly plan?: string | undefined; readonly why?: string | undefined };
+
+/** Returns what the operator has accepted. Without `--yes` or `--plan`, shows the plan and asks once. */
+export async function agreeToPlan(given: ApplyOptions, cluster: ClusterView, plan: ClusterPlan, full?: Report['full']) {
+  const isDone = plan.changes === 0 && cluster.lifecycle === 'provisioned';
+  const asks = given.plan === undefined && !isDone && !hasConsent(given, { mode: 'plan' });
+  if (asks)
+    await requireConsent(given, {
+      mode: 'plan',
+      question: `Apply ${plan.settingChanges?.length === 1 ? 'this change' : 'these changes'}?`,
+      show: () =>
+        printResult(given, { changes: plan.changes, plan }, () => ({
+          ...reportPlan(plan, votersOf(cluster)),
+          ...(full && { full }),
+        })),
+    });
+  const acceptDowngrade = await confirmDowngrade(given, plan);
+  // The person has just seen the plan's consequences, and has agreed to exactly that plan.
+  const consent = asks ? consentToRestarts(cluster, plan) : await confirmPlan(given, cluster, plan);
+  return { plan: asks ? plan.hash : (given.plan ?? null), consent, acceptDowngrade };
+}
+
+type Agreed = Partial<Awaited<ReturnType<typeof agreeToPlan>>>;
+
+export async function runApply(client: EngineClient, order: Agreed & { name: string; why: string | undefined }) {
+  const { name, plan = null, why = null, acceptDowngrade } = order;
+  const { operationId, clusterId } = await client.clusters.apply({ ...order, plan, why });
+  // The command that resumes omits --plan, because the remaining steps form a plan with a different hash.
+  const rest = ['cluster', 'apply', name, '--yes', ...(acceptDowngrade ? ['--allow-downgrade'] : [])];
+  return { clusterId, operation: await followOperation(client, operationId, formatSynodCommand(rest)) };
+}
+
+export function reportApplied(operation: Operation, settingChanges: readonly string[]): Report {
+  const applied = settingChanges.length === 0 ? [] : `Applied ${settingChanges.join(', ')}.`;
+  return { outcome: [applied, operation.outcome ?? operation.title], next: remedyHintsFor(operation) };
+}
