@@ -16,7 +16,7 @@ export const INDEPENDENT_CALLS = calls(
   'kv leases access.get access.preview access.change nodes journal terminals health probes lab',
   'events history incidents causes bundles audit drills.reports drills.imitate',
   'hosts.add hosts.trustKey hosts.setWay hosts.label hosts.provideSecret hosts.check hosts.preflight hosts.fix',
-  'clusters.series clusters.exportKeys clusters.noteKeysSaved backups.list restores.lastRehearsals',
+  'clusters.series backups.list restores.lastRehearsals',
   'cas.request cas.add cas.remove drills.delete',
 );
 
@@ -25,7 +25,8 @@ export const SELF_GUARDED_CALLS = calls(
   'actions maintenance plans recoveries hosts backups.take backups.configure alerts.change cas.preview cas.change',
   'clusters.plan clusters.apply clusters.resume clusters.restart clusters.rotateCertificates clusters.configure',
   'clusters.previewMembers clusters.changeMembers clusters.shared clusters.lookToAdopt clusters.adopt',
-  'clusters.create backups.restore restores.deleteSetAside',
+  'clusters.create clusters.exportKeys clusters.noteKeysSaved backups.restore backups.scheduled',
+  'restores.deleteSetAside',
 );
 
 /** These read the hosts first. For the others, a record as recent as the last samples is enough. */

@@ -140,13 +140,13 @@ export function backupHandlers(deps: ProvisioningDeps & ScheduledBackupDeps, fet
       beginChange(deps, backupSettingsChange, { order, why }),
     ),
     test: os.test.handler(({ input }) => testBackup(deps, input.clusterId)),
-    scheduled: os.scheduled.handler(async ({ input: { clusterId } }) =>
-      mergeBackupListings(
-        await withArchivedSegments(
-          await listBackupsPerLocation(await backupLocationsOf(deps, deps.store.cluster(clusterId)), clusterId),
-        ),
-      ),
-    ),
+    scheduled: os.scheduled.handler(async ({ input: { clusterId } }) => {
+      const locations = await backupLocationsOf(deps, deps.store.cluster(clusterId));
+      const found = mergeBackupListings(await withArchivedSegments(await listBackupsPerLocation(locations, clusterId)));
+      const { behind, cluster } = deps.nodes.status(clusterId);
+      const newer = behind && { place: `new locations of ${cluster.name}`, reason: behind.message.replace(/\.$/, '') };
+      return newer ? { ...found, unknown: [...found.unknown, newer] } : found;
+    }),
     stored: os.stored.handler(({ input }) => listBackupsAt(deps, input.location, input.login)),
     open: os.open.handler(async ({ input }) => ({ path: await fetched.open(input) })),
     save: os.save.handler(async ({ input }) => ({ path: await fetched.save(input, input.to) })),
