@@ -24,3 +24,8 @@ it('notices a missing mount whose mount point is on a third file system', async 
   writeFileSync(fstabPath, `nas:/export ${path} nfs\n`);
   await expect(isOnLocalDisk(path, { dataDir: '/', signal, fstabPath })).rejects.toThrow('is not mounted');
 });
+
+it("tells a folder on the node's own disk from one on another file system", async ({ signal }) => {
+  const isLocal = (path: string) => isOnLocalDisk(path, { dataDir: tmpdir(), signal, fstabPath: '/dev/null' });
+  expect([await isLocal(tmpdir()), await isLocal('/proc/sys')]).toEqual([true, false]);
+});
