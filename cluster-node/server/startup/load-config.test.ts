@@ -12,6 +12,7 @@ import { EMPTY_TRUST_STORE, type RevokedCertificate } from '../../shared/contrac
 import { ConfigError, loadNodeConfig } from './load-config.ts';
 
 const DAY_MS = 86_400_000;
+const DAMAGED_CERTIFICATE = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n';
 const authority = await createCertificateAuthority('c-test0001', Date.now());
 const leafAt = (unixMs: number) => issueCertificate(authority, clientApiLeafRequest('node-2', '127.0.0.1'), unixMs);
 const [peer, client] = [await leafAt(Date.now()), await leafAt(Date.now() - DAY_MS)];
@@ -60,6 +61,7 @@ test.for<[string, object, Record<string, string>]>([
   ['is longer than 100 bytes', { adminSocket: `/${'a'.repeat(100)}` }, {}],
   ['missing cannot be read', { tls: { ca: 'missing', peerCert: 'cert', peerKey: 'key', client: null } }, {}],
   ['ca is not a certificate', {}, { ca: 'text' }],
+  ['cert is not a usable certificate', {}, { cert: `${peer.certificate}\n${DAMAGED_CERTIFICATE}` }],
   ['key is not the key of the certificate', {}, { 'client/key': peer.key }],
   ['trust.json is damaged', {}, { 'client/trust.json': '{' }],
   ['trust.json is damaged', {}, { 'client/trust.json': JSON.stringify({ ...EMPTY_TRUST_STORE, clientCas: ['text'] }) }],

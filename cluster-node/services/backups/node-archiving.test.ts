@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { LogPoint } from '../../shared/contract/services/archiving.ts';
 import { type ArchiverDeps, createArchiver, prepareFinalSegment } from './node-archiving.ts';
 
@@ -61,6 +61,14 @@ test.for([
 test('a stopping node does not continue a forked archive', async () => {
   const { deps, archiver } = nodeThatHeard({ slot: 10, checksum: 7 });
   await expect(prepareFinalSegment(deps, archiver)()).rejects.toThrow(FORKED);
+});
+
+test("a stopping node's last segment reaches from the archive's end to all that it has applied", async () => {
+  const bytesBetween = vi.fn(() => 100);
+  const log = { firstSlot: 1, bytesBetween, readEntries: async () => [] };
+  const { deps, archiver } = nodeThatHeard({ slot: 10, checksum: 1010 }, { log });
+  await expect(prepareFinalSegment(deps, archiver)()).rejects.toThrow(SENT);
+  expect(bytesBetween).toHaveBeenLastCalledWith(11, APPLIED.slot);
 });
 
 test.for([

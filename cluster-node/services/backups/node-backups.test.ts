@@ -11,6 +11,7 @@ import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 import { parseArchivedSegmentName } from '../../shared/contract/services/segments.ts';
 import { ArchivedSegmentReader } from '../../shared/formats/segment-format.ts';
 import { entry } from '../../storage/storage-under-test.ts';
+import { ARCHIVE_INTERVAL_MS } from './archiving-plan.ts';
 import { NodeBackups } from './node-backups.ts';
 
 const CLUSTER = 'c-test0001';
@@ -20,7 +21,7 @@ const checksumAt = (slot: number) => 101 * slot;
 function startNode(file: DutiesFile | null) {
   const program = process.argv.splice(1, 1, join(import.meta.dirname, '../../../test/fixtures/backup-job.ts'));
   const dataDir = temporaryDisk();
-  const node = { slot: 5, keptFrom: null as number | null };
+  const node = { slot: 5, keptFrom: null as number | null, aheadMs: 0 };
   const applied = async () => ({ slot: node.slot, revision: node.slot, checksum: checksumAt(node.slot) });
   const config = { clusterId: CLUSTER, clusterName: 'test' };
   const backups = new NodeBackups({
@@ -40,8 +41,8 @@ function startNode(file: DutiesFile | null) {
     },
     log: {
       applied,
-      cut: async () => ({ ...(await applied()), untilUnixMs: Date.now() }),
-      nowUnixMs: () => Date.now(),
+      cut: async () => ({ ...(await applied()), untilUnixMs: Date.now() + node.aheadMs }),
+      nowUnixMs: () => Date.now() + node.aheadMs,
       tell: () => undefined,
       isAgreed: () => true,
       standing: () => ({ leads: true, isAble: true, appliedUpTo: node.slot }),
@@ -61,14 +62,14 @@ function startNode(file: DutiesFile | null) {
   return { node, backups, dataDir };
 }
 
-test('a node sends an encrypted backup, keeps the log after it, and archives that log when it stops', async () => {
+test('a node sends an encrypted backup, and keeps the log after it until that is archived', async () => {
   const [path, identity] = [temporaryDisk(), await generateIdentity()];
   const settings = { store: { kind: 'folder' as const, path }, recipients: [await identityToRecipient(identity)] };
   const { node, backups } = startNode({ duties: { revision: 1, backups: settings }, secrets: {} });
   await until('the backup is found at the destination', () => (backups.schedule(), node.keptFrom === 6), 120_000);
   expect(backups.report()).toMatchObject({ sent: { revision: 5 }, log: { restorable: { slot: 5 } } });
-  node.slot = 8;
-  await backups.prepareStop()?.();
+  Object.assign(node, { slot: 8, aheadMs: ARCHIVE_INTERVAL_MS });
+  await until('the log is archived', () => (backups.schedule(), node.keptFrom === 9), 120_000);
 
   const decrypter = new Decrypter();
   decrypter.addIdentity(identity);
