@@ -71,10 +71,18 @@ export const hostImportCommand = defineCommand('host import [aliases...]', {
     printResult(given, { ok: results.every(({ failure }) => failure === null), results }, () => [
       formatTable(results, { alias: (one) => one.alias, result: resultOf }) ??
         'Nothing to add. All hosts are already in the fleet.',
-      results.map(({ alias, failure }) => (failure === null ? [] : labelledLines(`${alias}: `, failure.nextStep))),
+      nextStepsOf(results),
     ]);
   },
 });
+
+/** Hosts that fail for one reason, such as their jump host, share one next step. */
+function nextStepsOf(results: readonly Imported[]): OutputLines {
+  return [...Map.groupBy(results, ({ failure }) => failure?.nextStep)].map(([nextStep, [first, ...others]]) => {
+    const more = others.length === 0 ? '' : ` and ${others.length} more`;
+    return nextStep === undefined ? [] : labelledLines(`${first?.alias}${more}: `, nextStep);
+  });
+}
 
 function resultOf({ failure, isNew, host, isRelabelled }: Imported): string {
   const labels = isRelabelled && host ? `, now with ${formatLabels(host).join(' ')}` : '';

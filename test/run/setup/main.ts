@@ -15,6 +15,7 @@ import {
   findElectron,
   GO_CLIENT,
   goSettings,
+  openSshFolder,
 } from './places.ts';
 import { run } from './run.ts';
 
@@ -58,6 +59,9 @@ const fromDebian: readonly Installation[] = [
   },
 ];
 
+const installFromConda = (folder: string, names: readonly string[]) =>
+  run('micromamba', ['create', '-y', '-q', '-p', folder, '-c', 'conda-forge', ...names]);
+
 const fromConda: readonly Installation[] = [
   {
     name: 'Electron',
@@ -69,17 +73,13 @@ const fromConda: readonly Installation[] = [
     name: Object.keys(condaPackages).join(', '),
     details: `from conda-forge by micromamba, into ${condaFolder}`,
     isMissing: Object.keys(condaPackages).some((program) => !existsSync(join(condaFolder, 'bin', program))),
-    install: () =>
-      run('micromamba', [
-        'create',
-        '-y',
-        '-q',
-        '-p',
-        condaFolder,
-        '-c',
-        'conda-forge',
-        ...Object.values(condaPackages),
-      ]),
+    install: () => installFromConda(condaFolder, Object.values(condaPackages)),
+  },
+  {
+    name: 'OpenSSH 10',
+    details: `from conda-forge by micromamba, into ${openSshFolder}`,
+    isMissing: !existsSync(join(openSshFolder, 'bin/sshd')),
+    install: () => installFromConda(openSshFolder, ['openssh=10']),
   },
 ];
 

@@ -8,6 +8,8 @@ export const programsFolder = join(process.env['XDG_CACHE_HOME'] || join(homedir
 export const condaFolder = join(programsFolder, 'clients');
 /** Holds `etcd`, `etcdctl` and `etcdutl`. */
 export const etcdFolder = join(programsFolder, 'etcd-3.5');
+/** A recent OpenSSH. It has a folder of its own, so that no other test finds it in $PATH. */
+export const openSshFolder = join(programsFolder, 'openssh');
 export const condaElectron = join(programsFolder, 'electron');
 export const electronPackage = join(root, 'node_modules/electron');
 

@@ -92,7 +92,7 @@ describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000
     const { stdout } = await connection.exec(sh`echo "$SSH_CONNECTION"`);
     expect(stdout.split(' ')[2]).toBe('127.0.2.3');
     expect(gate.log()).toContain('Accepted publickey');
-    pool.remove('behind openssh');
+    pool.close();
     writeFileSync(home.knownHostsPath, knownLines(db1));
     const error = await failure('behind');
     expect(error.problem).toMatch(/^jump host gate \(.*\): its host key is not known yet/);

@@ -32,6 +32,7 @@ import { CommandRun, type ExecOptions, type ExecResult } from './command-run.ts'
 import { createCommandCpuMeter } from './cpu-use.ts';
 import { dial } from './dial.ts';
 import { type HostChannel, type HostShell, hostChannel } from './host-channel.ts';
+import { portForwardingError } from './ssh2/ssh2-link.ts';
 
 export type HostConnectionState =
   | { kind: 'idle' }
@@ -67,6 +68,7 @@ export interface ConnectionWaitOptions {
   signal?: AbortSignal | undefined;
 }
 
+const CONNECT_TIMEOUT_MS = 10_000;
 const FIRST_BACKOFF_MS = 250;
 const MAX_BACKOFF_MS = 15_000;
 /** Less than sshd's MaxSessions of 10, to leave room for the agent's channel. */
@@ -198,12 +200,23 @@ export class HostConnection {
     }
   }
 
-  /** Opens a stream from the host to an address that it can reach. Throws SshError. */
-  async forward(place: { address: string; port: number }, options: ConnectionWaitOptions = {}): Promise<Duplex> {
+  /** Opens a stream from the host to another host. Throws SshError. */
+  async forward(
+    place: Pick<SshTarget, 'address' | 'port' | 'connectTimeoutMs'>,
+    options: ConnectionWaitOptions = {},
+  ): Promise<Duplex> {
     const link = await this.#orGiveUp(this.#attempt(), options.signal);
     const opening = link.forward(place);
     const abandon = (): void => void opening.then((late) => late.destroy()).catch(() => {});
-    return await this.#orGiveUp(opening, options.signal, abandon);
+    // The jump host itself would wait for minutes.
+    const timeoutMs = place.connectTimeoutMs ?? this.#options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS;
+    const late = Promise.withResolvers<never>();
+    const patience = new ProgressTimeout(timeoutMs, () => {
+      abandon();
+      late.reject(portForwardingError(this.label, place, new Error(`no response within ${timeoutMs} ms`)));
+    });
+    const opened = Promise.race([opening, late.promise]);
+    return await this.#orGiveUp(opened, options.signal, abandon).finally(() => patience.stop());
   }
 
   /** After sleep or a change of network: closes a connection that does not answer, or lets a lost one retry now. */
@@ -321,7 +334,7 @@ export class HostConnection {
     try {
       const link = await dial(target, {
         knownHostsPaths: this.#options.knownHostsPaths,
-        connectTimeoutMs: this.#options.connectTimeoutMs ?? 10_000,
+        connectTimeoutMs: this.#options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
         keepaliveIntervalMs: this.#options.keepaliveIntervalMs ?? 5_000,
         nodePath: this.#options.nodePath ?? process.execPath,
         openProxy: async (to) => await this.#orGiveUp(this.#shared.openProxy(to, signal), signal),

@@ -2,7 +2,6 @@
 import type { SshLink, OpenProxyStream } from './basics/link.ts';
 import { SshError } from './basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from './basics/target.ts';
-import { jumpChainOf } from './openssh/client-config.ts';
 import { connectOpenSsh } from './openssh/openssh-connect.ts';
 import { type SshConnectOptions, connectSsh2 } from './ssh2/connect.ts';
 
@@ -16,8 +15,7 @@ export interface DialOptions extends Omit<SshConnectOptions, 'stream'> {
 
 /** Throws SshError. */
 export async function dial(target: SshTarget, options: DialOptions): Promise<SshLink> {
-  const forbidden = jumpChainOf(target).find(({ refusal }) => refusal !== undefined);
-  if (forbidden !== undefined) throw refused(forbidden);
+  if (target.refusal !== undefined) throw refused(target);
   try {
     return await dialAllowed(target, options);
   } catch (error) {
@@ -44,17 +42,14 @@ function withPassedOver(target: SshTarget, error: SshError): SshError {
 }
 
 async function dialAllowed(target: SshTarget, options: DialOptions): Promise<SshLink> {
-  if (target.openSsh !== undefined) {
-    // The system's ssh connects to jump hosts itself.
-    const leave = await options.enter();
-    return await connectOpenSsh(target, options).finally(leave);
-  }
+  // The system's ssh runs a ProxyCommand itself.
+  const needsStream = target.openSsh === undefined ? target.via !== undefined : target.via?.kind === 'jump';
   // Opened before this host takes a connection slot, because the jump host needs a slot too.
-  const stream = target.via === undefined ? undefined : await options.openProxy(target, options.signal);
+  const stream = needsStream ? await options.openProxy(target, options.signal) : undefined;
   let leave = (): void => {};
   try {
     leave = await options.enter();
-    return await connectSsh2(target, { ...options, stream });
+    return await (target.openSsh === undefined ? connectSsh2 : connectOpenSsh)(target, { ...options, stream });
   } catch (error) {
     stream?.destroy();
     throw error;

@@ -2,13 +2,16 @@ import { expect, it } from 'vitest';
 import { jumpHostError } from './hop-failure.ts';
 import { SshError } from './ssh-error.ts';
 
-it('recommends another SSH client for the host of the fleet, not for its jump host', () => {
+it('recommends another SSH client for the host of the fleet, but not another user, when its jump host refuses the login', () => {
   const atJumpHost = new SshError({
     kind: 'authFailed',
     host: 'bastion',
     problem: 'the host refused the login',
     nextStep: "Reach the host with the system's ssh.",
-    remedies: [{ kind: 'useOpenSsh', host: 'bastion' }],
+    remedies: [
+      { kind: 'useOpenSsh', host: 'bastion' },
+      { kind: 'changeUser', host: 'bastion' },
+    ],
   });
   const { remedies } = jumpHostError(
     { name: 'db1', address: '127.0.0.1', port: 22, user: 'ops', auth: [] },

@@ -7,11 +7,12 @@ export const FORBIDDEN_KEY_TYPE_ADVICE =
 export const NO_AGENT_ADVICE =
   'No key was offered, because no SSH agent is available here, as is usual under cron. Set SSH_AUTH_SOCK to the socket of an agent that holds the key, or change the login to a key file.';
 
+/** The type of the keys that sign with this algorithm. */
+export const keyTypeOf = (algorithm: string): string => algorithm.replace(/^rsa-sha2-\d+$/, 'ssh-rsa');
+
 /** `announced`: the host's algorithms for logins. OpenSSH before 9.6 also announces those that it forbids. */
 export function adviceOnRefusedKeys(types: readonly string[], announced: readonly string[] | null): string {
-  const accepted = [...new Set(announced?.map((one) => one.replace(/^rsa-sha2-\d+$/, 'ssh-rsa')))].filter(
-    (one) => !one.includes('@'),
-  );
+  const accepted = [...new Set(announced?.map(keyTypeOf))].filter((one) => !one.includes('@'));
   if (accepted.length > 0 && types.length > 0 && !types.some((type) => accepted.includes(type)))
     return `The host does not accept keys of type ${formatList(types, 'or')}. Specify a key of type ${formatList(accepted, 'or')}, and put its public key into ~/.ssh/authorized_keys on the host.`;
   const usual =

@@ -45,8 +45,12 @@ export interface OpenSshLogin {
   secrets: LoginSecrets;
 }
 
-/** How to reach a host indirectly. */
-export type SshProxy = { kind: 'jump'; hop: SshTarget } | { kind: 'command'; command: string };
+/** How to reach a host indirectly. `withTokens`: the command as configured, which is the same for many hosts. */
+export type SshProxy = { kind: 'jump'; hop: SshTarget } | { kind: 'command'; command: string; withTokens: string };
+
+export type AlgorithmSetting = 'KexAlgorithms' | 'Ciphers' | 'MACs' | 'HostKeyAlgorithms' | 'PubkeyAcceptedAlgorithms';
+/** In the syntax of ssh_config (`algorithm-list.ts`). */
+export type ConfiguredAlgorithms = { readonly [Setting in AlgorithmSetting]?: string | undefined };
 
 export interface SshTarget {
   /** Name of the host, used in errors. */
@@ -66,8 +70,9 @@ export interface SshTarget {
   revokedKeysPaths?: readonly string[] | undefined;
   /** Name for its host key in known_hosts. */
   hostKeyAlias?: string | undefined;
-  /** Syntax of ssh_config: a list, optionally with `+`, `-` or `^` in front. */
-  hostKeyAlgorithms?: string | undefined;
+  algorithms?: ConfiguredAlgorithms | undefined;
+  /** RequiredRSASize, for host keys and logins. */
+  minRsaBits?: number | undefined;
   /** Overrides the pool's timeout. */
   connectTimeoutMs?: number | undefined;
   keepaliveIntervalMs?: number | undefined;

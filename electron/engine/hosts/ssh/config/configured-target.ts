@@ -78,7 +78,8 @@ async function targetOf(request: SshTargetRequest, deps: Deps): Promise<SshTarge
     hostKeyAlias: settings.hostKeyAlias ?? undefined,
     knownHostsPaths: [...settings.userKnownHostsFiles, ...settings.globalKnownHostsFiles],
     revokedKeysPaths: settings.revokedHostKeysFiles,
-    hostKeyAlgorithms: settings.hostKeyAlgorithms ?? undefined,
+    algorithms: settings.algorithms,
+    minRsaBits: settings.requiredRsaSize ?? undefined,
     connectTimeoutMs: connectTimeoutS === null ? undefined : connectTimeoutS * 1000,
     // For ssh, 0 means never. The console must notice dead hosts, so it uses its own interval then.
     keepaliveIntervalMs: aliveS === null || aliveS === 0 ? undefined : aliveS * 1000,
@@ -99,8 +100,8 @@ function openSshLogin(request: SshTargetRequest, { world, secrets }: Deps): Open
 
 /** Like ssh: connects through the last jump host, which is reached through the others. */
 async function proxyOf(settings: SshSettings, deps: Deps): Promise<SshProxy | undefined> {
-  const { proxyJump, proxyCommand } = settings;
-  if (proxyCommand !== null) return { kind: 'command', command: proxyCommand };
+  const { proxyJump, proxyCommand, proxyCommandWithTokens: withTokens } = settings;
+  if (proxyCommand !== null) return { kind: 'command', command: proxyCommand, withTokens };
   const last = proxyJump.at(-1);
   if (last === undefined) return undefined;
   if (deps.hops >= MAX_HOPS) throw new ConfigError(`ProxyJump: more than ${MAX_HOPS} jump hosts, or a loop`);

@@ -20,20 +20,21 @@ import { expandHostNameTokens, expandSshTokens } from './tokens.ts';
 /** Keywords that Synod does not use: those of ssh_config(5), older ones that ssh still accepts, and those of vendors. */
 const ignoredSshKeywords: ReadonlySet<string> = new Set(
   `addkeystoagent afstokenpassing applemultipath batchmode bindinterface canonicalizepermittedcnames
-  casignaturealgorithms channeltimeout checkhostip cipher ciphers clearallforwardings compression compressionlevel
+  casignaturealgorithms channeltimeout checkhostip cipher clearallforwardings compression compressionlevel
   connectionattempts controlmaster controlpath controlpersist dynamicforward enableescapecommandline enablesshkeysign
   escapechar exitonforwardfailure fallbacktorsh fingerprinthash forkafterauthentication forwardagent forwardx11
   forwardx11timeout forwardx11trusted gatewayports globalknownhostsfile2 gssapiauthentication gssapiclientidentity
   gssapidelegatecredentials gssapikexalgorithms gssapikeyexchange gssapirenewalforcesrekey gssapiserveridentity
   gssapitrustdns hashknownhosts hostbasedacceptedalgorithms hostbasedauthentication hostbasedkeytypes identityfile2
-  ipqos kbdinteractivedevices keepalive kerberosauthentication kerberostgtpassing kexalgorithms knownhostscommand
-  localcommand localforward loglevel logverbose macs nohostauthenticationforlocalhost numberofpasswordprompts
-  obscurekeystroketiming permitlocalcommand permitremoteopen preferredauthentications protocol protocolkeepalives
-  proxyusefdpass pubkeyacceptedalgorithms pubkeyacceptedkeytypes rekeylimit remotecommand remoteforward requesttty
-  requiredrsasize rhostsauthentication rhostsrsaauthentication rsaauthentication securitykeyprovider sendenv
-  sessiontype setenv setuptimeout stdinnull streamlocalbindmask streamlocalbindunlink syslogfacility tcpkeepalive
-  tunnel tunneldevice updatehostkeys useblacklistedkeys usekeychain useprivilegedport userknownhostsfile2 useroaming
-  usersh verifyhostkeydns versionaddendum visualhostkey warnweakcrypto xauthlocation`.split(/\s+/),
+  ipqos kbdinteractivedevices keepalive kerberosauthentication kerberostgtpassing knownhostscommand localcommand
+  localforward loglevel logverbose nohostauthenticationforlocalhost numberofpasswordprompts obscurekeystroketiming
+  permitlocalcommand permitremoteopen preferredauthentications protocol protocolkeepalives proxyusefdpass rekeylimit
+  remotecommand remoteforward requesttty rhostsauthentication rhostsrsaauthentication rsaauthentication
+  securitykeyprovider sendenv sessiontype setenv setuptimeout stdinnull streamlocalbindmask streamlocalbindunlink
+  syslogfacility tcpkeepalive tunnel tunneldevice updatehostkeys useblacklistedkeys usekeychain useprivilegedport
+  userknownhostsfile2 useroaming usersh verifyhostkeydns versionaddendum visualhostkey warnweakcrypto xauthlocation`.split(
+    /\s+/,
+  ),
 );
 
 /**
@@ -48,6 +49,7 @@ const keywords: Readonly<Record<string, 'word' | 'words' | 'each' | 'rest'>> = {
   canonicalizehostname: 'word',
   canonicalizemaxdots: 'word',
   certificatefile: 'each',
+  ciphers: 'word',
   connecttimeout: 'word',
   globalknownhostsfile: 'words',
   hostkeyalgorithms: 'word',
@@ -58,13 +60,17 @@ const keywords: Readonly<Record<string, 'word' | 'words' | 'each' | 'rest'>> = {
   identityfile: 'each',
   ignoreunknown: 'word',
   kbdinteractiveauthentication: 'word',
+  kexalgorithms: 'word',
+  macs: 'word',
   passwordauthentication: 'word',
   pkcs11provider: 'word',
   port: 'word',
   proxycommand: 'rest',
   proxyjump: 'rest',
+  pubkeyacceptedalgorithms: 'word',
   pubkeyauthentication: 'word',
   refuseconnection: 'word',
+  requiredrsasize: 'word',
   revokedhostkeys: 'words',
   serveralivecountmax: 'word',
   serveraliveinterval: 'word',
@@ -79,6 +85,7 @@ const olderNames: Readonly<Record<string, string>> = {
   skeyauthentication: 'kbdinteractiveauthentication',
   tisauthentication: 'kbdinteractiveauthentication',
   dsaauthentication: 'pubkeyauthentication',
+  pubkeyacceptedkeytypes: 'pubkeyacceptedalgorithms',
   smartcarddevice: 'pkcs11provider',
 };
 

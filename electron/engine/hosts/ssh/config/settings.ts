@@ -5,6 +5,7 @@
  */
 import { join } from 'node:path';
 import { systemSshDir } from '../../../state/computer/folders.ts';
+import type { ConfiguredAlgorithms } from '../basics/target.ts';
 import { ConfigError } from './config-error.ts';
 import { sshConfigSnapshotOf } from './config-files.ts';
 import { SshConfigEvaluation, type RawSshSettings } from './evaluate.ts';
@@ -40,13 +41,15 @@ export interface SshSettings {
   proxyJump: readonly JumpHost[];
   /** Shell command with expanded tokens. null: connect directly, or through `proxyJump`. */
   proxyCommand: string | null;
+  proxyCommandWithTokens: string;
   /** null: not configured, or unlimited. */
   connectTimeoutS: number | null;
   /** null: not configured. */
   serverAliveIntervalS: number | null;
   serverAliveCountMax: number;
-  /** As configured, possibly with `+`, `-` or `^` in front. null: not configured. */
-  hostKeyAlgorithms: string | null;
+  algorithms: ConfiguredAlgorithms;
+  /** null: not configured. */
+  requiredRsaSize: number | null;
   addressFamily: 4 | 6 | null;
   bindAddress: string | null;
   methods: { publicKey: boolean; keyboardInteractive: boolean; password: boolean };
@@ -163,6 +166,7 @@ function settingsFrom(
     const files = raw.get(name)?.filter((file) => file.toLowerCase() !== 'none');
     return files?.map(path) ?? null;
   };
+  const rsaSize = first('requiredrsasize');
   const time = (name: string): number | null => seconds(name, first(name));
   return {
     hostName: names.hostName,
@@ -178,6 +182,7 @@ function settingsFrom(
     globalKnownHostsFiles: globalFiles(raw, world),
     proxyJump,
     proxyCommand: proxyCommand(first('proxycommand'), tokens, world),
+    proxyCommandWithTokens: first('proxycommand') ?? '',
     // 0 means no limit, which is also ssh's default.
     connectTimeoutS: time('connecttimeout') || null,
     serverAliveIntervalS: time('serveraliveinterval'),
@@ -185,7 +190,14 @@ function settingsFrom(
       min: 0,
       max: 2 ** 31,
     }),
-    hostKeyAlgorithms: first('hostkeyalgorithms'),
+    algorithms: {
+      KexAlgorithms: raw.get('kexalgorithms')?.[0],
+      Ciphers: raw.get('ciphers')?.[0],
+      MACs: raw.get('macs')?.[0],
+      HostKeyAlgorithms: raw.get('hostkeyalgorithms')?.[0],
+      PubkeyAcceptedAlgorithms: raw.get('pubkeyacceptedalgorithms')?.[0],
+    },
+    requiredRsaSize: rsaSize === null ? null : wholeNumber('RequiredRSASize', rsaSize, { min: 0, max: 2 ** 31 }),
     addressFamily: addressFamily(first('addressfamily')),
     bindAddress: first('bindaddress'),
     methods: {

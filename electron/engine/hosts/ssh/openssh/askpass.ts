@@ -10,7 +10,6 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { shellQuote } from '../basics/shell-command.ts';
 import { type OpenSshLogin, type SecretCallback, type SshTarget, sshTargetLabel } from '../basics/target.ts';
-import { jumpChainOf } from './client-config.ts';
 
 /** The Node program that ssh starts. It must not contain single quotes, because the script wraps it in them. */
 const PROGRAM = `
@@ -89,37 +88,32 @@ export class Askpass {
   async #showUntilClosed(text: string, socket: Socket): Promise<void> {
     const closed = once(socket, 'close');
     socket.resume();
-    void this.#ask(this.#loginOf(null), { title: text, text: null });
+    void this.#ask({ title: text, text: null });
     await closed;
   }
 
   /** null: there is no answer. */
   async #answer(question: Exclude<AskpassQuestion, { kind: 'notice' }>): Promise<string | null> {
-    const { secrets } = this.#login;
+    const password = this.#login.secrets.password(sshTargetLabel(this.#parts.target));
     switch (question.kind) {
       case 'passphrase':
         return await this.#passphrase(question.keyPath);
       case 'password':
-        return await this.#secret(secrets.password(this.#loginOf(question.login)), `password ${question.login}`);
-      case 'question': {
-        const login = this.#loginOf(question.login);
+        return await this.#secret(password, `password ${question.login}`);
+      case 'question':
         // Hosts with PAM often only accept a password as the answer to a question.
         if (this.#login.auth.kind === 'password' && /password/i.test(question.text))
-          return await this.#secret(secrets.password(login), `password ${login}`);
-        return (await this.#ask(login, { title: '', text: question.text }))?.[0] ?? null;
-      }
+          return await this.#secret(password, `password ${question.login}`);
+        return (await this.#ask({ title: '', text: question.text }))?.[0] ?? null;
       case 'confirmation':
         return null;
     }
   }
 
-  async #ask(
-    login: string,
-    { title, text }: { title: string; text: string | null },
-  ): Promise<readonly string[] | null> {
+  async #ask({ title, text }: { title: string; text: string | null }): Promise<readonly string[] | null> {
     const prompts = text === null ? [] : [{ text, echo: false }];
     return await this.#login.secrets
-      .answer(login)({ title, instructions: '', prompts })
+      .answer(sshTargetLabel(this.#parts.target))({ title, instructions: '', prompts })
       .catch(() => null);
   }
 
@@ -143,14 +137,6 @@ export class Askpass {
     const login = this.#parts.target.openSsh;
     if (login === undefined) throw new TypeError('a target of another transport');
     return login;
-  }
-
-  /** Converts ssh's "user@host" to "user@address:port". Falls back to the target host if no jump host matches. */
-  #loginOf(said: string | null): string {
-    const chain = jumpChainOf(this.#parts.target);
-    const names = (one: SshTarget): (string | undefined)[] => [one.address, one.hostKeyAlias, one.openSsh?.alias];
-    const named = chain.find((one) => names(one).some((name) => `${one.user}@${name}` === said));
-    return sshTargetLabel(named ?? this.#parts.target);
   }
 }
 

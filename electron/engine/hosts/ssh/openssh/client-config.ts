@@ -1,11 +1,10 @@
 /**
  * Creates the configuration for one connection of OpenSSH's client. Synod's mandatory settings come first, because
- * the first value of an option counts. Then come the operator's files. The client passes this file to the clients for
- * jump hosts. Pure. Contains no secrets.
+ * the first value of an option counts. Then come the operator's files.
+ * Pure. Contains no secrets.
  */
 import { SshError } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
-import { formatJumpHosts, type JumpHost } from '../config/jumps.ts';
 import { knownHostsPathsOf } from '../ssh2/connect.ts';
 
 export interface OpenSshConfigOptions {
@@ -49,17 +48,12 @@ export function openSshConfigText(target: SshTarget, parts: OpenSshConfigOptions
     `ConnectTimeout ${inSeconds(target.connectTimeoutMs ?? connectTimeoutMs)}`,
     `ServerAliveInterval ${inSeconds(target.keepaliveIntervalMs ?? keepaliveIntervalMs)}`,
     `ServerAliveCountMax ${target.keepaliveCountMax ?? 3}`,
-    ...jumpChainOf(target).flatMap((one) => hostBlock(one, parts.knownHostsPaths)),
-    // Ends the last host's block, so that the operator's files apply to all hosts.
+    ...hostBlock(target, parts.knownHostsPaths),
+    // Ends the host's block, so that the operator's files also apply to its final name.
     'Host *',
     ...(target.openSsh?.configPaths ?? []).map((path) => `Include ${quoted(path, target)}`),
   ];
   return `${lines.join('\n')}\n`;
-}
-
-/** The host, then its jump hosts, last one first. */
-export function jumpChainOf(target: SshTarget): SshTarget[] {
-  return [target, ...(target.via?.kind === 'jump' ? jumpChainOf(target.via.hop) : [])];
 }
 
 /** The host's name for the client. Throws SshError `badConfiguration`. */
@@ -89,10 +83,8 @@ function proxyLines(target: SshTarget): string[] {
   if (via?.kind === 'command') return [];
   // Both are needed, because not all versions let one override the other.
   if (via === undefined) return [' ProxyJump none', ' ProxyCommand none'];
-  const hops = jumpChainOf(via.hop).reverse();
-  const jumps = hops.map((hop): JumpHost => ({ host: openSshAliasOf(hop), user: hop.user, port: hop.port }));
-  // ssh does not support quotes here.
-  return [` ProxyJump ${plain(formatJumpHosts(jumps), target)}`];
+  // The client's stdin and stdout are a stream through the jump host's shared connection.
+  return [' ProxyCommand -', ' ProxyUseFdpass no', ' ProxyJump none'];
 }
 
 function loginLines(target: SshTarget): string[] {
@@ -115,11 +107,6 @@ function loginLines(target: SshTarget): string[] {
 
 function inSeconds(ms: number): number {
   return Math.max(1, Math.ceil(ms / 1000));
-}
-
-function plain(value: string, target: SshTarget): string {
-  if (/[\s"'#\\]/.test(value)) throw unwritable(target, value);
-  return value;
 }
 
 /** For options in which ssh expands tokens. */

@@ -3,18 +3,23 @@ import { FORBIDDEN_KEY_TYPE_ADVICE } from '../basics/key-types.ts';
 import { SshError, type SshErrorDetails } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
 import { SSH_REJECTED_FAILURE, WRONG_PASSWORD_ADVICE } from '../ssh2/connect.ts';
-import { jumpChainOf } from './client-config.ts';
 
-type Reason = Pick<SshErrorDetails, 'kind' | 'problem' | 'nextStep' | 'isAtHop'>;
+type Reason = Pick<SshErrorDetails, 'kind' | 'problem' | 'nextStep'>;
 
 const REACH = 'Check the address and that the host is up and on the network; then try again.';
 
 /** Warnings after which ssh continues. */
 const WARNING = /^.+ line \d+: (?:Unsupported option|Unable to expand user config file) /;
 
+const LOGIN_REFUSAL = /^(?:\S+@\S+: )?Permission denied \((.*)\)/;
+
+export function isLoginRefusal(line: string): boolean {
+  return LOGIN_REFUSAL.test(line);
+}
+
 /**
  * The configuration error that made ssh exit, or null if it exited for another reason. The error is the last line,
- * except for "UNKNOWN port" messages about a jump host's client exiting.
+ * except for "UNKNOWN port" messages about a ProxyCommand exiting.
  */
 function configurationFault(lines: readonly string[]): string | null {
   const isFault = (line: string): boolean => /^.+ line \d+: |^Bad owner or permissions on /.test(line);
@@ -23,7 +28,7 @@ function configurationFault(lines: readonly string[]): string | null {
   return isFault(last) ? last : null;
 }
 
-/** The first line that matches a rule decides, because a jump host's failure comes before its consequences. */
+/** The first line that matches a rule decides, because the failure of a ProxyCommand's ssh comes before its consequences. */
 const RULES: readonly [RegExp, (match: RegExpExecArray) => Reason][] = [
   [
     /^ssh: Could not resolve hostname (.*)/,
@@ -58,13 +63,12 @@ const RULES: readonly [RegExp, (match: RegExpExecArray) => Reason][] = [
     ([line]) => ({
       kind: 'unreachable',
       problem: `the jump host cannot connect to it: ${line}`,
-      isAtHop: true,
       nextStep:
         'Check the address, and that the jump host may connect there (AllowTcpForwarding, PermitOpen in its sshd_config).',
     }),
   ],
   [
-    /^(?:\S+@\S+: )?Permission denied \((.*)\)/,
+    LOGIN_REFUSAL,
     ([, methods]) => ({
       kind: 'authFailed',
       problem: `the host refused the login; it accepts ${methods}`,
@@ -97,48 +101,29 @@ export function openSshClientError(target: SshTarget, stderr: string): SshError 
   if (fault !== null) {
     const problem = `ssh rejects its configuration: ${fault}`;
     const nextStep = 'Correct the SSH configuration (ssh -G shows what ssh reads) and check the host again.';
-    return errorOf(target, { kind: 'badConfiguration', problem, nextStep }, { line: fault, stderr });
+    return errorOf(target, { kind: 'badConfiguration', problem, nextStep }, stderr);
   }
   for (const line of lines)
     for (const [pattern, reason] of RULES) {
       const match = pattern.exec(line);
-      if (match !== null) return errorOf(target, reason(match), { line, stderr });
+      if (match !== null) return errorOf(target, reason(match), stderr);
     }
   const last = lines.at(-1) ?? 'no output';
   const nextStep = `Try to connect manually: ssh -v ${target.openSsh?.alias ?? target.address}.`;
   return errorOf(
     target,
     { kind: 'protocol', problem: `ssh exited before it had logged in: ${last}`, nextStep },
-    { line: last, stderr },
+    stderr,
   );
 }
 
-function errorOf(target: SshTarget, reason: Reason, said: { line: string; stderr: string }): SshError {
-  const hop = failedHop(target, said);
-  const atHop = hop && { problem: `jump host ${hostLabel(hop)}: ${reason.problem}`, isAtHop: true };
-  const hadPassword = hop === null && reason.kind === 'authFailed' && target.openSsh?.auth.kind === 'password';
-  const nextStep = hadPassword ? WRONG_PASSWORD_ADVICE : reason.nextStep;
-  const isRefused = hop === null && reason.kind === 'authFailed';
-  const remedies = isRefused ? [{ kind: 'changeUser', host: target.name } as const] : undefined;
+function errorOf(target: SshTarget, reason: Reason, stderr: string): SshError {
+  const isRefused = reason.kind === 'authFailed';
   return new SshError({
-    remedies,
     ...reason,
-    ...atHop,
-    nextStep,
+    ...(isRefused && { remedies: [{ kind: 'changeUser', host: target.name }] }),
+    ...(isRefused && target.openSsh?.auth.kind === 'password' && { nextStep: WRONG_PASSWORD_ADVICE }),
     host: hostLabel(target),
-    cause: new Error(said.stderr.trim()),
+    cause: new Error(stderr.trim()),
   });
-}
-
-/**
- * The jump host that failed. Its client prints its own message, and then the connection through it ends with "UNKNOWN
- * port".
- */
-function failedHop(target: SshTarget, { line, stderr }: { line: string; stderr: string }): SshTarget | null {
-  const [, ...hops] = jumpChainOf(target);
-  if (hops.length === 0 || !/UNKNOWN port 65535/.test(stderr) || line.startsWith('channel ')) return null;
-  const named = hops.find((hop) =>
-    [hop.address, hop.openSsh?.alias].some((name) => name !== undefined && line.includes(name)),
-  );
-  return named ?? hops[0] ?? null;
 }

@@ -1,13 +1,13 @@
 /** A running OpenSSH client. It ends with the engine, even if that is killed, and its folder is removed. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { rm } from 'node:fs/promises';
-import type { Writable } from 'node:stream';
+import { type Duplex, pipeline, type Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { callerEnvironment } from '../../../state/computer/caller.ts';
 
 /**
  * Shell code that runs ssh. A background shell waits until the engine closes its end of fd 3. Then it ends the
- * process group, which also contains ssh's clients for jump hosts, and deletes the folder.
+ * process group, which also contains its ProxyCommand, and deletes the folder.
  */
 const LAUNCH = `(trap '' TERM; read -r line; kill -TERM 0; rm -rf -- "$0") <&3 >/dev/null 2>&1 & exec 3<&-; exec "$@"`;
 const MAX_STDERR_CHARACTERS = 16_384;
@@ -21,6 +21,8 @@ export interface OpenSshCommand {
   /** Created for this process and deleted at its end. */
   folder: string;
   environment?: Readonly<Record<string, string>>;
+  /** The connection to the host, if ssh does not open one itself. It is closed when ssh ends. */
+  stream?: Duplex | undefined;
 }
 
 export class OpenSshProcess {
@@ -32,9 +34,10 @@ export class OpenSshProcess {
   #stderr = '';
 
   /** Starts it in a new session, so it has no terminal to ask questions. */
-  constructor({ program, args, folder, environment }: OpenSshCommand) {
+  constructor({ program, args, folder, environment, stream }: OpenSshCommand) {
+    const ends = stream === undefined ? 'ignore' : 'pipe';
     const child = spawn('/bin/sh', ['-c', LAUNCH, folder, program, ...args], {
-      stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
+      stdio: [ends, ends, 'pipe', 'pipe'],
       detached: true,
       env: { ...callerEnvironment(), ...environment },
     });
@@ -53,10 +56,13 @@ export class OpenSshProcess {
       });
     });
     const saidAll = new Promise<void>((resolve) => child.stderr?.once('close', () => resolve()));
-    // The clients for jump hosts share this stderr and normally end as well. This does not wait for those that do not.
+    // A ProxyCommand shares this stderr and normally ends as well. This does not wait for one that does not.
     this.ended = exited
       .then(async () => await Promise.race([saidAll, delay(MAX_REST_MS, undefined, { ref: false })]))
       .then(() => this.#stderr);
+    // An error of either side ends the connection, and ssh then reports that.
+    if (stream && child.stdin && child.stdout) pipeline(child.stdout, stream, child.stdin, () => {});
+    void this.ended.then(() => stream?.destroy());
   }
 
   /** Closes the connection properly. */

@@ -5,6 +5,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { OpenProxyStream } from '../basics/link.ts';
 import type { SshTarget } from '../basics/target.ts';
 import type { SshConnectOptions } from '../ssh2/connect.ts';
 import { Askpass } from './askpass.ts';
@@ -12,7 +13,8 @@ import { openSshAliasOf, openSshConfigText } from './client-config.ts';
 import { OpenSshProcess } from './client-process.ts';
 import type { LoginTimer } from './login-clock.ts';
 
-export interface OpenSshClientOptions extends Omit<SshConnectOptions, 'stream'> {
+export interface OpenSshClientOptions extends SshConnectOptions {
+  openProxy: OpenProxyStream;
   /** Node executable, which answers the client's questions. */
   nodePath: string;
 }
@@ -63,7 +65,8 @@ export async function startOpenSshClient(
     await writeFile(configPath, config, { mode: 0o600 });
     await askpass.start();
     const all = ['-F', configPath, ...args(folder), '--', openSshAliasOf(target)];
-    const process = new OpenSshProcess({ program, args: all, folder, environment: askpass.environment });
+    const { environment } = askpass;
+    const process = new OpenSshProcess({ program, args: all, folder, environment, stream: options.stream });
     return { folder, process, askpass };
   } catch (error) {
     askpass.close();

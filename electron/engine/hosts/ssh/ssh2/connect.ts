@@ -3,17 +3,18 @@
  * logs in.
  */
 import type { Duplex } from 'node:stream';
-import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
+import ssh2, { type Algorithms, type AnyAuthMethod, type AuthenticationType } from 'ssh2';
 import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/progress-timeout.ts';
+import { tryOrNull } from '../../../state/basics/attempt.ts';
 import { type Advice, advice, asNextStep } from '../../../state/failures/pure/advice.ts';
 import { adviceOnRefusedKeys, NO_AGENT_ADVICE } from '../basics/key-types.ts';
 import { type KnownHostLine, type OfferedHostKey, offeredHostKey } from '../basics/known-hosts.ts';
 import type { SshLink } from '../basics/link.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
-import { hostKeyAlgorithms } from '../keys/host-key-algorithms.ts';
 import { hostKeyError } from '../keys/host-key-errors.ts';
 import { readKnownHosts } from '../keys/host-keys.ts';
+import { loginAlgorithms, whyKeyIsTooShort } from '../keys/key-algorithms.ts';
 import { assertKeyFile, needsOpenSshAdvice, unsupportedKeyAdvice } from '../keys/key-file.ts';
 import {
   judgeOfferedKey,
@@ -21,8 +22,9 @@ import {
   readHostKeyRevocationLists,
   type OfferedKeyJudgement,
 } from '../keys/revoked-keys.ts';
+import { noCommonAlgorithmError, offeredAlgorithms } from './algorithms.ts';
 import { Ssh2Login } from './login.ts';
-import { onLoginAlgorithms, ssh2Link, cacheSsh2DecryptionKey } from './ssh2-link.ts';
+import { limitLoginAlgorithms, ssh2Link, cacheSsh2DecryptionKey } from './ssh2-link.ts';
 
 export interface SshConnectOptions {
   /** known_hosts files, unless the target has its own. */
@@ -41,9 +43,10 @@ export async function connectSsh2(target: SshTarget, options: SshConnectOptions)
   await assertKeyFile(target);
   const knownHosts = await readKnownHosts(knownHostsPathsOf(target, options.knownHostsPaths));
   const revokedKeys = await readHostKeyRevocationLists(target.revokedKeysPaths ?? [], hostLabel(target));
+  const algorithms = offeredAlgorithms(target, knownHosts);
   if (options.signal?.aborted === true) throw abortedBeforeConnect(target);
   return await new Promise<SshLink>((resolve, reject) => {
-    new Attempt({ target, options, knownHosts, revokedKeys, resolve, reject }).start();
+    new Attempt({ target, options, algorithms, knownHosts, revokedKeys, resolve, reject }).start();
   });
 }
 
@@ -56,6 +59,7 @@ export function knownHostsPathsOf(target: SshTarget, usual: readonly string[]): 
 interface AttemptDeps {
   target: SshTarget;
   options: SshConnectOptions;
+  algorithms: Algorithms;
   knownHosts: readonly KnownHostLine[];
   revokedKeys: readonly HostKeyRevocationList[];
   resolve: (link: SshLink) => void;
@@ -67,6 +71,7 @@ class Attempt {
   readonly #client = new ssh2.Client();
   readonly #login: Ssh2Login;
   #judgement: OfferedKeyJudgement | null = null;
+  #whyTooShort: string | null = null;
   #offered: OfferedHostKey | undefined;
   #stage: 'reaching' | 'greeting' | 'loggingIn' = 'reaching';
   #patience: ProgressTimeout | undefined;
@@ -82,7 +87,7 @@ class Attempt {
   }
 
   start(): void {
-    const { target, options, knownHosts } = this.#deps;
+    const { target, options, algorithms } = this.#deps;
     const client = this.#client;
     options.signal?.addEventListener('abort', this.#onAbort, { once: true });
     client.on('connect', () => {
@@ -93,7 +98,9 @@ class Attempt {
     });
     client.on('handshake', () => (this.#stage = 'loggingIn'));
     client.on('handshake', () => cacheSsh2DecryptionKey(client));
-    client.once('handshake', () => onLoginAlgorithms(client, (all) => (this.#loginAlgorithms = all)));
+    client.once('handshake', () =>
+      limitLoginAlgorithms(client, loginAlgorithms(target), (all) => (this.#loginAlgorithms = all)),
+    );
     const progress = () => this.#patience?.progress();
     client.once('connect', progress).once('handshake', progress);
     client.on('ready', () => this.#succeed());
@@ -117,11 +124,7 @@ class Attempt {
       readyTimeout: 0,
       keepaliveInterval: target.keepaliveIntervalMs ?? options.keepaliveIntervalMs,
       keepaliveCountMax: target.keepaliveCountMax ?? 3,
-      algorithms: {
-        cipher: { prepend: ['aes128-gcm@openssh.com'], append: [], remove: [] },
-        compress: ['none'],
-        serverHostKey: hostKeyAlgorithms(target, knownHosts),
-      },
+      algorithms,
       hostVerifier: (key: Buffer) => this.#verify(key),
       authHandler: (allowed, _partial, next) =>
         void this.#offerLogin(allowed, next as (method: AnyAuthMethod | false) => void),
@@ -136,10 +139,11 @@ class Attempt {
   }
 
   #verify(key: Buffer): boolean {
+    this.#whyTooShort = tryOrNull(() => whyKeyIsTooShort(key, this.#deps.target));
     this.#offered = offeredHostKey(key, this.#deps.target);
     const { knownHosts: known, revokedKeys: revoked } = this.#deps;
     this.#judgement = judgeOfferedKey(this.#offered, { known, revoked });
-    return this.#judgement.verdict === 'known';
+    return this.#judgement.verdict === 'known' && this.#whyTooShort === null;
   }
 
   #onError(error: Error & { level?: string; code?: string }): void {
@@ -195,6 +199,8 @@ class Attempt {
   }
 
   #errorFrom(cause: Error & { code?: string }): SshError {
+    if (cause instanceof SshError) return cause;
+    if (this.#whyTooShort !== null) return shortHostKeyError(this.#deps.target, this.#whyTooShort);
     const [judgement, offered] = [this.#judgement, this.#offered];
     if (judgement !== null && offered !== undefined && judgement.verdict !== 'known')
       return hostKeyError({ host: hostLabel(this.#deps.target), offered, judgement });
@@ -202,19 +208,8 @@ class Attempt {
     if (this.#stage === 'loggingIn') return this.#loginError(cause);
     if (this.#stage === 'reaching') return reachError(host, cause);
     if (/lost before handshake/.test(cause.message)) return new SshError({ ...SSH_REJECTED_FAILURE, host, cause });
-    const unshared = /no matching (?:\S+>\S+ )?(key exchange|cipher|MAC|host key)/.exec(cause.message)?.[1];
-    if (unshared !== undefined) {
-      const problem = `the SSH handshake failed: the host accepts no ${unshared} algorithm that Synod's built-in SSH client supports`;
-      const needed =
-        unshared === 'key exchange' ? 'other algorithms, such as a post-quantum key exchange' : 'other algorithms';
-      return new SshError({
-        kind: 'protocol',
-        host,
-        problem,
-        ...asNextStep(needsOpenSshAdvice(this.#deps.target, needed)),
-        cause,
-      });
-    }
+    const unshared = noCommonAlgorithmError(this.#deps.target, cause);
+    if (unshared !== null) return unshared;
     return new SshError({
       kind: 'protocol',
       host,
@@ -241,12 +236,17 @@ class Attempt {
 
   #loginAdvice(): Advice {
     const { target } = this.#deps;
-    const { unsupportedKey, hadPassword } = this.#login;
+    const { unsupportedKey, hadPassword, hasExcludedKey, keyTypes } = this.#login;
     if (target.onlyOpenSsh !== undefined)
       return needsOpenSshAdvice(target, `${target.onlyOpenSsh}, which is configured for this host`);
     if (unsupportedKey !== null) return unsupportedKeyAdvice(target, unsupportedKey);
-    if (this.#login.lacksAgent && !hadPassword && this.#login.keyTypes.length === 0) return NO_AGENT_ADVICE;
-    const text = hadPassword ? WRONG_PASSWORD_ADVICE : adviceOnRefusedKeys(this.#login.keyTypes, this.#loginAlgorithms);
+    if (hasExcludedKey && keyTypes.length === 0)
+      return advice('Specify a key that the SSH configuration of this computer allows.', {
+        kind: 'changeKeyFile',
+        host: target.name,
+      });
+    if (this.#login.lacksAgent && !hadPassword && keyTypes.length === 0) return NO_AGENT_ADVICE;
+    const text = hadPassword ? WRONG_PASSWORD_ADVICE : adviceOnRefusedKeys(keyTypes, this.#loginAlgorithms);
     return advice(text, { kind: 'changeUser', host: target.name });
   }
 }
@@ -287,6 +287,15 @@ export function passphraseNeededError(target: SshTarget, locked: { path: string;
       ? `the passphrase does not decrypt the key ${path}`
       : `the key ${path} on this computer is encrypted, and its passphrase was not provided`,
     nextStep: `Enter the passphrase for ${path}. It is not saved to disk.`,
+  });
+}
+
+function shortHostKeyError(target: SshTarget, why: string): SshError {
+  return new SshError({
+    kind: 'badConfiguration',
+    host: hostLabel(target),
+    problem: `the SSH configuration of this computer forbids its RSA host key: ${why}`,
+    nextStep: 'Give the host a longer key or a key of another type.',
   });
 }
 

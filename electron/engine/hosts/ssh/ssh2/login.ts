@@ -1,10 +1,12 @@
 /** Tries the target's login methods one after the other. Asks for a secret only when it is needed. */
-import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
+import ssh2, { type AnyAuthMethod, type AuthenticationType, type ParsedKey } from 'ssh2';
 import { MAX_SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
+import { tryOrNull } from '../../../state/basics/attempt.ts';
 import { defaultSshAgent } from '../../../state/computer/programs.ts';
 import { readSmallFile } from '../../../state/computer/small-file.ts';
 import type { LoginQuestions, SshAuth, SshTarget } from '../basics/target.ts';
 import { ChosenKeysAgent, chooseSshAgentKeys, publicKeyOf } from '../keys/agent-keys.ts';
+import { whyLoginKeyIsExcluded } from '../keys/key-algorithms.ts';
 import { type OpenedPrivateKey, openPrivateKey } from '../keys/private-key.ts';
 
 export interface LoginObserver {
@@ -27,9 +29,11 @@ export class Ssh2Login {
   lacksAgent = false;
   /** Path of an encrypted key whose format Synod's own SSH cannot read. */
   unsupportedKey: string | null = null;
+  /** True if a key was not offered, because the SSH configuration forbids it. */
+  hasExcludedKey = false;
   #locked: { readonly path: string; readonly wasWrong: boolean } | null = null;
   #offered = false;
-  readonly #keyFiles: Extract<OpenedPrivateKey, { kind: 'open' }>[] = [];
+  readonly #keyFiles: ParsedKey[] = [];
   readonly #target: SshTarget;
   readonly #watch: LoginObserver;
   readonly #left: SshAuth[];
@@ -69,7 +73,7 @@ export class Ssh2Login {
   /** The types of the keys that were offered, such as "ssh-ed25519". */
   get keyTypes(): string[] {
     const keys = [
-      ...this.#keyFiles.map(({ key, passphrase }) => ssh2.utils.parseKey(key, passphrase)),
+      ...this.#keyFiles,
       ...(this.#agent?.offered ?? []).map((blob) => ssh2.utils.parseKey(Buffer.from(blob, 'base64'))),
     ];
     return [...new Set(keys.flatMap((key) => (key instanceof Error ? [] : key.type)))];
@@ -129,11 +133,21 @@ export class Ssh2Login {
     return this.#skipLocked(auth.path, last !== null);
   }
 
-  #key(path: string, { key, passphrase }: Extract<OpenedPrivateKey, { kind: 'open' }>): AnyAuthMethod {
+  #key(path: string, { key, passphrase }: Extract<OpenedPrivateKey, { kind: 'open' }>): AnyAuthMethod | null {
+    const parsed = ssh2.utils.parseKey(key, passphrase);
+    if (parsed instanceof Error) return this.#skip(`key ${path}: not a private key`);
+    if (!this.#isAllowed(parsed.getPublicSSH(), `key ${path}`)) return null;
     this.tried.push(`key ${path}: refused by the host`);
-    this.#keyFiles.push({ kind: 'open', key, passphrase });
-    const secret = passphrase === undefined ? {} : { passphrase };
-    return { type: 'publickey', username: this.#target.user, key, ...secret };
+    this.#keyFiles.push(parsed);
+    return { type: 'publickey', username: this.#target.user, key: parsed };
+  }
+
+  #isAllowed(publicKey: Buffer, name: string): boolean {
+    const why = tryOrNull(() => whyLoginKeyIsExcluded(publicKey, this.#target));
+    if (why === null) return true;
+    this.tried.push(`${name}: not offered, because ${why}`);
+    this.hasExcludedKey = true;
+    return false;
   }
 
   async #agentMethod(auth: AuthOf<'agent'>): Promise<AnyAuthMethod | null> {
@@ -144,7 +158,10 @@ export class Ssh2Login {
     const first = named.filter((key) => key !== null);
     if (auth.only && first.length === 0) return null;
     this.tried.push('SSH agent: none of its keys was accepted');
-    this.#agent = new ChosenKeysAgent(socket, (keys) => chooseSshAgentKeys(keys, { first, only: auth.only ?? false }));
+    const isAllowed = (key: string): boolean => this.#isAllowed(Buffer.from(key, 'base64'), 'a key of the SSH agent');
+    this.#agent = new ChosenKeysAgent(socket, (keys) =>
+      chooseSshAgentKeys(keys, { first, only: auth.only ?? false }).filter(isAllowed),
+    );
     return { type: 'agent', username: this.#target.user, agent: this.#agent };
   }
 

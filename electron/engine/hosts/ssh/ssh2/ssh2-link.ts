@@ -2,6 +2,8 @@
 import { createSecretKey } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import type { Client, ClientCallback, ClientChannel } from 'ssh2';
+import ssh2Constants from 'ssh2/lib/protocol/constants.js';
+import { keyTypeOf } from '../basics/key-types.ts';
 import {
   type SshLink,
   LOGIN_SHELL,
@@ -73,14 +75,36 @@ export function cacheSsh2DecryptionKey(client: Client): void {
   if (Buffer.isBuffer(decipher._decipherKey)) decipher._decipherKey = createSecretKey(decipher._decipherKey);
 }
 
-/** Reports the signature algorithms that the host announces for logins (RFC 8308). ssh2 does not publish them. */
-export function onLoginAlgorithms(client: Client, tell: (algorithms: readonly string[]) => void): void {
-  type Handler = (protocol: unknown, extensions: readonly { name: string; algs?: string[] }[]) => void;
-  const handlers = (client as unknown as { _protocol: { _handlers: { EXT_INFO: Handler } } })._protocol._handlers;
-  const original = handlers.EXT_INFO;
-  handlers.EXT_INFO = (protocol, extensions) => {
-    for (const { name, algs } of extensions) if (name === 'server-sig-algs' && algs) tell(algs);
-    original(protocol, extensions);
+interface InnerProtocol {
+  _compatFlags: number;
+  _handlers: {
+    EXT_INFO: (protocol: unknown, extensions: readonly { name: string; algs?: readonly string[] }[]) => void;
+    SERVICE_ACCEPT: (protocol: unknown, service: string) => void;
+  };
+}
+
+/**
+ * Makes ssh2 sign logins only with the `allowed` algorithms (null: with any), for which it has no option. It chooses among
+ * those that the host announces (RFC 8308), so it is shown a shorter list. `tell` gets the host's own list.
+ */
+export function limitLoginAlgorithms(
+  client: Client,
+  allowed: readonly string[] | null,
+  tell: (announced: readonly string[]) => void,
+): void {
+  const protocol = (client as unknown as { _protocol: InnerProtocol })._protocol;
+  const { EXT_INFO, SERVICE_ACCEPT } = protocol._handlers;
+  let announced: readonly string[] = ['ssh-rsa'];
+  protocol._handlers.EXT_INFO = (_, extensions) => {
+    for (const { name, algs } of extensions) if (name === 'server-sig-algs' && algs) tell((announced = algs));
+    if (allowed === null) EXT_INFO(protocol, extensions);
+  };
+  if (allowed === null) return;
+  protocol._compatFlags &= ~ssh2Constants.COMPAT.IMPLY_RSA_SHA2_SIGALGS;
+  protocol._handlers.SERVICE_ACCEPT = (_, service) => {
+    const common = allowed.filter((name) => announced.includes(name) && keyTypeOf(name) === 'ssh-rsa');
+    EXT_INFO(protocol, [{ name: 'server-sig-algs', algs: common.length > 0 ? common : allowed }]);
+    SERVICE_ACCEPT(protocol, service);
   };
 }
 
