@@ -55,7 +55,7 @@ const writers: Record<string, (root: string) => unknown> = {
     return notes.close();
   },
   'the maintenance lock': (root) =>
-    openMaintenanceLockFile(root, { logger, isMember: () => true }).grant({
+    openMaintenanceLockFile(root, { alarms: { raise() {}, clear() {} }, isMember: () => true }).grant({
       turnId: 't',
       nodeId: 'n',
       remainingMs: 60_000,

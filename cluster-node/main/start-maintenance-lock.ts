@@ -1,14 +1,20 @@
 /** Connects the maintenance lock to a running node. */
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { constants, readFileSync, statSync } from 'node:fs';
+import { access, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ClientApiBackend } from '../server/api/port.ts';
 import { DISK_HANGS_AFTER_MS } from '../shared/contract/common/conditions.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
 import type { BriefNodeSample } from '../shared/contract/calls/sample.ts';
 import { MAINTENANCE_REPLY_TIMEOUT_MS, MaintenanceLockManager } from '../programs/maintenance/lock-manager.ts';
-import { MaintenanceLockFile, type MaintenanceLockFileDeps } from '../programs/maintenance/lock-file.ts';
+import {
+  describeWriteFailure,
+  MaintenanceLockFile,
+  type MaintenanceLockFileDeps,
+} from '../programs/maintenance/lock-file.ts';
 import type { NodeComponents } from './node-parts.ts';
+import type { AlarmRegistry } from '../server/events/alarms.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';
 import { writeFileDurably } from '../storage/files.ts';
@@ -22,13 +28,21 @@ interface Running {
 }
 
 export function startMaintenanceLock(
-  { loaded, membership, logger, eventLog }: NodeComponents,
+  { loaded, membership, alarms, eventLog, periodic }: NodeComponents,
   running: Running,
 ): MaintenanceLockManager {
   const { loop, links } = running;
-  const note = openMaintenanceLockFile(dirname(loaded.firstStartPath), {
-    logger,
+  const nodeDir = dirname(loaded.firstStartPath);
+  const note = openMaintenanceLockFile(nodeDir, {
+    alarms,
     isMember: (nodeId) => membership.members.some((member) => member.nodeId === nodeId),
+  });
+  // A full data disk has alarms of its own. A write raises or clears this one, before an operator needs the lock.
+  const hasOwnDisk = statSync(nodeDir).dev !== statSync(loaded.dataDir).dev;
+  periodic.add({
+    checkLockFile: async () => {
+      if (note.writeFailure !== null || (hasOwnDisk && !(await seemsWritable(nodeDir)))) await note.write();
+    },
   });
   return new MaintenanceLockManager({
     cluster: loaded.config.clusterName,
@@ -37,7 +51,7 @@ export function startMaintenanceLock(
     configuration: () => membership.configuration,
     isConnected: (member) => links.isConnected(member),
     send: (to, maintenance) => links.sendCall(to, { maintenance }),
-    works: (isStop) => works(running, isStop).catch(() => false),
+    obstacle: (isStop) => obstacleOf(running, isStop),
     leader: () => loop.status().believedLeader,
     stepDown: () => {
       eventLog.record({ kind: 'handingOver', text: 'is transferring leadership: its host is in maintenance' });
@@ -49,27 +63,47 @@ export function startMaintenanceLock(
 
 export function openMaintenanceLockFile(
   nodeDir: string,
-  { logger, isMember }: Pick<NodeComponents, 'logger'> & Pick<MaintenanceLockFileDeps, 'isMember'>,
+  { alarms, isMember }: { alarms: Pick<AlarmRegistry, 'raise' | 'clear'> } & Pick<MaintenanceLockFileDeps, 'isMember'>,
 ): MaintenanceLockFile {
   const path = join(nodeDir, nodeLayout.maintenance);
+  const kind = 'lockUnstorable';
   return new MaintenanceLockFile({
     kept: readTextOrNull(path),
     write: (text) =>
-      writeFileDurably(path, Buffer.from(text)).catch((err: unknown) => {
-        logger.warn({ err }, 'cannot store the maintenance lock');
-        throw err;
-      }),
+      writeFileDurably(path, Buffer.from(text)).then(
+        () => alarms.clear({ kind, text: 'it can store the maintenance lock again' }),
+        (error: unknown) => {
+          const advice = `Restarts and maintenance of other nodes may be refused until ${nodeDir} can be written again`;
+          alarms.raise({ kind, text: `it ${describeWriteFailure(error)}. ${advice}` });
+          throw error;
+        },
+      ),
     isMember,
     monotonicMs: () => performance.now(),
     unixMs: Date.now,
   });
 }
 
+/** Writes nothing, so that an idle node leaves its disks alone. */
+async function seemsWritable(directory: string): Promise<boolean> {
+  const [space] = await Promise.all([statfs(directory), access(directory, constants.W_OK)]).catch(() => []);
+  // Root may use the reserved blocks. A file system that allocates inodes on demand reports none.
+  const freeBlocks = process.getuid?.() === 0 ? space?.bfree : space?.bavail;
+  return space !== undefined && freeBlocks !== 0 && (space.files === 0 || space.ffree > 0);
+}
+
 /** A linearizable read proves that the node has a leader with a quorum, and has executed all that was decided. */
-async function works({ port, glance }: Running, isStop: boolean): Promise<boolean> {
-  await port.readBarrier((MAINTENANCE_REPLY_TIMEOUT_MS * 2) / 3);
+async function obstacleOf({ port, glance }: Running, isStop: boolean): Promise<string | null> {
+  const hasCaughtUp = await port.readBarrier((MAINTENANCE_REPLY_TIMEOUT_MS * 2) / 3).then(
+    () => true,
+    () => false,
+  );
   const { votes, faultySlots, faults, writePendingMs = 0 } = glance();
-  return votes && faultySlots === 0 && (isStop || faults.length === 0) && writePendingMs < DISK_HANGS_AFTER_MS;
+  if (writePendingMs >= DISK_HANGS_AFTER_MS) return 'has a data disk that hangs';
+  if (faultySlots > 0) return 'has a damaged log that is not repaired yet';
+  if (!isStop && faults.length > 0) return 'is under an injected fault';
+  if (!hasCaughtUp) return 'has no leader or has not caught up';
+  return votes ? null : 'cannot vote';
 }
 
 export function readTextOrNull(path: string): string | null {

@@ -1,5 +1,6 @@
 /** The maintenance lock that this node has granted, and the locks known to have ended. Both survive a restart. */
 import * as z from 'zod';
+import { describeSystemError, systemErrorOf } from '../../shared/contract/common/system-error.ts';
 import { type MaintenanceLock, maintenanceLockSchema } from '../../shared/contract/services/maintenance.ts';
 
 export interface MaintenanceLockFileDeps {
@@ -23,6 +24,8 @@ export class MaintenanceLockFile {
   #granted: (Omit<MaintenanceLock, 'remainingMs'> & { readonly untilMs: number }) | null = null;
   #ended: readonly string[];
   #written = Promise.resolve(true);
+  /** Why the last write failed, in words that follow the node's name. null: it succeeded. */
+  writeFailure: string | null = null;
 
   constructor(deps: MaintenanceLockFileDeps) {
     this.#deps = deps;
@@ -48,30 +51,35 @@ export class MaintenanceLockFile {
     const held = this.turn ?? wanted;
     if (![wanted.turnId, ...replaces].includes(held.turnId) || this.hasEnded(wanted.turnId)) return false;
     this.#hold(wanted, Math.max(wanted.remainingMs, held.remainingMs));
-    return this.#write();
+    return this.write();
   }
 
   async end(lockId: string): Promise<void> {
     if (this.hasEnded(lockId)) return;
     this.#ended = [...this.#ended, lockId].slice(-MAX_ENDED);
     if (this.#granted?.turnId === lockId) this.#granted = null;
-    await this.#write();
+    await this.write();
   }
 
   #hold({ turnId, nodeId, isStop }: MaintenanceLock, forMs: number): void {
     this.#granted = { turnId, nodeId, ...(isStop && { isStop }), untilMs: this.#deps.monotonicMs() + forMs };
   }
 
-  #write(): Promise<boolean> {
+  /** False if the write failed. */
+  write(): Promise<boolean> {
     const { write, unixMs } = this.#deps;
     this.#written = this.#written
       .then(() => write(JSON.stringify({ atUnixMs: unixMs(), turn: this.turn, ended: this.#ended })))
-      .then(
-        () => true,
-        () => false,
-      );
+      .then(() => null, describeWriteFailure)
+      .then((failure) => (this.writeFailure = failure) === null);
     return this.#written;
   }
+}
+
+export function describeWriteFailure(error: unknown): string {
+  const cause = systemErrorOf(error);
+  const why = ['ENOSPC', 'EDQUOT'].includes(cause?.code ?? '') ? ', because the disk with its own files is full' : '';
+  return `cannot store the maintenance lock${why} (${cause ? describeSystemError(cause) : String(error)})`;
 }
 
 /** A node whose lock file is damaged learns of the lock from its peers. */

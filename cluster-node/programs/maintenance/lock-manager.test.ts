@@ -50,7 +50,7 @@ class Site {
     });
     const configuration = firstConfiguration(this.slots.map(memberOf));
     const write = async (text: string) => {
-      if (this.fullDisks.has(self)) throw new Error('full');
+      if (this.fullDisks.has(self)) throw Object.assign(new Error('full'), { code: 'ENOSPC', path: '/var/lib/synod' });
       this.#disks.set(self, text);
     };
     const keeper = new MaintenanceLockManager({
@@ -70,7 +70,8 @@ class Site {
         if (message.kind === 'answer' && this.unanswered.has(to) && this.node(to).turn) return;
         setTimeout(() => this.node(to).hear(self, message), this.#random.integer(1, 50));
       },
-      works: async (isStop) => !this.behind.has(self) && (isStop || !this.faulted.has(self)),
+      obstacle: async (isStop) =>
+        this.behind.has(self) ? 'is behind' : !isStop && this.faulted.has(self) ? 'is under a fault' : null,
       leader: () => this.leader,
       stepDown: () => {
         if (this.handsOver) this.leader = (self % this.slots.length) + 1;
@@ -131,6 +132,21 @@ test('a turn outlives a restart of all nodes, is never shortened, and ends at it
   expect(await site.take(3)).toBe('held');
   await vi.advanceTimersByTimeAsync(11_000);
   expect(await site.take(3)).toBe('done');
+});
+
+test.each([
+  ['down', 'node-2 does not respond'],
+  ['faulted', 'node-2 is under a fault'],
+  [
+    'fullDisks',
+    'node-2 cannot store the maintenance lock, because the disk with its own files is full (ENOSPC: /var/lib/synod)',
+  ],
+] as const)('a refusal names the obstacle of a node in the set "%s"', async (state, obstacle) => {
+  const site = new Site(3);
+  site[state].add(2);
+  const result = site.turn(3).take(REQUEST);
+  expect(await kindOf(result)).toBe('wouldLoseQuorum');
+  expect(await result).toMatchObject({ reason: `orders would lose its quorum without node-3: ${obstacle}.` });
 });
 
 test.each(['down', 'behind', 'fullDisks'] as const)('a node in the set "%s" is not counted on', async (state) => {

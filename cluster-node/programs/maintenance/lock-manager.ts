@@ -34,8 +34,8 @@ export interface MaintenanceLockManagerDeps {
   readonly configuration: () => Configuration;
   readonly isConnected: (member: number) => boolean;
   readonly send: (to: number, message: MaintenanceLockMessage) => void;
-  /** Whether this node votes and has caught up. */
-  readonly works: (isStop: boolean) => Promise<boolean>;
+  /** Why this node does not count as working, in words that follow its name. null: it votes and has caught up. */
+  readonly obstacle: (isStop: boolean) => Promise<string | null>;
   /** The leader's member slot; 0: none. */
   readonly leader: () => number;
   readonly stepDown: () => void;
@@ -217,10 +217,11 @@ export class MaintenanceLockManager {
   }
 
   async #answer(to: number, { askId, grant, replaces, end, isStop = false }: Ask): Promise<void> {
-    const { note, works } = this.#deps;
+    const { note } = this.#deps;
     if (end !== undefined) await note.end(end);
     const isGranted = grant === undefined || (await note.grant(grant, replaces));
-    this.#send(to, { kind: 'answer', askId, works: isGranted && (await works(isStop)), turn: note.turn });
+    const obstacle = isGranted ? await this.#deps.obstacle(isStop) : (note.writeFailure ?? 'has not granted the lock');
+    this.#send(to, { kind: 'answer', askId, works: obstacle === null, ...(obstacle && { obstacle }), turn: note.turn });
   }
 
   #send(to: number, message: MaintenanceLockMessage): void {

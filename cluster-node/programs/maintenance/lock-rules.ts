@@ -11,7 +11,7 @@ import { formatDuration, formatList, roundDuration } from '../../shared/contract
 /** The keys are member slots. */
 export type MaintenanceLockReplies = ReadonlyMap<
   number,
-  { readonly works: boolean; readonly turn: MaintenanceLock | null }
+  { readonly works: boolean; readonly obstacle?: string | undefined; readonly turn: MaintenanceLock | null }
 >;
 
 interface Request {
@@ -73,5 +73,6 @@ export function describeNotInSync(member: Member, { members }: Configuration, an
 }
 
 function describeMissing({ name, memberSlot }: Member, answers: MaintenanceLockReplies): string {
-  return `${name} ${answers.has(memberSlot) ? 'is behind or unhealthy' : 'does not respond'}`;
+  const answer = answers.get(memberSlot);
+  return `${name} ${answer ? (answer.obstacle ?? 'is behind or unhealthy') : 'does not respond'}`;
 }

@@ -35,6 +35,7 @@ const PERIODS_MS = {
   reloadCertificates: 1000,
   reloadDuties: 1000,
   scheduleBackups: 1000,
+  checkLockFile: 2000,
 
   // Monitoring
   expireAlarms: EVERY_TICK,

@@ -40,6 +40,8 @@ export const stoppedByAlarm = {
   peerRelease: null,
   /** The node keeps running with the certificates that it has loaded, but could not restart with the current files. */
   certificatesUnusable: null,
+  /** The node's own directory, which may be on another disk than its data, cannot be written. That blocks maintenance. */
+  lockUnstorable: null,
   /** The host no longer has the node's address. */
   addressLost: null,
   /** The node cannot connect to a member, because its host name does not resolve. */

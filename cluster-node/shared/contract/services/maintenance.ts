@@ -75,6 +75,8 @@ export const maintenanceLockMessageSchema = z.discriminatedUnion('kind', [
     kind: z.literal('answer'),
     askId: z.string(),
     works: z.boolean(),
+    /** Why the node does not count as working; follows its name. Missing: unknown. */
+    obstacle: z.string().optional(),
     turn: maintenanceLockSchema.nullable(),
   }),
   z.object({ kind: z.literal('holds'), turn: maintenanceLockSchema }),

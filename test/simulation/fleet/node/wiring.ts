@@ -279,10 +279,10 @@ export class Wiring {
       configuration: () => membership.configuration,
       isConnected: (member) => links.isConnected(member),
       send: (to, maintenance) => links.sendCall(to, { maintenance }),
-      works: () =>
+      obstacle: () =>
         this.port.readBarrier((MAINTENANCE_REPLY_TIMEOUT_MS * 2) / 3).then(
-          () => true,
-          () => false,
+          () => null,
+          () => 'has no leader or has not caught up',
         ),
       leader: () => this.loop.status().believedLeader,
       stepDown: () => void stepDown(),

@@ -1,8 +1,10 @@
-/** Reads what may keep a node from running although its files are right: SELinux and fapolicyd. */
+/** Reads what may keep a node from running although its files are right: SELinux, fapolicyd and PrivateTmp. */
 import * as z from 'zod';
 import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 
 const [PROGRAMS = ''] = hostPaths('system').roots;
+/** From this version on, a unit with PrivateTmp starts although /tmp or /var/tmp is read-only. */
+const SYSTEMD_WITH_READ_ONLY_TMP = 246;
 
 /** For `probeScript`, which defines `say`, `root` and `active`. */
 export const confinementScript = `
@@ -20,7 +22,11 @@ if [ -n "$(active fapolicyd)" ]; then
     /etc/fapolicyd/fapolicyd.trust /etc/fapolicyd/trust.d; then say fapolicyd allows
   elif root test -e /etc/fapolicyd/fapolicyd.rules; then say fapolicyd oneFile
   else say fapolicyd refuses; fi
-fi`;
+fi
+for folder in /tmp /var/tmp; do
+  [ -w $folder ] || [ "$(systemctl --version 2>/dev/null | awk 'NR == 1 {print $2 + 0}')" -ge ${SYSTEMD_WITH_READ_ONLY_TMP} ] 2>/dev/null ||
+    [ ! -d /run/systemd/system ] || ! root true || root test -w $folder || say readOnlyTmp $folder
+done`;
 
 /** A field is missing if there is nothing to say. */
 export const hostConfinementSchema = z.object({
@@ -33,5 +39,7 @@ export const hostConfinementSchema = z.object({
   selinuxLabel: z.string().optional(),
   /** `oneFile`: fapolicyd denies the programs and has no rules.d, as before RHEL 8.6. */
   fapolicyd: z.enum(['unreadable', 'permissive', 'allows', 'oneFile', 'refuses']).optional(),
+  /** A temporary directory in which this host's systemd must be able to write. */
+  readOnlyTmp: z.string().optional(),
 });
 export type HostConfinement = z.infer<typeof hostConfinementSchema>;

@@ -1,0 +1,22 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { AlarmRegistry } from '../server/events/alarms.ts';
+import { openMaintenanceLockFile } from './start-maintenance-lock.ts';
+
+test('a node has an alarm with the cause for as long as it cannot store the maintenance lock', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'synod-lock-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const nodeDir = join(root, 'node');
+  const alarms = new AlarmRegistry({ record: () => {} });
+  const note = openMaintenanceLockFile(nodeDir, { alarms, isMember: () => true });
+
+  expect(await note.grant({ turnId: 't', nodeId: 'n', remainingMs: 60_000 })).toBe(false);
+  expect(alarms.list()).toMatchObject([
+    { kind: 'lockUnstorable', text: expect.stringContaining(`ENOENT: ${nodeDir}`) },
+  ]);
+  mkdirSync(nodeDir);
+  expect(await note.write()).toBe(true);
+  expect([alarms.list(), note.writeFailure]).toEqual([[], null]);
+});
