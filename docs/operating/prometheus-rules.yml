@@ -35,15 +35,25 @@ groups:
           summary: 'The client port of member {{ $labels.peer }} of {{ $labels.job }} no longer answers any node that probes it.'
           runbook: clients-not-served
 
-      # A refused handshake counts as a failed call.
+      # A refused handshake counts as a failed call. etcdctl dials every endpoint and drops the slower handshakes,
+      # so an aborted handshake counts only if the client sent a TLS alert, or if no call succeeds.
+      - record: job:synod_client_refused_handshakes:rate1m
+        expr: |
+          sum by (job) (rate(synod_client_refused_handshakes_total[1m]))
+            unless sum by (job) (rate(synod_client_calls_total{outcome="ok"}[2m])) > 0
+          or sum by (job) (
+            rate(synod_client_refused_handshakes_total{reason!="aborted"}[1m])
+            or rate(synod_client_handshake_alerts_total[1m])
+          )
+
       - record: job:synod_client_failures:ratio_rate1m
         expr: |
           (
             sum by (job) (rate(synod_client_calls_total{outcome!~"ok|rejected|cancelled|limited"}[1m]))
-            + sum by (job) (rate(synod_client_refused_handshakes_total[1m]))
+            + job:synod_client_refused_handshakes:rate1m
           ) / (
             sum by (job) (rate(synod_client_calls_total{outcome!="cancelled", outcome!="limited"}[1m]))
-            + sum by (job) (rate(synod_client_refused_handshakes_total[1m]))
+            + job:synod_client_refused_handshakes:rate1m
           )
 
       - alert: SynodClientsNotServed
@@ -63,7 +73,13 @@ groups:
           runbook: clients-not-served
 
       - alert: SynodHandshakesRefused
-        expr: sum by (job, reason) (rate(synod_client_refused_handshakes_total[5m])) > 0
+        expr: |
+          sum by (job, reason) (rate(synod_client_refused_handshakes_total{reason!="aborted"}[5m])) > 0
+          or sum by (job, reason) (rate(synod_client_refused_handshakes_total{reason="aborted"}[5m])) > 0
+            unless on (job) (
+              sum by (job) (rate(synod_client_calls_total{outcome="ok"}[5m])) > 0
+              unless sum by (job) (rate(synod_client_handshake_alerts_total[5m])) > 0
+            )
         for: 15m
         labels: { severity: warning }
         annotations:

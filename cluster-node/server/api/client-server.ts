@@ -256,7 +256,11 @@ export function createClientServer(
       if (bytesRead > 0) onRefused(address, kind);
     },
   });
-  watchHandshakes(server, { onRefused, wasTurnedAway: (raw) => newcomers.hasClosed(raw) });
+  watchHandshakes(server, {
+    onRefused,
+    onAlert: () => (meter.handshakeAlerts += 1),
+    wasTurnedAway: (raw) => newcomers.hasClosed(raw),
+  });
   const handshakes = new HandshakeQueue({
     start: (socket) => server.emit('connection', socket),
     connectedClients: () => openConnections.size,

@@ -14,20 +14,22 @@ const HUNG_UP = new Set(['ECONNRESET', 'EPIPE', 'ERR_SSL_UNEXPECTED_EOF_WHILE_RE
 /** OpenSSL's code for an alert that the other side has sent. */
 const ALERT = /^ERR_SSL_.*ALERT_/;
 
-/** `wasTurnedAway`: the node closed this connection itself, and has counted that. */
-export function watchHandshakes(
-  server: Server,
-  {
-    onRefused,
-    wasTurnedAway,
-  }: { readonly onRefused: OnRefusedHandshake; readonly wasTurnedAway: (raw: Socket) => boolean },
-): void {
+interface HandshakeWatchDeps {
+  readonly onRefused: OnRefusedHandshake;
+  /** The client aborted with a TLS alert, instead of just hanging up as etcdctl does on its spare connections. */
+  readonly onAlert: () => void;
+  /** The node closed this connection itself, and has counted that. */
+  readonly wasTurnedAway: (raw: Socket) => boolean;
+}
+
+export function watchHandshakes(server: Server, { onRefused, onAlert, wasTurnedAway }: HandshakeWatchDeps): void {
   server.on('tlsClientError', ({ code = '' }: NodeJS.ErrnoException, socket: TLSSocket) => {
     // The TLS socket is closed by now and has forgotten its address. The socket under it has not.
     const under: unknown = Reflect.get(socket, '_parent');
     const raw = under instanceof Socket ? under : socket;
     const reason = wasTurnedAway(raw) || socket.servername === PROBE_SERVER_NAME ? null : reasonOf(code, socket, raw);
     if (reason !== null) onRefused(remoteAddressOf(raw), reason, commonNameOf(socket));
+    if (reason === 'aborted' && ALERT.test(code)) onAlert();
   });
 }
 

@@ -31,6 +31,11 @@ export function writeCallMetrics(text: PrometheusExposition, meter: ClientMeter)
     { name: 'synod_client_refused_handshakes_total', help: 'Refused connections, by reason.', type: 'counter' },
     handshakeRefusalNames.map((reason) => ({ labels: { reason }, value: refusedHandshakes[reason] ?? 0 })),
   );
+  text.counter(
+    'synod_client_handshake_alerts_total',
+    "Handshakes that a client aborted with a TLS alert, usually because it distrusts the node's certificate.",
+    meter.handshakeAlerts,
+  );
   text.gauge('synod_client_connections', 'Open connections at the client port.', meter.connections);
   text.counter('etcd_network_client_grpc_received_bytes_total', 'Bytes of requests.', receivedBytes);
   text.counter('etcd_network_client_grpc_sent_bytes_total', 'Bytes of responses.', sentBytes);

@@ -16,6 +16,8 @@ const DAY = 86_400;
 type Series = Readonly<Record<string, readonly [number, number]>>;
 const calls = (outcome: string) => `synod_client_calls_total{outcome="${outcome}",`;
 const refused = 'synod_client_refused_handshakes_total{reason="expired",';
+const aborted = 'synod_client_refused_handshakes_total{reason="aborted",';
+const tlsAlerts = 'synod_client_handshake_alerts_total{';
 const probe = 'synod_peer_client_port_up{peer="3",';
 const expiry = 'synod_certificates_expiry_timestamp_seconds{';
 const healthy: Series = {
@@ -27,6 +29,8 @@ const healthy: Series = {
   [calls('cancelled')]: [0, 300],
   [calls('denied')]: [5, 0],
   [refused]: [5, 0],
+  [aborted]: [5, 0],
+  [tlsAlerts]: [5, 0],
   [probe]: [1, 0],
   [expiry]: [31 * DAY, 0],
   'etcd_mvcc_db_total_size_in_bytes{': [79, 0],
@@ -50,6 +54,10 @@ const days: readonly (readonly [Series, number, readonly string[]])[] = [
   [{ ...noneServed, [calls('unauthenticated')]: [0, 270] }, 2, ['SynodCallsFail', 'SynodClientsNotServed']],
   [{ [refused]: [0, 1] }, 1, ['SynodHandshakesRefused']],
   [{ ...noneServed, [refused]: [0, 9] }, 2, ['SynodClientsNotServed', 'SynodHandshakesRefused']],
+  // etcdctl with the endpoints of a large cluster is the only client.
+  [{ ...noneServed, [calls('ok')]: [0, 1], [aborted]: [0, 30] }, 2, []],
+  [{ [aborted]: [0, 1], [tlsAlerts]: [0, 1] }, 1, ['SynodHandshakesRefused']],
+  [{ ...noneServed, [aborted]: [0, 9] }, 2, ['SynodClientsNotServed', 'SynodHandshakesRefused']],
   [{ [expiry]: [29 * DAY, 0] }, 1, ['SynodCertificatesExpire']],
   [{ 'etcd_mvcc_db_total_size_in_bytes{': [81, 0] }, 1, ['SynodQuotaNearlyReached']],
   [{ [calls('noSpace')]: [0, 1] }, 1, ['SynodPutsRefused']],

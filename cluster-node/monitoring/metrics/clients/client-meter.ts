@@ -52,6 +52,8 @@ export class ClientMeter implements CallMetricsSink {
   readonly certificates = new PresentedCertificates();
   readonly writes = new WriteFailureMonitor();
   connections = 0;
+  /** Handshakes that a client has aborted with a TLS alert, since the start. */
+  handshakeAlerts = 0;
   /** What clients hold now. The server sets it. */
   holdings: () => ClientResourceUse[] = () => [];
   /** The number of requests that fair sharing has queued. The server sets this function. */
