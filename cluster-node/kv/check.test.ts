@@ -46,9 +46,15 @@ test.for<[string, (count: number) => KvOperation]>([
   ['compares', (count) => txn({ compare: times(count, () => pb.Compare.create(span('a'))) })],
   ['operations on success', (count) => txn({ success: reads(count) })],
   ['operations on failure', (count) => txn({ failure: reads(count) })],
-  ['levels, even if it is marked as large', (count) => batch([...levels(count), ...reads(200)])],
 ])('a transaction may have 128 %s', ([, make]) => {
   expect([128, 129].map(make).map(checkKvOperation)).toEqual([null, etcdErrors.tooManyOps]);
+});
+
+test.for<[string, (count: number) => KvOperation]>([
+  ['with the default limit of operations', (count) => txn({ success: levels(count) })],
+  ['even if it is marked as large', (count) => batch([...levels(count), ...reads(200)])],
+])('a transaction with more than 128 levels is refused for its depth %s', ([, make]) => {
+  expect([128, 129].map(make).map(checkKvOperation)).toEqual([null, etcdErrors.txnTooDeep]);
 });
 
 test('a lease may last nine billion seconds', () => {

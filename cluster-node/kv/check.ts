@@ -55,8 +55,10 @@ export function checkKvOperation(operation: KvOperation): EtcdError | null {
 /** `maxOps`: the limit on each list of operations, reduced by the lengths of the enclosing lists. */
 export function checkTxn(request: TxnRequest, maxOps: number): EtcdError | null {
   const error = checkLists(request, maxOps);
+  // Each level uses up an operation, so a low limit is reached first. Raising it would not help.
+  const mayBeTooDeep = error ? error === etcdErrors.tooManyOps : maxOps > MAX_TXN_LEVELS && !isConditionalPut(request);
+  if (mayBeTooDeep && levelsOf(request) > MAX_TXN_LEVELS) return etcdErrors.txnTooDeep;
   if (error || isConditionalPut(request)) return error;
-  if (maxOps > MAX_TXN_LEVELS && levelsOf(request) > MAX_TXN_LEVELS) return etcdErrors.tooManyOps;
   return txnMayChangeKeyTwice(request) ? etcdErrors.duplicateKey : null;
 }
 

@@ -47,6 +47,9 @@ export const etcdErrors = {
   leaseExists: failure(grpcCode.failedPrecondition, 'lease already exists'),
   leaseTtlTooLarge: failure(grpcCode.outOfRange, 'too large lease TTL'),
   tooManyOps: failure(grpcCode.invalidArgument, 'too many operations in txn request'),
+  /** This and the next limit are Synod's own. etcd's texts would suggest settings that do not raise them. */
+  txnTooDeep: failure(grpcCode.invalidArgument, 'transactions can be nested at most 128 levels deep'),
+  writeReadsTooMuch: failure(grpcCode.invalidArgument, 'a request that writes can read at most 64 MiB'),
   duplicateKey: failure(grpcCode.invalidArgument, 'duplicate key given in txn request'),
   invalidSortOption: failure(grpcCode.invalidArgument, 'invalid sort option'),
   compacted: failure(grpcCode.outOfRange, 'mvcc: required revision has been compacted'),

@@ -65,7 +65,7 @@ interface Entry {
  */
 const MAX_READ_IN_LOG_BYTES = 64 * 1024 * 1024;
 
-const admitInLog: AdmitResponse = (bytes) => (bytes > MAX_READ_IN_LOG_BYTES ? etcdErrors.requestTooLarge : null);
+const admitInLog: AdmitResponse = (bytes) => (bytes > MAX_READ_IN_LOG_BYTES ? etcdErrors.writeReadsTooMuch : null);
 
 /** Makes the change, or the steps that make it. The caller commits the store's last revision. */
 export function executeKvOperation(

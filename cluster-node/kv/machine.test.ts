@@ -364,7 +364,7 @@ describe('what may be read at once', () => {
     const { revision } = subject.machine;
     expect(subject.txn({ success: [op.put('new'), all, all] })).toEqual({
       kind: 'error',
-      error: etcdErrors.requestTooLarge,
+      error: etcdErrors.writeReadsTooMuch,
     });
     const nested = op.txn({ success: [all, all] });
     expect(subject.txn({ success: [op.put('new'), nested] })).toMatchObject({ kind: 'error' });

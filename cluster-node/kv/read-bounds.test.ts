@@ -9,7 +9,7 @@ import { KeyValueMachine } from './machine.ts';
 import { batch, op, run, span, times } from './machine-under-test.ts';
 
 const MIB = 1024 * 1024;
-const refused = { kind: 'error', error: etcdErrors.requestTooLarge };
+const refused = { kind: 'error', error: etcdErrors.writeReadsTooMuch };
 
 const putOf = (number: number, more: Partial<pb.PutRequest>) =>
   pb.PutRequest.create({ key: Buffer.from(`k${number}`), ...more });

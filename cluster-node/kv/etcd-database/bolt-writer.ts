@@ -71,6 +71,11 @@ export function* writeBoltFile(buckets: BoltBuckets): Generator<Uint8Array, void
   }
 }
 
+/** The length of the whole file, given its first chunk. */
+export function boltFileBytes(start: Uint8Array): number {
+  return Number(new DataView(start.buffer, start.byteOffset).getBigUint64(boltMetaOffsets.pages, true)) * PAGE_BYTES;
+}
+
 /** Distributes entries over pages. */
 class Layout {
   #nextId = FREE_LIST_PAGE + 1;

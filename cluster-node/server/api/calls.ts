@@ -3,6 +3,7 @@
  */
 import type { BinaryWriter } from '@bufbuild/protobuf/wire';
 import { encodeProtobufMessage } from '../../shared/basics/encode-message.ts';
+import { NestingError } from '../../shared/contract/etcd/nesting-error.ts';
 import type { ResponseHeader } from '../../shared/contract/etcd/rpc.ts';
 import { type EtcdError, etcdErrors, grpcCode } from '../../kv/errors.ts';
 import { GrpcError, MalformedRequestError } from './grpc-frame.ts';
@@ -38,6 +39,7 @@ export function decodeRequest<Request>(codec: Decoder<Request>, bytes: Uint8Arra
   try {
     return codec.decode(bytes);
   } catch (cause) {
+    if (cause instanceof NestingError) throwEtcdError(etcdErrors.txnTooDeep);
     throw new MalformedRequestError('grpc: error unmarshalling request', { cause });
   }
 }

@@ -2,7 +2,7 @@
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { etcdAlarmsOf } from './alarm-service.ts';
 import { EtcdResponseHeaders, unaryMethod } from './calls.ts';
-import { ETCD_VERSION } from './etcd-version.ts';
+import { ETCD_MINOR_VERSION, ETCD_VERSION } from './etcd-version.ts';
 import type { UnaryMethod } from './grpc-server.ts';
 import { etcdMemberIdOf, etcdRaftTermOf } from './identity.ts';
 import type { ClientApiBackend } from './port.ts';
@@ -22,6 +22,8 @@ function statusOf(port: ClientApiBackend, headers: EtcdResponseHeaders): pb.Stat
   const status = port.status();
   const leader = port.members.find((member) => member.memberSlot === status.believedLeader);
   const { totalBytes, unusedBytes } = port.machine.held;
+  // etcdctl 3.6 divides by the size, which is never 0 in etcd.
+  const sizeBytes = Math.max(1, totalBytes);
   // Same wording as etcd, including the trailing space.
   const alarms = etcdAlarmsOf(port).map(
     ({ memberID, alarm }) => `memberID:${memberID} alarm:${pb.alarmTypeToJSON(alarm)} `,
@@ -29,8 +31,10 @@ function statusOf(port: ClientApiBackend, headers: EtcdResponseHeaders): pb.Stat
   return {
     header: headers.now(),
     version: ETCD_VERSION,
-    dbSize: BigInt(totalBytes),
-    dbSizeInUse: BigInt(totalBytes - unusedBytes),
+    storageVersion: ETCD_MINOR_VERSION,
+    dbSize: BigInt(sizeBytes),
+    dbSizeInUse: BigInt(sizeBytes - unusedBytes),
+    dbSizeQuota: BigInt(Math.floor(port.quotaBytes ?? 0)),
     leader: leader ? etcdMemberIdOf(leader.nodeId) : 0n,
     raftIndex: BigInt(status.decidedUpTo),
     raftTerm: etcdRaftTermOf(port),

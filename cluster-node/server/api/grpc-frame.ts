@@ -143,6 +143,17 @@ export function encodeGrpcStatusMessage(text: string): string {
 
 const timeoutUnitsMs: Record<string, number> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
 
+/**
+ * The gateway's header Grpc-Timeout in milliseconds. As in etcd, 0 means no deadline, and the number may have a sign and any
+ * length. Throws GrpcError.
+ */
+export function parseGatewayTimeout(header = ''): number {
+  if (header === '') return Infinity;
+  const match = /^([+-]?\d{1,18})([HMSmun])$/.exec(header);
+  if (match === null) throw new GrpcError(grpcCode.invalidArgument, `invalid grpc-timeout: ${header}`);
+  return Number(match[1]) * (timeoutUnitsMs[match[2] ?? ''] ?? 1) || Infinity;
+}
+
 /** The header grpc-timeout in milliseconds; null when absent or malformed. */
 export function parseGrpcTimeout(header: string | undefined): number | null {
   const match = header === undefined ? null : /^(\d{1,8})([HMSmun])$/.exec(header);

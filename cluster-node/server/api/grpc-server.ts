@@ -9,6 +9,7 @@ import { type EtcdError, etcdErrors, grpcCode } from '../../kv/errors.ts';
 import type { MeteredCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import { ByteAccount } from './byte-budget.ts';
 import { type BeginMeteredCall, isEssentialMethod } from './call-counting.ts';
+import { startDeadline } from './call-deadline.ts';
 import type { ApiCaller, CallerResolver } from './caller.ts';
 import { BidiCall, type BidiMethod } from './grpc-bidi.ts';
 import {
@@ -136,7 +137,11 @@ export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service:
   counted.deadlineMs = counted.startedAtMs + timeoutMs;
   if (conversing) {
     const lastingRoom = new ByteAccount(lasting);
-    const onClose = () => service.openConversations.delete(call);
+    const deadline = startDeadline(counted, askedMs, (error) => call.fail(error));
+    const onClose = () => {
+      clearTimeout(deadline);
+      service.openConversations.delete(call);
+    };
     const parts = { method: conversing, ends: endsOf(counted), room, lastingRoom, maxMessageBytes, onClose };
     const call = new BidiCall(stream, { ...parts, caller, counted, timeSlices });
     service.openConversations.add(call, headers);

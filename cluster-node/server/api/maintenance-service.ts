@@ -57,7 +57,8 @@ export function maintenanceMethods(port: ClientApiBackend): [string, UnaryMethod
     const compactRevision = BigInt(machine.history.compactedUpTo);
     const hashing = machine.hashAt(revision);
     if ('error' in hashing) throwEtcdError(hashing.error);
-    return { header, hash: await inSteps(call, hashing), compactRevision };
+    const hashRevision = revision > 0n ? revision : header.revision;
+    return { header, hash: await inSteps(call, hashing), compactRevision, hashRevision };
   };
 
   /** Covers users, roles and alarms besides the keys. */

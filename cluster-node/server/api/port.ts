@@ -16,6 +16,9 @@ import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 import type { UnavailableReason } from '../../monitoring/recorder/tally.ts';
 
+/** The wait for a leader ends this long before the deadline, so that the client learns that nothing has happened. */
+export const TIME_TO_ANSWER_MS = 250;
+
 export class NodeUnavailableError extends Error {
   override readonly name = 'NodeUnavailableError';
   readonly reason: UnavailableReason;

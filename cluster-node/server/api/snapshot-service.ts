@@ -11,6 +11,7 @@ import {
   LOCAL_SNAPSHOT_METHOD,
   SYNOD_SNAPSHOT_METHOD,
 } from '../../shared/contract/cluster/snapshot-preamble.ts';
+import { boltFileBytes } from '../../kv/etcd-database/bolt-writer.ts';
 import { exportEtcdDatabase } from '../../kv/etcd-database/export.ts';
 import { etcdErrors } from '../../kv/errors.ts';
 import { protobufFieldHeader } from '../../kv/pair-encoding.ts';
@@ -24,6 +25,8 @@ import { waitUntilApplied } from './settled.ts';
 const AT_ONCE = 2;
 const READ_BARRIER_MS = 7000;
 const ALIGNED_BYTES = 512;
+/** Far below the 4 MiB that gRPC libraries accept by default, however large the values are. */
+const MAX_BLOB_BYTES = 256 * 1024;
 /** The last field of a SnapshotResponse, and room for the fields before it. */
 const BLOB_FIELD = 3;
 const HEAD_ROOM = 128;
@@ -35,6 +38,7 @@ export function snapshotMethods(port: ClientApiBackend): [string, StreamingMetho
   const send = async (
     barrier: () => Promise<void>,
     sourceOf: () => SnapshotSource,
+    answersOf = ownFileAnswers,
   ): Promise<StreamingResponseSource> => {
     if (open >= AT_ONCE) throwEtcdError(etcdErrors.tooManyRequests);
     open++;
@@ -60,7 +64,7 @@ export function snapshotMethods(port: ClientApiBackend): [string, StreamingMetho
   const acknowledged = (caller: ApiCaller) => () => port.readBarrier(READ_BARRIER_MS, caller).catch(rethrowAsGrpcError);
   const own = () => port.snapshot();
   return [
-    [ETCD_SNAPSHOT_METHOD, (_, caller) => send(acknowledged(caller), () => databaseOf(port))],
+    [ETCD_SNAPSHOT_METHOD, (_, caller) => send(acknowledged(caller), () => databaseOf(port), databaseAnswers)],
     [SYNOD_SNAPSHOT_METHOD, (_, caller) => send(acknowledged(caller), own)],
     // Skips the read barrier, so that it works in a cluster that has lost its majority permanently.
     [LOCAL_SNAPSHOT_METHOD, () => send(() => Promise.resolve(), own)],
@@ -73,21 +77,44 @@ function databaseOf({ machine }: ClientApiBackend): SnapshotSource {
   return { slot, revision, bytes: exportEtcdDatabase(content), close: () => content.view.close() };
 }
 
+type Answers = Generator<Uint8Array, undefined, void>;
+
+/** As in etcd, `remainingBytes` counts down to 0 at the database's last chunk, and the hash follows. */
+function* databaseAnswers(chunks: Iterable<Uint8Array>, header: pb.ResponseHeader): Answers {
+  const hash = createHash('sha256');
+  const memory = Buffer.alloc(HEAD_ROOM + MAX_BLOB_BYTES);
+  let leftBytes: number | undefined;
+  for (const chunk of chunks) {
+    if (chunk.length === 0) yield NOTHING;
+    for (let at = 0; at < chunk.length; at += MAX_BLOB_BYTES) {
+      const blob = chunk.subarray(at, at + MAX_BLOB_BYTES);
+      leftBytes = (leftBytes ?? boltFileBytes(blob)) - blob.length;
+      hash.update(blob);
+      memory.set(blob, HEAD_ROOM);
+      yield answerAround(memory, blob.length, { header, remainingBytes: BigInt(leftBytes) });
+    }
+  }
+  yield encodeProtobufMessage(pb.SnapshotResponse, { header, remainingBytes: 0n, blob: hash.digest() });
+}
+
+/** `memory` has the blob at `HEAD_ROOM`. */
+function answerAround(memory: Buffer, blobBytes: number, others: Omit<pb.SnapshotResponse, 'blob'>): Uint8Array {
+  const fields = encodeProtobufMessage(pb.SnapshotResponse, { ...others, blob: NOTHING });
+  const head = Buffer.concat([fields, protobufFieldHeader(BLOB_FIELD, blobBytes)]);
+  memory.set(head, HEAD_ROOM - head.length);
+  return memory.subarray(HEAD_ROOM - head.length, HEAD_ROOM + blobBytes);
+}
+
 /**
- * The file's size is known only at its end, so `remainingBytes` is 0 until the last chunk, where it is the length of
- * what follows. To recognize the last chunk, each chunk is held back until the next one exists.
+ * The size of Synod's file is known only at its end, so `remainingBytes` is 0 until the last chunk, where it is the length
+ * of what follows. Consoles of all releases rely on that. Each chunk is held back until the next one exists.
  */
-function* answersOf(chunks: Iterable<Uint8Array>, header: pb.ResponseHeader): Generator<Uint8Array, undefined, void> {
+function* ownFileAnswers(chunks: Iterable<Uint8Array>, header: pb.ResponseHeader): Answers {
   const hash = createHash('sha256');
   // Reuse one buffer, because new buffers would make the garbage collector scan the whole store repeatedly.
   let memory = Buffer.alloc(HEAD_ROOM);
   let [heldBytes, totalBytes] = [0, 0];
-  const heldAnswer = (remainingBytes: bigint) => {
-    const fields = encodeProtobufMessage(pb.SnapshotResponse, { header, remainingBytes, blob: NOTHING });
-    const head = Buffer.concat([fields, protobufFieldHeader(BLOB_FIELD, heldBytes)]);
-    memory.set(head, HEAD_ROOM - head.length);
-    return memory.subarray(HEAD_ROOM - head.length, HEAD_ROOM + heldBytes);
-  };
+  const heldAnswer = (remainingBytes: bigint) => answerAround(memory, heldBytes, { header, remainingBytes });
   for (const chunk of chunks) {
     yield chunk.length > 0 && heldBytes > 0 ? heldAnswer(0n) : NOTHING;
     if (chunk.length === 0) continue;

@@ -5,6 +5,7 @@ import {
   NodeUnavailableError,
   type Requester,
   type SnapshotSource,
+  TIME_TO_ANSWER_MS,
 } from '../api/port.ts';
 import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { ConfigurationChange, Member } from '../../shared/contract/cluster/configuration.ts';
@@ -49,8 +50,6 @@ import { isOnlyServingGeneration, mayProposeHousekeeping } from './own-proposals
 
 /** Maximum number of client requests that may wait at this node; further requests must retry later. */
 const MAX_PENDING_CALLS = 20_000;
-/** The wait for a leader ends this long before the deadline, so that the client learns that nothing has happened. */
-const TIME_TO_ANSWER_MS = 250;
 
 export const clientActivatedAlarm = {
   kind: 'activated',

@@ -1,4 +1,5 @@
 /** Reads the JSON of the gateway's requests. */
+import { etcdErrors } from '../../../kv/errors.ts';
 
 /** Maximum number of requests in one body. All of them are handled in a single iteration of the event loop. */
 export const MAX_JSON_OBJECTS_PER_BODY = 1024;
@@ -110,7 +111,7 @@ export function requestFieldsOf(rpc: string): ProtoFieldKinds {
 /** Clients may write "rangeEnd" for "range_end". Throws an error that names the field that cannot be read. */
 export function toProtoFieldNames(json: unknown, fields: ProtoFieldKinds, depth = 0): unknown {
   if (depth > MAX_JSON_NESTING)
-    throw new RangeError(`lists and objects can be nested at most ${MAX_JSON_NESTING} levels deep`);
+    throw new RangeError(`${etcdErrors.txnTooDeep.message}, and lists and objects ${MAX_JSON_NESTING}`);
   if (Array.isArray(json)) return json.map((one) => toProtoFieldNames(one, fields, depth + 1));
   if (!isObject(json)) return json;
   return Object.fromEntries(

@@ -6,12 +6,14 @@ import { etcdErrors, grpcCode } from '../../../kv/errors.ts';
 import type { MeteredCall } from '../../../monitoring/metrics/clients/counted-call.ts';
 import { ByteAccount } from '../byte-budget.ts';
 import type { BeginMeteredCall } from '../call-counting.ts';
+import { deadlineExceededError, startDeadline } from '../call-deadline.ts';
 import type { ApiCaller, CallerResolver } from '../caller.ts';
 import { type BidiMethod, budgetExhaustedError, type BidiStream } from '../grpc-bidi.ts';
-import { GrpcError, parseGrpcTimeout, grpcStatusOf, tooManyRequestsError } from '../grpc-frame.ts';
+import { GrpcError, parseGatewayTimeout, grpcStatusOf, tooManyRequestsError } from '../grpc-frame.ts';
 import { type GrpcResponse, type GrpcService, maxCallTimeoutMs, type UnaryMethod } from '../grpc-server.ts';
 import type { StreamingResponseSource, StreamingMethod } from '../grpc-stream.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
+import { NodeUnavailableError, TIME_TO_ANSWER_MS } from '../port.ts';
 import { ChunkedResponse } from '../chunked-response.ts';
 import { JSON_CONTENT_TYPE, type HttpResponse, type HttpRequest, HTTP_TOO_LARGE } from './exchange.ts';
 import { type GatewayCall, gatewayCalls } from './gateway-calls.ts';
@@ -46,12 +48,15 @@ export function answerGatewayRequest(deps: GatewayDeps, request: HttpRequest, an
   answer.onClose = () => counted.closed();
   try {
     if (!room.take(COPIES * request.body.length)) throw tooManyRequestsError();
+    const askedMs = parseGatewayTimeout(headers.get('grpc-timeout'));
+    if (askedMs < 1) throw deadlineExceededError();
+    counted.deadlineMs = counted.startedAtMs + askedMs;
     const { service } = deps;
     const refusal = service.refuse(headers);
     if (refusal) throw new GrpcError(refusal.code, refusal.message);
     const messages = messagesIn(call, request.body);
     for (const { length } of messages) counted.received(length);
-    const asked = { call, messages, headers, caller, counted, answer, room, deps };
+    const asked = { call, messages, headers, askedMs, caller, counted, answer, room, deps };
     const method = service.methods.get(call.rpc);
     const streaming = service.streams.get(call.rpc);
     const conversing = streaming ? asBidiMethod(streaming) : service.conversations.get(call.rpc);
@@ -89,6 +94,8 @@ interface Answering<Method> {
   readonly method: Method;
   readonly messages: Messages;
   readonly headers: RequestHeaders;
+  /** The client's timeout. Infinity: none. */
+  readonly askedMs: number;
   readonly caller: ApiCaller;
   readonly counted: MeteredCall;
   readonly answer: HttpResponse;
@@ -97,8 +104,7 @@ interface Answering<Method> {
 }
 
 function answerOnce(asked: Answering<UnaryMethod>): void {
-  const { call, method, messages, headers, caller, counted, answer, room, deps } = asked;
-  const askedMs = parseGrpcTimeout(headers.get('grpc-timeout')) ?? Infinity;
+  const { call, method, messages, askedMs, caller, counted, answer, room, deps } = asked;
   const timeoutMs = Math.min(askedMs, maxCallTimeoutMs(call.rpc, deps.service.limits));
   counted.deadlineMs = counted.startedAtMs + timeoutMs;
   const keepAnswer = (bytes: number) => room.take(COPIES * bytes);
@@ -117,8 +123,23 @@ function answerOnce(asked: Answering<UnaryMethod>): void {
     room,
     keepAnswer,
   });
-  if (response instanceof Promise) response.then(send).catch((error: unknown) => fail({ answer, counted }, error));
-  else send(response);
+  if (!(response instanceof Promise)) return send(response);
+  const deadline = startDeadline(counted, askedMs, (error) => fail(asked, error));
+  response
+    .finally(() => clearTimeout(deadline))
+    .then(send)
+    .catch((error: unknown) => {
+      if (!endedWaitAtDeadline(error, asked)) return fail(asked, error);
+      counted.failed(grpcStatusOf(error));
+      fail(asked, deadlineExceededError());
+    });
+}
+
+/** The node stops waiting for a leader shortly before the client's deadline. To the client, the call has then expired. */
+function endedWaitAtDeadline(error: unknown, { counted, askedMs }: Answering<UnaryMethod>): boolean {
+  const cause = error instanceof GrpcError ? error.cause : null;
+  const hasWaited = cause instanceof NodeUnavailableError && ['noLeader', 'timeout'].includes(cause.reason);
+  return hasWaited && performance.now() - counted.startedAtMs >= askedMs - 2 * TIME_TO_ANSWER_MS;
 }
 
 function sendInChunks({ answer, counted }: Answerable, long: ChunkedResponse): void {
@@ -147,7 +168,7 @@ function sendInChunks({ answer, counted }: Answerable, long: ChunkedResponse): v
  * call.
  */
 function converse(asked: Answering<BidiMethod>): void {
-  const { call, method, messages, headers, caller, counted, answer, room, deps } = asked;
+  const { call, method, messages, headers, askedMs, caller, counted, answer, room, deps } = asked;
   const lastingRoom = new ByteAccount(deps.connection.current.lasting);
   const { openConversations } = deps.service;
   let hasBegun = false;
@@ -202,12 +223,14 @@ function converse(asked: Answering<BidiMethod>): void {
     },
   };
   const conversation = method(speaker);
+  const deadline = startDeadline(counted, askedMs, (error) => speaker.fail(error));
   answer.onDrained = () => {
     room.give(speaker.unsentBytes);
     speaker.unsentBytes = 0;
     if (speaker.isOpen) conversation.onDrained?.();
   };
   answer.onClose = () => {
+    clearTimeout(deadline);
     counted.closed();
     openConversations.delete(speaker);
     conversation.onClose();
@@ -217,7 +240,9 @@ function converse(asked: Answering<BidiMethod>): void {
   // An unread snapshot must time out: it keeps old versions in memory and blocks other backups.
   answer.isLasting = !call.hasOneAnswer && !deps.service.streams.has(call.rpc);
   // A failed renewal needs an error status: clients take a response without a TTL to mean that the lease is lost.
-  if (answer.isLasting && !counted.isLimited && !call.rpc.endsWith('/LeaseKeepAlive')) begin();
+  // So does a call that expires before its first answer.
+  const mayFail = counted.isLimited || call.rpc.endsWith('/LeaseKeepAlive') || askedMs < Infinity;
+  if (answer.isLasting && !mayFail) begin();
   try {
     for (const message of messages) if (speaker.isOpen) conversation.onMessage(message);
     conversation.onEnd();

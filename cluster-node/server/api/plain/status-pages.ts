@@ -1,5 +1,5 @@
 /** What load balancers, Prometheus and etcd's clients read with a GET: /metrics, /version, /health, /livez and /readyz, as etcd answers them. */
-import { ETCD_VERSION } from '../etcd-version.ts';
+import { ETCD_MINOR_VERSION, ETCD_VERSION } from '../etcd-version.ts';
 import type { ClientApiBackend } from '../port.ts';
 import type { HttpResponse, HttpRequest } from './exchange.ts';
 import { type HealthCheckSource, healthCheckPaths, HealthChecks } from './health-checks.ts';
@@ -12,6 +12,7 @@ const KEPT_MS = 1000;
 const JSON_TYPE = 'application/json';
 const TEXT_TYPE = 'text/plain; charset=utf-8';
 const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
+const VERSIONS = { etcdserver: ETCD_VERSION, etcdcluster: ETCD_MINOR_VERSION, storage: ETCD_MINOR_VERSION };
 
 interface Page {
   readonly status: number;
@@ -50,7 +51,7 @@ export class StatusPages {
     };
     if (method !== 'GET' && method !== 'HEAD') send(text(405, 'Method Not Allowed\n'));
     else if (path === '/metrics') send({ status: 200, type: METRICS_TYPE, text: this.#currentMetrics() });
-    else if (path === '/version') send(json(200, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_VERSION }));
+    else if (path === '/version') send(json(200, VERSIONS));
     else void this.#checked(path, new URLSearchParams(query)).then(send);
     return true;
   }

@@ -6,6 +6,7 @@
 
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
+import { NestingError } from "./nesting-error.ts";
 import { Permission, UserAddOptions } from "./auth.ts";
 import { Event, KeyValue } from "./kv.ts";
 
@@ -539,6 +540,8 @@ export interface HashKVResponse {
   hash: number;
   /** compact_revision is the compacted revision of key-value store when hash begins. */
   compactRevision: bigint;
+  /** The revision whose keys were hashed. */
+  hashRevision: bigint;
 }
 
 export interface HashResponse {
@@ -1039,6 +1042,9 @@ export interface StatusResponse {
   dbSizeInUse: bigint;
   /** isLearner indicates if the member is raft learner. */
   isLearner: boolean;
+  storageVersion: string;
+  /** The database size at which the member refuses writes. */
+  dbSizeQuota: bigint;
 }
 
 export interface AuthEnableRequest {
@@ -1238,7 +1244,7 @@ export const ResponseHeader: MessageFns<ResponseHeader> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -1414,7 +1420,7 @@ export const RangeRequest: MessageFns<RangeRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -1659,7 +1665,7 @@ export const RangeResponse: MessageFns<RangeResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -1794,7 +1800,7 @@ export const PutRequest: MessageFns<PutRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -1931,7 +1937,7 @@ export const PutResponse: MessageFns<PutResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -2023,7 +2029,7 @@ export const DeleteRangeRequest: MessageFns<DeleteRangeRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -2127,7 +2133,7 @@ export const DeleteRangeResponse: MessageFns<DeleteRangeResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -2235,7 +2241,7 @@ export const RequestOp: MessageFns<RequestOp> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -2384,7 +2390,7 @@ export const ResponseOp: MessageFns<ResponseOp> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -2560,7 +2566,7 @@ export const Compare: MessageFns<Compare> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -2768,7 +2774,7 @@ export const TxnRequest: MessageFns<TxnRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -2869,7 +2875,7 @@ export const TxnResponse: MessageFns<TxnResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -2974,7 +2980,7 @@ export const CompactionRequest: MessageFns<CompactionRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -3056,7 +3062,7 @@ export const CompactionResponse: MessageFns<CompactionResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -3122,7 +3128,7 @@ export const HashRequest: MessageFns<HashRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -3180,7 +3186,7 @@ export const HashKVRequest: MessageFns<HashKVRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -3232,7 +3238,7 @@ export const HashKVRequest: MessageFns<HashKVRequest> = {
 };
 
 function createBaseHashKVResponse(): HashKVResponse {
-  return { header: undefined, hash: 0, compactRevision: 0n };
+  return { header: undefined, hash: 0, compactRevision: 0n, hashRevision: 0n };
 }
 
 export const HashKVResponse: MessageFns<HashKVResponse> = {
@@ -3249,6 +3255,12 @@ export const HashKVResponse: MessageFns<HashKVResponse> = {
       }
       writer.uint32(24).int64(message.compactRevision);
     }
+    if (message.hashRevision !== 0n) {
+      if (BigInt.asIntN(64, message.hashRevision) !== message.hashRevision) {
+        throw new globalThis.Error("value provided for field message.hashRevision of type int64 too large");
+      }
+      writer.uint32(32).int64(message.hashRevision);
+    }
     return writer;
   },
 
@@ -3256,7 +3268,7 @@ export const HashKVResponse: MessageFns<HashKVResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -3289,6 +3301,14 @@ export const HashKVResponse: MessageFns<HashKVResponse> = {
             message.compactRevision = reader.int64() as bigint;
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.hashRevision = reader.int64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3306,6 +3326,7 @@ export const HashKVResponse: MessageFns<HashKVResponse> = {
       header: isSet(object.header) ? ResponseHeader.fromJSON(object.header) : undefined,
       hash: isSet(object.hash) ? globalThis.Number(object.hash) : 0,
       compactRevision: isSet(object.compact_revision) ? BigInt(object.compact_revision) : 0n,
+      hashRevision: isSet(object.hash_revision) ? BigInt(object.hash_revision) : 0n,
     };
   },
 
@@ -3319,6 +3340,9 @@ export const HashKVResponse: MessageFns<HashKVResponse> = {
     }
     if (message.compactRevision !== 0n) {
       obj.compact_revision = message.compactRevision.toString();
+    }
+    if (message.hashRevision !== 0n) {
+      obj.hash_revision = message.hashRevision.toString();
     }
     return obj;
   },
@@ -3334,6 +3358,9 @@ export const HashKVResponse: MessageFns<HashKVResponse> = {
     message.hash = object.hash ?? 0;
     message.compactRevision = (object.compactRevision !== undefined && object.compactRevision !== null)
       ? BigInt(object.compactRevision)
+      : 0n;
+    message.hashRevision = (object.hashRevision !== undefined && object.hashRevision !== null)
+      ? BigInt(object.hashRevision)
       : 0n;
     return message;
   },
@@ -3358,7 +3385,7 @@ export const HashResponse: MessageFns<HashResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -3439,7 +3466,7 @@ export const SnapshotRequest: MessageFns<SnapshotRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -3503,7 +3530,7 @@ export const SnapshotResponse: MessageFns<SnapshotResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -3610,7 +3637,7 @@ export const WatchRequest: MessageFns<WatchRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -3782,7 +3809,7 @@ export const WatchCreateRequest: MessageFns<WatchCreateRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -3959,7 +3986,7 @@ export const WatchCancelRequest: MessageFns<WatchCancelRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -4023,7 +4050,7 @@ export const WatchProgressRequest: MessageFns<WatchProgressRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -4114,7 +4141,7 @@ export const WatchResponse: MessageFns<WatchResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -4287,7 +4314,7 @@ export const LeaseGrantRequest: MessageFns<LeaseGrantRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -4381,7 +4408,7 @@ export const LeaseGrantResponse: MessageFns<LeaseGrantResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -4494,7 +4521,7 @@ export const LeaseRevokeRequest: MessageFns<LeaseRevokeRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -4561,7 +4588,7 @@ export const LeaseRevokeResponse: MessageFns<LeaseRevokeResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -4639,7 +4666,7 @@ export const LeaseCheckpoint: MessageFns<LeaseCheckpoint> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -4723,7 +4750,7 @@ export const LeaseCheckpointRequest: MessageFns<LeaseCheckpointRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -4794,7 +4821,7 @@ export const LeaseCheckpointResponse: MessageFns<LeaseCheckpointResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -4866,7 +4893,7 @@ export const LeaseKeepAliveRequest: MessageFns<LeaseKeepAliveRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -4945,7 +4972,7 @@ export const LeaseKeepAliveResponse: MessageFns<LeaseKeepAliveResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -5048,7 +5075,7 @@ export const LeaseTimeToLiveRequest: MessageFns<LeaseTimeToLiveRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -5151,7 +5178,7 @@ export const LeaseTimeToLiveResponse: MessageFns<LeaseTimeToLiveResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -5273,7 +5300,7 @@ export const LeaseLeasesRequest: MessageFns<LeaseLeasesRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -5331,7 +5358,7 @@ export const LeaseStatus: MessageFns<LeaseStatus> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -5401,7 +5428,7 @@ export const LeaseLeasesResponse: MessageFns<LeaseLeasesResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -5500,7 +5527,7 @@ export const Member: MessageFns<Member> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -5626,7 +5653,7 @@ export const MemberAddRequest: MessageFns<MemberAddRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -5714,7 +5741,7 @@ export const MemberAddResponse: MessageFns<MemberAddResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -5816,7 +5843,7 @@ export const MemberRemoveRequest: MessageFns<MemberRemoveRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -5886,7 +5913,7 @@ export const MemberRemoveResponse: MessageFns<MemberRemoveResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -5976,7 +6003,7 @@ export const MemberUpdateRequest: MessageFns<MemberUpdateRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -6061,7 +6088,7 @@ export const MemberUpdateResponse: MessageFns<MemberUpdateResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -6145,7 +6172,7 @@ export const MemberListRequest: MessageFns<MemberListRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -6215,7 +6242,7 @@ export const MemberListResponse: MessageFns<MemberListResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -6302,7 +6329,7 @@ export const MemberPromoteRequest: MessageFns<MemberPromoteRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -6372,7 +6399,7 @@ export const MemberPromoteResponse: MessageFns<MemberPromoteResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -6453,7 +6480,7 @@ export const DefragmentRequest: MessageFns<DefragmentRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -6508,7 +6535,7 @@ export const DefragmentResponse: MessageFns<DefragmentResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -6580,7 +6607,7 @@ export const MoveLeaderRequest: MessageFns<MoveLeaderRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -6647,7 +6674,7 @@ export const MoveLeaderResponse: MessageFns<MoveLeaderResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -6725,7 +6752,7 @@ export const AlarmRequest: MessageFns<AlarmRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -6826,7 +6853,7 @@ export const AlarmMember: MessageFns<AlarmMember> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -6911,7 +6938,7 @@ export const AlarmResponse: MessageFns<AlarmResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -6998,7 +7025,7 @@ export const DowngradeRequest: MessageFns<DowngradeRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -7083,7 +7110,7 @@ export const DowngradeResponse: MessageFns<DowngradeResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -7164,7 +7191,7 @@ export const StatusRequest: MessageFns<StatusRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -7215,6 +7242,8 @@ function createBaseStatusResponse(): StatusResponse {
     errors: [],
     dbSizeInUse: 0n,
     isLearner: false,
+    storageVersion: "",
+    dbSizeQuota: 0n,
   };
 }
 
@@ -7268,6 +7297,15 @@ export const StatusResponse: MessageFns<StatusResponse> = {
     if (message.isLearner !== false) {
       writer.uint32(80).bool(message.isLearner);
     }
+    if (message.storageVersion !== "") {
+      writer.uint32(90).string(message.storageVersion);
+    }
+    if (message.dbSizeQuota !== 0n) {
+      if (BigInt.asIntN(64, message.dbSizeQuota) !== message.dbSizeQuota) {
+        throw new globalThis.Error("value provided for field message.dbSizeQuota of type int64 too large");
+      }
+      writer.uint32(96).int64(message.dbSizeQuota);
+    }
     return writer;
   },
 
@@ -7275,7 +7313,7 @@ export const StatusResponse: MessageFns<StatusResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -7364,6 +7402,22 @@ export const StatusResponse: MessageFns<StatusResponse> = {
             message.isLearner = reader.bool();
             continue;
           }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.storageVersion = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.dbSizeQuota = reader.int64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7388,6 +7442,8 @@ export const StatusResponse: MessageFns<StatusResponse> = {
       errors: globalThis.Array.isArray(object?.errors) ? object.errors.map((e: any) => globalThis.String(e)) : [],
       dbSizeInUse: isSet(object.dbSizeInUse) ? BigInt(object.dbSizeInUse) : 0n,
       isLearner: isSet(object.isLearner) ? globalThis.Boolean(object.isLearner) : false,
+      storageVersion: isSet(object.storageVersion) ? globalThis.String(object.storageVersion) : "",
+      dbSizeQuota: isSet(object.dbSizeQuota) ? BigInt(object.dbSizeQuota) : 0n,
     };
   },
 
@@ -7423,6 +7479,12 @@ export const StatusResponse: MessageFns<StatusResponse> = {
     if (message.isLearner !== false) {
       obj.isLearner = message.isLearner;
     }
+    if (message.storageVersion !== "") {
+      obj.storageVersion = message.storageVersion;
+    }
+    if (message.dbSizeQuota !== 0n) {
+      obj.dbSizeQuota = message.dbSizeQuota.toString();
+    }
     return obj;
   },
 
@@ -7447,6 +7509,10 @@ export const StatusResponse: MessageFns<StatusResponse> = {
       ? BigInt(object.dbSizeInUse)
       : 0n;
     message.isLearner = object.isLearner ?? false;
+    message.storageVersion = object.storageVersion ?? "";
+    message.dbSizeQuota = (object.dbSizeQuota !== undefined && object.dbSizeQuota !== null)
+      ? BigInt(object.dbSizeQuota)
+      : 0n;
     return message;
   },
 };
@@ -7464,7 +7530,7 @@ export const AuthEnableRequest: MessageFns<AuthEnableRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -7516,7 +7582,7 @@ export const AuthDisableRequest: MessageFns<AuthDisableRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -7568,7 +7634,7 @@ export const AuthStatusRequest: MessageFns<AuthStatusRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -7626,7 +7692,7 @@ export const AuthenticateRequest: MessageFns<AuthenticateRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -7717,7 +7783,7 @@ export const AuthUserAddRequest: MessageFns<AuthUserAddRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -7827,7 +7893,7 @@ export const AuthUserGetRequest: MessageFns<AuthUserGetRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -7894,7 +7960,7 @@ export const AuthUserDeleteRequest: MessageFns<AuthUserDeleteRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -7967,7 +8033,7 @@ export const AuthUserChangePasswordRequest: MessageFns<AuthUserChangePasswordReq
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -8065,7 +8131,7 @@ export const AuthUserGrantRoleRequest: MessageFns<AuthUserGrantRoleRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -8150,7 +8216,7 @@ export const AuthUserRevokeRoleRequest: MessageFns<AuthUserRevokeRoleRequest> = 
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -8232,7 +8298,7 @@ export const AuthRoleAddRequest: MessageFns<AuthRoleAddRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -8299,7 +8365,7 @@ export const AuthRoleGetRequest: MessageFns<AuthRoleGetRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -8363,7 +8429,7 @@ export const AuthUserListRequest: MessageFns<AuthUserListRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -8415,7 +8481,7 @@ export const AuthRoleListRequest: MessageFns<AuthRoleListRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -8470,7 +8536,7 @@ export const AuthRoleDeleteRequest: MessageFns<AuthRoleDeleteRequest> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -8540,7 +8606,7 @@ export const AuthRoleGrantPermissionRequest: MessageFns<AuthRoleGrantPermissionR
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -8630,7 +8696,7 @@ export const AuthRoleRevokePermissionRequest: MessageFns<AuthRoleRevokePermissio
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -8725,7 +8791,7 @@ export const AuthEnableResponse: MessageFns<AuthEnableResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -8794,7 +8860,7 @@ export const AuthDisableResponse: MessageFns<AuthDisableResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -8872,7 +8938,7 @@ export const AuthStatusResponse: MessageFns<AuthStatusResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -8974,7 +9040,7 @@ export const AuthenticateResponse: MessageFns<AuthenticateResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -9058,7 +9124,7 @@ export const AuthUserAddResponse: MessageFns<AuthUserAddResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -9130,7 +9196,7 @@ export const AuthUserGetResponse: MessageFns<AuthUserGetResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -9214,7 +9280,7 @@ export const AuthUserDeleteResponse: MessageFns<AuthUserDeleteResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -9283,7 +9349,7 @@ export const AuthUserChangePasswordResponse: MessageFns<AuthUserChangePasswordRe
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -9352,7 +9418,7 @@ export const AuthUserGrantRoleResponse: MessageFns<AuthUserGrantRoleResponse> = 
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -9421,7 +9487,7 @@ export const AuthUserRevokeRoleResponse: MessageFns<AuthUserRevokeRoleResponse> 
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -9490,7 +9556,7 @@ export const AuthRoleAddResponse: MessageFns<AuthRoleAddResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -9562,7 +9628,7 @@ export const AuthRoleGetResponse: MessageFns<AuthRoleGetResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -9649,7 +9715,7 @@ export const AuthRoleListResponse: MessageFns<AuthRoleListResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -9736,7 +9802,7 @@ export const AuthUserListResponse: MessageFns<AuthUserListResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -9820,7 +9886,7 @@ export const AuthRoleDeleteResponse: MessageFns<AuthRoleDeleteResponse> = {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -9889,7 +9955,7 @@ export const AuthRoleGrantPermissionResponse: MessageFns<AuthRoleGrantPermission
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
@@ -9958,7 +10024,7 @@ export const AuthRoleRevokePermissionResponse: MessageFns<AuthRoleRevokePermissi
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 300) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+      throw new NestingError("protobuf decode recursion limit exceeded");
     }
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {

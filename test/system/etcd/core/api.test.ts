@@ -189,7 +189,7 @@ describe('in the clear', () => {
     const client = connect(await serve(node));
     const answer = await call(client, status, {});
     const list = await call(client, members, { linearizable: false });
-    expect(answer).toMatchObject({ version: '3.5.25', raftTerm: 1025n, leader: list.members[0]?.ID, errors: [] });
+    expect(answer).toMatchObject({ version: '3.6.14', raftTerm: 1025n, leader: list.members[0]?.ID, errors: [] });
     expect(list.members.map((member) => member.clientURLs)).toEqual([['http://127.0.0.1:1'], ['http://[fe80::2]:1']]);
     expect((await call(client, alarm, { action: 0, memberID: 0n, alarm: 0 })).alarms).toEqual([]);
     node.trouble = { noSpace: true, corrupt: false };

@@ -70,7 +70,7 @@ describe.skipIf(!hasEtcdctl)('etcdctl (skipped: no etcdctl where it is not insta
     const [status] = JSON.parse(await etcdctl('endpoint', 'status', '-w', 'json')) as [
       { Status: { version: string; leader: number; header: { member_id: number } } },
     ];
-    expect(status.Status.version).toBe('3.5.25');
+    expect(status.Status.version).toBe('3.6.14');
     expect(status.Status.leader).toBe(status.Status.header.member_id);
     expect(
       (await run(ETCDCTL, [...flags(), 'endpoint', 'health'], { env })).stderr + (await etcdctl('endpoint', 'health')),

@@ -235,7 +235,10 @@ test('is unhealthy while an alarm hinders its clients, unless the probe excludes
 
 test('tells balancers whether there is a leader, and clients which etcd it behaves like', async () => {
   const port = await serve();
-  expect(await ask(port, '/version')).toEqual({ status: 200, body: { etcdserver: '3.5.25', etcdcluster: '3.5.25' } });
+  expect(await ask(port, '/version')).toEqual({
+    status: 200,
+    body: { etcdserver: '3.6.14', etcdcluster: '3.6.0', storage: '3.6.0' },
+  });
   expect(await ask(port, '/health')).toEqual({ status: 200, body: { health: 'true', reason: '' } });
   expect((await ask(port, '/readyz')).status).toBe(200);
   const orphan = new SingleMachinePort();
@@ -292,9 +295,11 @@ test('takes transactions as deep as etcd does, once no member runs a release tha
   expect(JSON.stringify(await nested(127, range))).toContain(base64('deep'));
   node.peerRelease = 'largeRequests';
   expect(await nested(127, put)).toMatchObject({ status: 200, body: { header: { revision: '3' } } });
-  expect(await nested(128, put)).toMatchObject(refusal('too many operations'));
-  expect(await nested(128, range)).toMatchObject(refusal('too many operations'));
-  expect(await nested(20_000, range)).toMatchObject(refusal('nested at most 400 levels deep'));
+  expect(await nested(128, put)).toMatchObject(refusal('nested at most 128 levels deep'));
+  expect(await nested(128, range)).toMatchObject(refusal('nested at most 128 levels deep'));
+  expect(await nested(20_000, range)).toMatchObject(
+    refusal('nested at most 128 levels deep, and lists and objects 400'),
+  );
 });
 
 test('a client that sends all of a huge body before it reads still learns the cause', async () => {
