@@ -1,8 +1,7 @@
-/** PrivateTmp needs a writable /tmp only before systemd 246. */
+/** systemd 252 cannot set up the unit's sandbox if /tmp is read-only. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { hostProbeScript } from '../../../electron/engine/changes/preflight/probes/probe.ts';
 import { makeStateDir, startEngine, succeeded } from '../../fixtures/engine/engine-under-test.ts';
 import { addLabHost, buildLightResources } from '../../fixtures/hosts/lab-fleet.ts';
 import { startLab } from '../../lab/lab.ts';
@@ -11,7 +10,7 @@ import { labObstacle } from '../../lab/obstacle.ts';
 const obstacle = labObstacle();
 
 it.skipIf(obstacle !== null)(
-  `a node starts with a read-only /tmp, which the host check reports only for an older systemd (skipped: ${obstacle})`,
+  `the host check reports a read-only /tmp, and a node starts once its advice is followed (skipped: ${obstacle})`,
   { timeout: 900_000 },
   async () => {
     const dir = makeStateDir();
@@ -25,11 +24,19 @@ it.skipIf(obstacle !== null)(
     const host = lab.host(1);
     await host.root('for folder in /tmp /var/tmp; do mount -t tmpfs -o ro tmpfs $folder; done');
     const hostIds = [await addLabHost(client, host, { name: 'db', user: 'ops' })];
+    const usual = { dataDir: null, peerPort: null, clientPort: null, heartbeatMs: null, electionTimeoutMs: null };
+    const itemOnTmp = async () =>
+      (await client.hosts.preflight({ hostIds, ...usual })).hosts[0]?.items.find(
+        ({ check }) => check === 'temporary directory',
+      );
+    expect(await itemOnTmp()).toMatchObject({
+      verdict: 'warn',
+      nextStep: expect.stringContaining('Mount /tmp read-write'),
+    });
+
+    await host.root('mount -o remount,rw /tmp');
+    expect(await itemOnTmp()).toBeUndefined();
     const request = { name: 'solo', hostIds, peerPort: null, clientPort: null, place: 'system' } as const;
     await succeeded(client, (await client.clusters.create(request)).operationId);
-
-    expect(await host.root(hostProbeScript(null))).not.toContain('readOnlyTmp');
-    const older = `systemctl() { [ "$1" = --version ] && echo 'systemd 245 (245.4-4ubuntu3)'; }\n`;
-    expect(await host.root(older + hostProbeScript(null))).toContain('readOnlyTmp=/tmp\n');
   },
 );

@@ -1,11 +1,8 @@
-/** Reads what may keep a node from running although its files are right: SELinux, fapolicyd and PrivateTmp. */
+/** Reads what may keep a node from running although its files are right: SELinux, fapolicyd and a read-only /tmp. */
 import * as z from 'zod';
 import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 
 const [PROGRAMS = ''] = hostPaths('system').roots;
-/** From this version on, a unit with PrivateTmp starts although /tmp or /var/tmp is read-only. */
-const SYSTEMD_WITH_READ_ONLY_TMP = 246;
-
 /** For `probeScript`, which defines `say`, `root` and `active`. */
 export const confinementScript = `
 if [ "$(cat /sys/fs/selinux/enforce 2>/dev/null)" = 1 ]; then
@@ -23,10 +20,7 @@ if [ -n "$(active fapolicyd)" ]; then
   elif root test -e /etc/fapolicyd/fapolicyd.rules; then say fapolicyd oneFile
   else say fapolicyd refuses; fi
 fi
-for folder in /tmp /var/tmp; do
-  [ -w $folder ] || [ "$(systemctl --version 2>/dev/null | awk 'NR == 1 {print $2 + 0}')" -ge ${SYSTEMD_WITH_READ_ONLY_TMP} ] 2>/dev/null ||
-    [ ! -d /run/systemd/system ] || ! root true || root test -w $folder || say readOnlyTmp $folder
-done`;
+[ -w /tmp ] || [ ! -d /run/systemd/system ] || ! root true || root test -w /tmp || say tmp readOnly`;
 
 /** A field is missing if there is nothing to say. */
 export const hostConfinementSchema = z.object({
@@ -39,7 +33,7 @@ export const hostConfinementSchema = z.object({
   selinuxLabel: z.string().optional(),
   /** `oneFile`: fapolicyd denies the programs and has no rules.d, as before RHEL 8.6. */
   fapolicyd: z.enum(['unreadable', 'permissive', 'allows', 'oneFile', 'refuses']).optional(),
-  /** A temporary directory in which this host's systemd must be able to write. */
-  readOnlyTmp: z.string().optional(),
+  /** systemd builds the unit's PrivateDevices in /tmp. Missing also if the system installation mode cannot be used. */
+  tmp: z.literal('readOnly').optional(),
 });
 export type HostConfinement = z.infer<typeof hostConfinementSchema>;

@@ -1,4 +1,4 @@
-/** Checks SELinux, fapolicyd and PrivateTmp. A host on which they prevent nothing has no such items. */
+/** Checks SELinux, fapolicyd and /tmp. A host on which they prevent nothing has no such items. */
 import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { HostCheckResult } from '../../../../contract/checks.ts';
 import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
@@ -15,13 +15,13 @@ export function confinementChecks(found: HostConfinement): HostCheckResult[] {
   return [
     ...(found.selinux ? [selinuxItem(found), ...labelItems(found), ...loginItems(found)] : []),
     ...(found.fapolicyd ? [fapolicydItem(found.fapolicyd)] : []),
-    ...(found.readOnlyTmp ? [readOnlyTmpItem(found.readOnlyTmp)] : []),
+    ...(found.tmp ? [readOnlyTmpItem()] : []),
   ];
 }
 
-function readOnlyTmpItem(folder: string): HostCheckResult {
-  const found = `${folder} is read-only, so this version of systemd cannot start a node in the system installation mode`;
-  return warningCheck('temporary directory', found, `Mount ${folder} read-write, or use the home installation mode.`);
+function readOnlyTmpItem(): HostCheckResult {
+  const found = '/tmp is read-only, so systemd may be unable to start a node in the system installation mode';
+  return warningCheck('temporary directory', found, 'Mount /tmp read-write, or use the home installation mode.');
 }
 
 function selinuxItem({ selinuxBoolean: name }: HostConfinement): HostCheckResult {
