@@ -44,3 +44,16 @@ it('takes a creation for no outage', () => {
 it('does not believe a cut-off node while the others miss a second, but when they stay silent', () => {
   expect(leaders(['1.1....', '1.1....', '0000000'])).toBe('1.1..00');
 });
+
+it.each([
+  ['unknown while a node without a record is heard', 20, Number.NaN],
+  ['that of the other nodes once that node is silent', 0, 12],
+])("takes the cluster's write rate as %s", (_, heartbeats, rate) => {
+  const figures = { atUnixMs: 1e6, spanMs: 1000, writes: 12, believedLeader: 1, hasQuorum: 1 };
+  const samples = [recordedSampleSchema.parse({ ...figures, peers: [{ memberSlot: 2, heartbeats }] })];
+  const node = { nodeId: 'n-00000001', hostId: 'h-00000001', memberSlot: 1, samples, events: [], problem: null };
+  const nodes = [{ ...node, name: 'node-1', hostName: 'db1', readAtUnixMs: 1e6, lastRun: null }];
+  const [frame] = metricFramesOf({ clusterId: 'c-00000001', voters: [1, 2] }, nodes, { stepMs: 1000 });
+  const cluster = frame?.rows.find(({ kind }) => kind === 'cluster');
+  expect(cluster?.values[metricRowLayoutOf('cluster').indexOf('writesPerSecond')]).toBe(rate);
+});

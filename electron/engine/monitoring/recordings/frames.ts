@@ -140,9 +140,15 @@ function clusterFigures(seen: readonly Seen[], voters: readonly number[], isWhol
   const { state } = judgeRecordedClientService(
     seen.flatMap(({ node: { memberSlot }, sample }) => (voters.includes(memberSlot) ? { memberSlot, sample } : [])),
   );
+  // A power cut loses the end of a record. The node's peers still heard it then, so its requests are unknown, not zero.
+  const isUnrecorded = (peer: RecordedSample['peers'][number]) =>
+    peer.heartbeats &&
+    voters.includes(peer.memberSlot) &&
+    !seen.some(({ node }) => node.memberSlot === peer.memberSlot);
+  const hasAllRates = isWhole && !seen.some(({ sample }) => sample.peers.some(isUnrecorded));
   return {
-    ...(isWhole && clusterRatesOf(seen.map(({ sample }) => clientRates(sample)))),
-    writesPerSecond: isWhole ? seen.reduce((sum, { sample }) => sum + writesPerSecond(sample), 0) : null,
+    ...(hasAllRates && clusterRatesOf(seen.map(({ sample }) => clientRates(sample)))),
+    writesPerSecond: hasAllRates ? seen.reduce((sum, { sample }) => sum + writesPerSecond(sample), 0) : null,
     leader: led?.believedLeader ?? (isWhole ? 0 : null),
     ballot: led?.leaderBallot,
     clientService: led === undefined && !isWhole ? null : clientServiceStates.indexOf(led ? state : 'stopped'),
