@@ -50,8 +50,8 @@ export class SlowDiskDetector {
   }
 
   /** Call it for each sample, in order. Returns what the disk did in this sample, or null if it was not to blame. */
-  take({ spanMs, fsyncP50Ms, isDiskFull, ...sample }: Sample): 'slow' | 'stalled' | null {
-    const [longestMs, pauseMs] = [sample.longestSyncMs ?? 0, sample.longestPauseMs ?? 0];
+  take({ spanMs, fsyncP50Ms, isDiskFull, longestSyncMs, longestPauseMs }: Sample): 'slow' | 'stalled' | null {
+    const [longestMs, pauseMs] = [longestSyncMs ?? 0, longestPauseMs ?? 0];
     // A sync that was interrupted by a pause may end in the next sample.
     const isStalled = isSyncStalled(longestMs, Math.max(pauseMs, this.#lastPauseMs));
     const medianMs = fsyncP50Ms ?? 0;

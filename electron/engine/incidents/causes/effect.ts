@@ -333,9 +333,12 @@ export function periodsWithoutMajority(facts: IndexedIncidentFacts): Period[] {
 export const periodsWithoutRedundancy = (facts: IndexedIncidentFacts) =>
   periodsWithNodesOut(facts, (members) => Math.ceil(members / 2) - 1 || Infinity).filter(isNoticeable);
 
+const knownOutOfService = new WeakMap<IndexedIncidentFacts, Period[]>();
+
 /** The number of members changes whenever a node joins or leaves. */
 function periodsWithNodesOut(facts: IndexedIncidentFacts, countOf: (members: number) => number): Period[] {
-  const out = periodsOutOfService(facts);
+  const out = knownOutOfService.get(facts) ?? periodsOutOfService(facts);
+  knownOutOfService.set(facts, out);
   const changes = facts.nodes.flatMap(({ tenure }) => [tenure.fromUnixMs, tenure.toUnixMs]).filter(Number.isFinite);
   const starts = [-Infinity, ...changes.sort((a, b) => a - b)];
   return mergePeriods(

@@ -2,6 +2,7 @@
 import { causeCatalog, type CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { Period } from '../../../contract/period.ts';
 import { periodsOverlap, toPeriod, widenPeriod } from '../../../shared/periods.ts';
+import { advice } from '../../state/failures/pure/advice.ts';
 import { chartEvidence, type DetectedCause } from './cause.ts';
 import { type IndexedIncidentFacts, SAMPLE_SKEW_MS } from './facts.ts';
 import { nodeNamesOf } from './words.ts';
@@ -30,6 +31,11 @@ export function withOpeningFindings(
         nodes,
         text: `the status reported "${causeCatalog[name].brief(nodeNamesOf(nodes) || 'the nodes')}"`,
         evidence: [chartEvidence(incident, [`${facts.clusterId}/clientService`], proof)],
+        // Advice about clients needs details that only the records have.
+        advice:
+          nodes.length > 0
+            ? undefined
+            : advice('If it happens again, follow the advice in the status.', { kind: 'showStatus' }),
       };
     });
   return [...found, ...unrecorded];
