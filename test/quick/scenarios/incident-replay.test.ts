@@ -72,15 +72,15 @@ it.each(recordNames())('%s', (name) => {
       );
       expect(occurrences, `the post-mortem has ${when}`).not.toEqual([]);
       const blamed = occurrences.flatMap((one) => one.nodes.map(({ memberSlot }) => memberSlot));
-      if (nodes.length === 1 && blamed.length > 0)
-        expect(blamed, `the node with ${when}`).toContain(nodes[0]?.memberSlot);
+      if (nodes.length !== 1 || blamed.length === 0) continue;
+      expect(blamed, `the node with ${when}`).toContain(nodes[0]?.memberSlot);
     }
   for (const { cause } of truths.filter((one) => PLAIN.has(one.cause))) {
     expect(ofStatus).toContain(cause);
     expect(ofAlerts).toContain(cause);
   }
   // A slow disk sends an alert only if it hangs or stops writes.
-  if (truths.some(({ cause }) => cause === 'slowDisk')) expect(ofStatus).toContain('slowDisk');
+  for (const { cause } of truths.filter((one) => one.cause === 'slowDisk')) expect(ofStatus).toContain(cause);
 });
 
 it('does not take random loss for a wrong MTU', () => {

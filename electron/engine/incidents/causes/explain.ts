@@ -147,7 +147,7 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
     reasons.length === 0 && (effect !== null || hasNewTimeouts(facts) || rival !== undefined || mayHideProblem(facts));
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
   // These are listed even if they are the symptom of another cause, or did no recorded harm.
-  const [opening] = all.filter(
+  const opening = all.find(
     (one) => hasOpenedIncident(facts, one.name, one) && !found.some(({ name }) => name === one.name),
   );
   const further = [
