@@ -294,3 +294,16 @@ it('sends the tail from a node that stops just after its start', async () => {
   await site.host(1).shipper?.sendTail({ slot: site.slot, revision: site.slot + 1, checksum: 0, untilUnixMs: 0 });
   expect(site.pieces.at(-1)).toMatchObject({ by: 1, firstSlot: lastSlot + 1, lastSlot: site.slot });
 });
+
+it('says why it sends no tail while a new peer has not reported, and sends it afterwards', async () => {
+  const site = await begun();
+  site.start(1);
+  const { shipper } = site.host(1);
+  await shipper?.tick();
+  const sendTail = () => shipper?.sendTail({ slot: site.slot, revision: site.slot + 1, checksum: 0, untilUnixMs: 0 });
+  expect(shipper?.awaitsNewcomer).toBe(true);
+  await expect(sendTail()).rejects.toThrow('newer backup settings');
+  await site.pass(5 * SECOND);
+  await sendTail();
+  expect(site.pieces.at(-1)).toMatchObject({ lastSlot: site.slot });
+});

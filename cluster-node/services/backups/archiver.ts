@@ -120,14 +120,21 @@ export class LogArchiver {
    */
   async sendTail(cut: SegmentBoundary): Promise<void> {
     const location = this.#port.duties()?.location;
-    if (!location || !this.#knowsLatestDuties()) return;
+    if (!location) return;
+    if (!this.#knowsLatestDuties()) throw new Error('another node may have newer backup settings');
     // Just after a start, or after the first backup, this node does not know yet where the archive ends.
     const known = this.#progress?.location === location ? this.#progress : null;
     const progress = known?.log?.historyId ? known : await this.#port.list(0, { isStopping: true });
     const after = nextSegmentStart(progress, this.#situation().archivers.slice(0, 1));
-    if (after === null || cut.slot <= after.slot) return;
+    if (after === null) throw new Error('the destination has no backup that this log continues');
+    if (cut.slot <= after.slot) return;
     const untilUnixMs = Math.max(cut.untilUnixMs, after.untilUnixMs);
     await this.#port.send(after, { ...cut, untilUnixMs }, after !== progress.log);
+  }
+
+  /** A node has just connected. Until it reports, this node cannot tell whether its own duties are the latest. */
+  get awaitsNewcomer(): boolean {
+    return this.#peers.awaitsNewcomer;
   }
 
   /** See `backupWantedAfter`. */

@@ -53,6 +53,8 @@ const DECIDED = { lookEveryMs: 50, withinMs: 10_000 };
 /** The whole stop must fit into the ten seconds that a service manager waits, and into half of `NODE_STOP_LOCK_TTL_MS`. */
 const TAIL_MS = 5000;
 const CONFIRM_MS = 200;
+/** A peer reports within a second of connecting. */
+const NEWCOMER = { lookEveryMs: 50, withinMs: 2000 };
 
 /**
  * Call this when a node begins to stop, and the returned function when it has answered its last client. That archives every
@@ -67,6 +69,8 @@ export function prepareFinalSegment(log: ArchiverLogSource, archiver: LogArchive
   );
   const send = async () => {
     const untilUnixMs = await Promise.race([confirmed, sleep(CONFIRM_MS, 0)]);
+    for (let ms = 0; archiver.awaitsNewcomer && ms < NEWCOMER.withinMs; ms += NEWCOMER.lookEveryMs)
+      await sleep(NEWCOMER.lookEveryMs);
     if (wasAgreed || log.isAgreed()) await archiver.sendTail({ ...(await log.applied()), untilUnixMs });
   };
   const giveUp = () => sleep(TAIL_MS, null, { ref: false }).then(() => Promise.reject(backupJobTimeoutError(TAIL_MS)));
