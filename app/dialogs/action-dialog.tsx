@@ -4,6 +4,7 @@ import type { Action } from '../../electron/contract/actions.ts';
 import { useCluster } from '../live/fleet.ts';
 import { useOperation } from '../live/operations.ts';
 import { engineCalls } from '../state/calls.ts';
+import { CheckboxField } from '../ui/check-field.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { confirmButtonOf } from './action-button.ts';
 import { ChangeDialog } from './change-dialog.tsx';
@@ -31,6 +32,8 @@ function ActionDialog({ action, onClose }: { action: Action; onClose: () => void
   // The name from when the dialog was opened, because a destroyed cluster is no longer in the fleet.
   const [name] = useState(() => cluster?.name ?? 'cluster');
   const destroys = action.kind === 'clusterDestroy';
+  const [hasArchive] = useState(() => destroys && cluster?.backups?.settings.store !== undefined);
+  const [acceptLoss, setAcceptLoss] = useState(false);
   return (
     <ChangeDialog
       onClose={onClose}
@@ -41,8 +44,9 @@ function ActionDialog({ action, onClose }: { action: Action; onClose: () => void
       asksWhy
       closesOnSuccess={['failover', 'heal', 'healAll'].includes(action.kind) || 'ttlMs' in action}
       confirm={destroys && { name }}
+      {...(hasArchive && { retry: 'Try again…' })}
       // Fill in the name. Otherwise the preview would be refused until the name is typed.
-      order={destroys ? { ...action, confirmName: name } : action}
+      order={destroys ? { ...action, confirmName: name, acceptLoss } : action}
       preview={{
         ask: engineCalls.actions.preview.call,
         // Do not refresh this preview: the consent would then cover a limit that another operator has set meanwhile.
@@ -59,7 +63,16 @@ function ActionDialog({ action, onClose }: { action: Action; onClose: () => void
         if (action.kind === 'failover') rememberLeaderForUndo(begun.operationId, cluster?.leader?.nodeId);
         return begun;
       }}
-    />
+    >
+      {hasArchive && (
+        <CheckboxField
+          label="Delete the data even if the last writes are missing from the archive"
+          hint="Otherwise, nothing is deleted until Synod has read the last revision back from the backup destination."
+          checked={acceptLoss}
+          onChange={setAcceptLoss}
+        />
+      )}
+    </ChangeDialog>
   );
 }
 

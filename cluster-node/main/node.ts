@@ -320,6 +320,7 @@ export class SynodNode {
     const lastWord = setTimeout(() => this.#pending.stop(), CLIENT_GRACE_MS);
     await this.#clients.close(CLIENT_GRACE_MS + LAST_WORD_MS);
     clearTimeout(lastWord);
+    this.#parts.recorder.finalRevision = this.#state.machine.revision;
     await archiveTail?.();
     await this.close();
   }

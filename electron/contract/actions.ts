@@ -55,7 +55,13 @@ export const actionSchema = z.discriminatedUnion('kind', [
   /** Gives up the change that did not finish. The next apply changes the hosts. */
   z.object({ kind: z.literal('abandon'), clusterId: clusterIdSchema }),
   /** `confirmName` must repeat the cluster's name: its data is deleted. */
-  z.object({ kind: z.literal('clusterDestroy'), clusterId: clusterIdSchema, confirmName: z.string() }),
+  z.object({
+    kind: z.literal('clusterDestroy'),
+    clusterId: clusterIdSchema,
+    confirmName: z.string(),
+    /** Deletes the data even if the archive lacks the last writes. */
+    acceptLoss: z.boolean().optional(),
+  }),
 ]);
 export type Action = z.infer<typeof actionSchema>;
 

@@ -138,8 +138,8 @@ export function composeControlPlane(outside: EngineEnvironment) {
     disarm: async (clusterId) => disarmAlarms(await data.nodesFor({ clusterId })),
     previewDestruction: (clusterId) => previewClusterDestruction(shared, clusterId),
     previewAbandonment: (clusterId) => previewAbandonGeneration(store.cluster(clusterId)),
-    destroyCluster: ({ clusterId, confirmName }) =>
-      beginChange(shared, destroyClusterChange, { order: { clusterId }, confirmName }),
+    destroyCluster: ({ clusterId, confirmName, acceptLoss }) =>
+      beginChange(shared, destroyClusterChange, { order: { clusterId, acceptLoss }, confirmName }),
   };
   const changing: HostChangeDeps = {
     ...shared,

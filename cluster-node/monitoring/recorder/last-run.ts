@@ -45,8 +45,8 @@ export async function readLastNodeRunEnd(
     };
   if (run?.kind === 'runEnded')
     return isOtherBoot
-      ? { way: 'hostRestarted', text: 'was stopped before a restart of its host', agoMs }
-      : { way: 'stopped', text: run.text, agoMs };
+      ? { way: 'hostRestarted', text: 'was stopped before a restart of its host', revision: run.revision, agoMs }
+      : { way: 'stopped', text: run.text, revision: run.revision, agoMs };
   if (isOtherBoot)
     return { way: 'hostRestarted', text: 'went down in an unclean restart of its host', isUnclean: true, agoMs };
   const ownSample = sample !== undefined && sample.atUnixMs > (run?.atUnixMs ?? 0) ? sample : undefined;

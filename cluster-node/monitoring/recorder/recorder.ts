@@ -48,6 +48,8 @@ export class FlightRecorder {
   readonly host: HostMetricsReader;
   /** How the previous run ended. It is known after `begin`. */
   lastRun: RecordedEvent['lastRun'];
+  /** Set when a stopping node has answered its last client. It is recorded with the exit. */
+  finalRevision: number | undefined;
   readonly #dataDir: string;
   readonly #logger: Logger;
   readonly #now: () => RecorderTimestamp;
@@ -133,6 +135,7 @@ export class FlightRecorder {
       text: describeExitCode(exitCode),
       exitCode,
       systemError,
+      revision: this.finalRevision,
     } satisfies NewRecorderEvent);
     for (const track of Object.values(this.#tracks)) track.writeAtExit();
   }

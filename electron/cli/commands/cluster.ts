@@ -110,10 +110,14 @@ recovery, the nodes start immediately with their previous data.`,
   }),
   defineCommand('cluster destroy <cluster>', {
     about: 'delete all nodes of a cluster and their data',
-    options: { ...consentOptions('cluster'), ...auditReasonOption },
-    async run({ cluster: name, ...given }, client) {
+    options: {
+      '--accept-loss': 'delete the data even if the last writes are missing from the archive',
+      ...consentOptions('cluster'),
+      ...auditReasonOption,
+    },
+    async run({ cluster: name, acceptLoss, ...given }, client) {
       const { clusterId, backups } = await fetchStoredCluster(client, name);
-      const action = { kind: 'clusterDestroy', clusterId, confirmName: name } as const;
+      const action = { kind: 'clusterDestroy', clusterId, confirmName: name, acceptLoss } as const;
       const { consent, runs } = await client.actions.preview(action);
       const staying = backups === undefined ? '' : ` ${describeOffHostBackups(backups)}`;
       const what = `This deletes the nodes of ${name} with all their data, and the scheduled backups on their hosts.${staying}`;

@@ -254,6 +254,8 @@ export const nodeRunEndSchema = z.object({
   failedStart: z.object({ exitReason: exitReasonSchema, systemError: systemErrorSchema, agoMs: z.number() }).optional(),
   /** With `hostRestarted`: the node was not stopped first. */
   isUnclean: z.boolean().optional(),
+  /** The revision at which the node stopped serving clients, if it was stopped. Missing before 0.7.0. */
+  revision: z.number().optional(),
   /** Time since the last line of that run. */
   agoMs: z.number(),
 });
@@ -327,8 +329,9 @@ export const recordedEventFields = z.object({
   /** Only `runBegan` has these: how the run before ended, and the figure `oomKills`. */
   lastRun: nodeRunEndSchema.optional(),
   oomKills: z.number().nullable().optional(),
-  /** Only `runEnded` has this. */
+  /** Only `runEnded` has these. */
   exitCode: z.number().optional(),
+  revision: z.number().optional(),
   /** Only `linkFlawed` has this. `memberSlot` is the peer. */
   flaw: linkProblemSchema.optional().catch(undefined),
   /** Only `busyNeighbour` has this. */

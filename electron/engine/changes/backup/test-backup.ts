@@ -10,6 +10,7 @@ import type { LiveFleetContext } from '../../monitoring/live/context.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
 import { missingSettingAdvice } from './store-advice.ts';
 
 const ASK_AGAIN_MS = 3000;
@@ -57,40 +58,51 @@ export function chooseBackupTester({ cluster, members, working, leader, quorumSi
   });
 }
 
+/** Waits until the node has taken a backup, sent it to the destination and read it back. Throws FailureError `backupFailed`. */
+export async function requestBackup(
+  { store, nodes }: Pick<LiveFleetContext, 'store' | 'nodes'>,
+  { hostId, nodeId }: MemberStatus,
+  { run, cluster }: { run: OperationRun; cluster: string },
+) {
+  const params = { nodeId, testId: run.operationId, timeoutMs: ASK_AGAIN_MS };
+  for (;;) {
+    run.signal.throwIfAborted();
+    const answer = await nodes.agents.call(hostId, 'testBackup', params);
+    if (answer.state === 'taken') return answer;
+    if (answer.state === 'failed')
+      throw new FailureError({
+        kind: 'backupFailed',
+        host: store.getHost(hostId)?.name ?? null,
+        message: answer.reason,
+        nextStep: answer.nextStep ?? 'Fix the cause or correct the backup settings, then test again.',
+        ...missingSettingAdvice(answer.lack, cluster),
+      });
+  }
+}
+
 /** Throws FailureError `notFound`, `backupFailed`. */
-export function testBackup({ store, operations, nodes }: LiveFleetContext, clusterId: string): Operation {
+export function testBackup(deps: LiveFleetContext, clusterId: string): Operation {
+  const { store, operations, nodes } = deps;
   const { name, duties } = store.cluster(clusterId);
-  const { hostId, nodeId } = chooseBackupTester(nodes.status(clusterId));
+  const tester = chooseBackupTester(nodes.status(clusterId));
+  const { hostId } = tester;
   const host = store.getHost(hostId)?.name ?? null;
   // Has no cluster id, because that would block other operations on the cluster.
   return operations.begin({ kind: 'clusterBackup', title: `Test the backups of ${name}` }, async (run) => {
     let outcome = '';
     await run.step({ hostId, host, step: 'Back up' }, async () => {
-      const params = { nodeId, testId: run.operationId, timeoutMs: ASK_AGAIN_MS };
-      for (;;) {
-        run.signal.throwIfAborted();
-        const answer = await nodes.agents.call(hostId, 'testBackup', params);
-        if (answer.state === 'running') continue;
-        if (answer.state === 'failed')
-          throw new FailureError({
-            kind: 'backupFailed',
-            host,
-            message: answer.reason,
-            nextStep: answer.nextStep ?? 'Fix the cause or correct the backup settings, then test again.',
-            ...missingSettingAdvice(answer.lack, name),
-          });
-        const { note } = answer;
-        const where = duties?.backups?.store;
-        const sent = where === undefined ? '' : `, sent to ${formatBackupDestination(where)}`;
-        outcome = `${note.name} was taken by ${note.nodeName} up to revision ${note.revision}${sent} and read back: ${formatBytes(note.snapshotBytes)}.`;
-        if (answer.isOnOwnDisk && where?.kind === 'folder')
-          outcome = `Warning: ${describeLocalDiskRisk(where.path)} ${MOUNT_SHARE_ADVICE} ${outcome}`;
-        else if (answer.verifiedBy !== undefined) outcome += ` ${answer.verifiedBy} has verified it from its own host.`;
-        else if (where !== undefined)
-          outcome += ' It is unverified, because no second host has confirmed the destination.';
-        if (answer.warning !== undefined) outcome += ` Warning: ${answer.warning}`;
-        return { state: 'succeeded', detail: `from ${note.nodeName}` };
-      }
+      const answer = await requestBackup(deps, tester, { run, cluster: name });
+      const { note } = answer;
+      const where = duties?.backups?.store;
+      const sent = where === undefined ? '' : `, sent to ${formatBackupDestination(where)}`;
+      outcome = `${note.name} was taken by ${note.nodeName} up to revision ${note.revision}${sent} and read back: ${formatBytes(note.snapshotBytes)}.`;
+      if (answer.isOnOwnDisk && where?.kind === 'folder')
+        outcome = `Warning: ${describeLocalDiskRisk(where.path)} ${MOUNT_SHARE_ADVICE} ${outcome}`;
+      else if (answer.verifiedBy !== undefined) outcome += ` ${answer.verifiedBy} has verified it from its own host.`;
+      else if (where !== undefined)
+        outcome += ' It is unverified, because no second host has confirmed the destination.';
+      if (answer.warning !== undefined) outcome += ` Warning: ${answer.warning}`;
+      return { state: 'succeeded', detail: `from ${note.nodeName}` };
     });
     return outcome;
   });

@@ -186,7 +186,11 @@ async function destroyClusters(deps: LabDeps, labHosts: readonly StoredHost[], r
     const { name } = store.cluster(clusterId);
     await run.step({ ...CLUSTER_WIDE_STEP, step: `Destroy ${name}` }, async () => {
       try {
-        const outcome = await runChange(deps, destroyClusterChange, { order: { clusterId }, confirmName: name, run });
+        const outcome = await runChange(deps, destroyClusterChange, {
+          order: { clusterId, acceptLoss: true },
+          confirmName: name,
+          run,
+        });
         return stepResultOf(outcome);
       } catch (error) {
         run.signal.throwIfAborted();

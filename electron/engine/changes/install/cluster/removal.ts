@@ -13,11 +13,25 @@ import { compareWithBaseline, deleteHostBaseline } from '../host/baseline.ts';
 import type { ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
 import { HostApplier, hostStepTitlesOf } from '../host/host-apply.ts';
+import { inspectHost } from '../host/inspect-host.ts';
 import { isOnlyNodeOnHost, nodeFolderOn } from '../plan/gone.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
+import { archiveLocationOf, LastWrites } from './last-writes.ts';
 import type { NodeOnHost } from './node-files.ts';
 import { baselineRequestOf } from './phases.ts';
-import { type ClusterStepContext, type ProvisioningDeps, stepNamesForHosts, CLUSTER_WIDE_STEP } from './rollout.ts';
+import {
+  type ClusterStep,
+  type ClusterStepContext,
+  type ProvisioningDeps,
+  stepNamesForHosts,
+  CLUSTER_WIDE_STEP,
+} from './rollout.ts';
+
+interface Order {
+  readonly clusterId: string;
+  /** Deletes the data even if the archive lacks the last writes. */
+  readonly acceptLoss?: boolean | undefined;
+}
 
 interface Facts {
   readonly before: StoredCluster;
@@ -25,13 +39,13 @@ interface Facts {
   readonly nodes: readonly NodeOnHost[];
 }
 
-export const destroyClusterChange: Change<{ clusterId: string }, Facts, ProvisioningDeps> = {
+export const destroyClusterChange: Change<Order, Facts, ProvisioningDeps> = {
   name: 'destroy',
   observe: (deps, { clusterId }) => ({
     before: deps.store.cluster(clusterId),
     nodes: deps.store.listNodes(clusterId).map((member) => ({ member, host: deps.hosts.get(member.hostId) })),
   }),
-  plan(_, { before, nodes }) {
+  plan({ acceptLoss = false }, { before, nodes }) {
     const hosts = nodes.map(({ host }) => host);
     const { name, clusterId, place, lifecycle } = before;
     const beforeDestroy = lifecycle === 'destroying' ? before.beforeDestroy : lifecycle;
@@ -40,6 +54,9 @@ export const destroyClusterChange: Change<{ clusterId: string }, Facts, Provisio
     const gone = `${name} was removed from ${count === 1 ? 'its host' : count === 0 ? 'its hosts' : `all ${count} hosts`}.`;
     const proofs: string[] = [];
     let isBegun = false;
+    const archiving = archiveStep(before, acceptLoss);
+    // Once data is deleted, the last writes are no longer known.
+    const archives = beforeDestroy !== undefined && archiveLocationOf(before) !== null;
     return {
       kind: 'clusterDestroy',
       title: `Destroy ${name}`,
@@ -55,6 +72,7 @@ export const destroyClusterChange: Change<{ clusterId: string }, Facts, Provisio
           risk: 'none',
           run: ({ deps }) => deps.store.putCluster(cluster),
         },
+        ...(archives ? [archiving.step] : []),
         {
           title: 'Take the nodes off their hosts',
           risk: 'touchesData',
@@ -70,14 +88,55 @@ export const destroyClusterChange: Change<{ clusterId: string }, Facts, Provisio
         },
         { title: 'Forget the cluster and its keys', risk: 'none', run: ({ deps }) => forgetCluster(deps, clusterId) },
       ],
-      outcome: () => [gone, ...proofs.toSorted()].join(' '),
+      outcome: () => [gone, ...archiving.findings, ...proofs.toSorted()].join(' '),
       onFailure({ deps }, error) {
-        if (!isBegun) deps.store.putCluster(before);
+        if (!isBegun && !archiving.hasStoppedNodes()) deps.store.putCluster(before);
         return error;
       },
     };
   },
 };
+
+function archiveStep(before: StoredCluster, acceptLoss: boolean) {
+  const location = archiveLocationOf(before);
+  const row = { ...CLUSTER_WIDE_STEP, step: 'Check the archive' };
+  const findings: string[] = [];
+  let lastWrites: LastWrites | null = null;
+  const check = async (work: ClusterStepContext) => {
+    const { deps, cluster } = work;
+    lastWrites = new LastWrites(work, { isResumed: before.beforeDestroy === 'incomplete' });
+    await lastWrites.askNodes();
+    if (lastWrites.revision === null && !(await hasNodesOnHosts(work)))
+      return { state: 'skipped', detail: 'no host that answers has a node' } as const;
+    // If the destruction is interrupted and abandoned, an apply must start the nodes.
+    deps.store.putCluster({ ...cluster, beforeDestroy: 'incomplete' });
+    const gap = acceptLoss ? await lastWrites.stopAndCompare() : await lastWrites.archive();
+    findings.push(
+      gap ? `Warning: ${gap}` : `The archive in ${location} has every write, up to revision ${lastWrites.revision}.`,
+    );
+    return { state: 'succeeded', detail: gap ? 'the loss of the last writes was accepted' : 'complete' } as const;
+  };
+  const step: ClusterStep = {
+    title: 'Archive the last writes',
+    risk: 'changesHost',
+    saysOnHosts: [{ host: 'all hosts', what: `stop the nodes, and check that ${location} has their last writes` }],
+    rows: [{ ...CLUSTER_WIDE_STEP, step: 'Lock' }, row],
+    run: (work) => work.run.step(row, () => check(work)),
+  };
+  return { step, findings, hasStoppedNodes: () => lastWrites?.isStopped ?? false };
+}
+
+/** false: nothing would be deleted, for example because another console has destroyed the cluster. */
+async function hasNodesOnHosts({ deps, cluster, run }: ClusterStepContext): Promise<boolean> {
+  const inspections = await Promise.allSettled(
+    deps.store
+      .listMembers(cluster.clusterId)
+      .map((member) => inspectHost(deps, desiredHostAfterRemoval(deps, cluster, member), { signal: run.signal })),
+  );
+  return inspections.some(
+    (one) => one.status === 'fulfilled' && one.value.steps.some(({ resource }) => resource.kind === 'noTree'),
+  );
+}
 
 export async function previewClusterDestruction(deps: ReadOnlyChangeContext<ProvisioningDeps>, clusterId: string) {
   const { plan } = await planChange(deps, destroyClusterChange, { order: { clusterId } });

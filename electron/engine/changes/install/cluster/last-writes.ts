@@ -1,0 +1,193 @@
+/**
+ * Makes sure that the archive has a cluster's last writes before its data is deleted. Only stopped nodes know which
+ * write was the last, and only running nodes can archive it, so the nodes may have to be started again.
+ */
+import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { formatBackupDestination } from '../../../../../cluster-node/shared/contract/services/backups.ts';
+import { generationOfBackup } from '../../../../../cluster-node/shared/contract/services/histories.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import { progressTimeoutsMs } from '../../../state/failures/limits.ts';
+import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
+import { requestServiceState } from '../../actions/node-service.ts';
+import {
+  backupLocationsOf,
+  failureOfAllListings,
+  listBackupsPerLocation,
+  mergeBackupListings,
+  withArchivedSegments,
+} from '../../backup/scheduled.ts';
+import { chooseBackupTester, requestBackup } from '../../backup/test-backup.ts';
+import { hasReportsSince, waitForStatus } from '../../runner/follow.ts';
+import { storedDuties } from './duties.ts';
+import type { ClusterStepContext } from './rollout.ts';
+
+type Work = Pick<ClusterStepContext, 'deps' | 'cluster' | 'run' | 'log'>;
+
+/** The revision of a cluster that nobody has written to. */
+const FIRST_REVISION = 1;
+
+interface ArchiveEnd {
+  readonly revision: number;
+  /** Why the archive cannot be read. `revision` is then the last that the nodes remember archiving. */
+  readonly unreadable?: string;
+}
+
+/** null: the nodes archive nothing. */
+export function archiveLocationOf(cluster: StoredCluster): string | null {
+  const store = cluster.duties?.backups?.store;
+  const { settings } = cluster.lastApplied ?? cluster;
+  return store === undefined || settings?.backupEveryMs === undefined ? null : formatBackupDestination(store);
+}
+
+export class LastWrites {
+  readonly #work: Work;
+  readonly #members: readonly StoredMember[];
+  /** The highest revision that each node has reported, by node ID. */
+  readonly #revisions = new Map<string, number>();
+  /** The nodes that run, or ran until the destruction stopped them. */
+  readonly #active = new Set<StoredMember>();
+  /** The nodes that did not stop when asked to, and may accept more writes. */
+  #unstopped: readonly StoredMember[] = [];
+  #archive: ArchiveEnd = { revision: 0 };
+  #isStopped = false;
+
+  /** `isResumed`: an interrupted destruction may have stopped the nodes. */
+  constructor(work: Work, { isResumed }: { isResumed: boolean }) {
+    this.#work = work;
+    this.#members = work.deps.store.listMembers(work.cluster.clusterId);
+    if (isResumed) for (const member of this.#members) this.#active.add(member);
+    this.#isStopped = isResumed;
+  }
+
+  /** The last revision. null: too few nodes have reported to tell. */
+  get revision(): number | null {
+    const { voters, quorumSize } = this.#work.deps.nodes.status(this.#work.cluster.clusterId);
+    const heard = this.#members.filter(
+      (one) => voters.includes(one.memberSlot) && this.#revisions.has(one.nodeId) && !this.#unstopped.includes(one),
+    );
+    return heard.length > voters.length - quorumSize ? Math.max(...this.#revisions.values()) : null;
+  }
+
+  /** The nodes were stopped, and have not all been started again. */
+  get isStopped(): boolean {
+    return this.#isStopped;
+  }
+
+  /** Stops the nodes, and reads the archive back. Returns what it lacks, as a sentence. null: it has every write. */
+  async stopAndCompare(): Promise<string | null> {
+    await this.askNodes();
+    this.#isStopped = true;
+    this.#unstopped = await this.#request('stop');
+    await this.askNodes();
+    if (this.#archive.unreadable !== undefined || this.#archive.revision < (this.revision ?? Infinity))
+      await this.#read();
+    return this.#describeGap();
+  }
+
+  /** Returns with the nodes stopped. Otherwise starts them again, and throws FailureError `lossNotAccepted`. */
+  async archive(): Promise<void> {
+    if (this.revision === null) throw this.#refusal('Start the nodes');
+    // A stop would only interrupt the clients if its result cannot be read back.
+    await this.#read();
+    if (this.#archive.unreadable === undefined || this.revision === FIRST_REVISION) {
+      if ((await this.stopAndCompare()) === null) return;
+    }
+    await this.#start();
+    await this.#backUp().catch((cause: unknown) => {
+      this.#work.run.signal.throwIfAborted();
+      const fix = this.#active.size === 0 ? 'Start the nodes' : 'Fix the cause';
+      throw this.#refusal(fix, `A last backup failed: ${failureOf(cause).message}`);
+    });
+    if ((await this.stopAndCompare()) === null) return;
+    await this.#start();
+    throw this.#refusal(this.#archive.unreadable === undefined ? 'Stop the clients that still write' : 'Fix the cause');
+  }
+
+  /** A running node tells its revision, and a stopped node's flight record has the last that it served. Never rejects. */
+  async askNodes(): Promise<void> {
+    const { agents } = this.#work.deps.nodes;
+    const ask = async (member: StoredMember) => {
+      const { hostId, nodeId } = member;
+      const running = await agents.call(hostId, 'glance', { nodeId }).catch(() => null);
+      if (running !== null) this.#active.add(member);
+      const now = this.#work.deps.clock();
+      const request = { nodeId, fromUnixMs: now, toUnixMs: now, withoutSamples: true };
+      const revision = (running ?? (await agents.call(hostId, 'recording', request)).lastRun)?.revision;
+      if (revision !== undefined) this.#revisions.set(nodeId, Math.max(revision, this.#revisions.get(nodeId) ?? 0));
+    };
+    await Promise.allSettled(this.#members.map(ask));
+  }
+
+  async #read(): Promise<void> {
+    const { deps, cluster } = this.#work;
+    const all = await backupLocationsOf({ ...deps, dutiesOf: (id) => storedDuties(deps, id) }, cluster);
+    const places = all.filter(({ kind }) => kind !== 'host');
+    const listings = await withArchivedSegments(await listBackupsPerLocation(places, cluster.clusterId));
+    const unreadable = failureOfAllListings(listings)?.reason ?? undefined;
+    const { backups, periods = [] } = mergeBackupListings(listings);
+    const current = generationIdOf(cluster);
+    const ends = [
+      ...backups.filter((one) => !one.isDiscarded && (generationOfBackup(one) ?? current) === current),
+      ...periods.filter((one) => !one.isDiscarded && one.generationId === current).map(({ to }) => to),
+    ];
+    const remembered = deps.nodes
+      .status(cluster.clusterId)
+      .members.flatMap(({ observation }) => observation?.sample?.backups?.log?.restorable ?? []);
+    const revisions = (unreadable === undefined ? ends : remembered).map(({ revision }) => revision);
+    this.#archive = { revision: Math.max(FIRST_REVISION, ...revisions), ...(unreadable && { unreadable }) };
+  }
+
+  #describeGap(): string | null {
+    const { cluster } = this.#work;
+    const [last, { revision: archived, unreadable }] = [this.revision, this.#archive];
+    const archive = `the archive in ${archiveLocationOf(cluster)}`;
+    if (last === null)
+      return `Too few nodes of ${cluster.name} report their last revision to tell whether ${archive} has the last writes.`;
+    if (last === FIRST_REVISION || (archived >= last && unreadable === undefined)) return null;
+    const missing = archived + 1 === last ? `Revision ${last} is` : `Revisions ${archived + 1} to ${last} are`;
+    if (unreadable === undefined) return `${missing} missing from ${archive}.`;
+    const known = archived < last ? `${missing} not archived` : `Revision ${last} cannot be read back`;
+    return `${known}, because ${archive} cannot be read: ${unreadable}.`;
+  }
+
+  #refusal(fix: string, cause?: string): FailureError {
+    return new FailureError({
+      kind: 'lossNotAccepted',
+      message: [this.#describeGap(), cause, 'Nothing was deleted.'].filter(Boolean).join(' '),
+      nextStep: `${fix}, and destroy the cluster again. Otherwise, accept that the last writes may be lost.`,
+    });
+  }
+
+  async #backUp(): Promise<void> {
+    const { deps, cluster, run } = this.#work;
+    await requestBackup(deps, chooseBackupTester(deps.nodes.status(cluster.clusterId)), { run, cluster: cluster.name });
+  }
+
+  async #start(): Promise<void> {
+    if (!this.#isStopped) return;
+    const { deps, cluster, run } = this.#work;
+    const startedAtUnixMs = deps.clock();
+    this.#isStopped = (await this.#request('start')).length > 0;
+    const wait = { clusterId: cluster.clusterId, timeoutMs: progressTimeoutsMs.agreement, signal: run.signal };
+    if (this.#active.size > 0)
+      await waitForStatus(deps.nodes, wait, (status) =>
+        hasReportsSince(status, startedAtUnixMs) && status.working.length >= status.quorumSize ? status : null,
+      );
+  }
+
+  /** Returns the active nodes that have not done it. */
+  async #request(call: 'start' | 'stop'): Promise<StoredMember[]> {
+    const { deps, cluster, run, log } = this.#work;
+    const wanted = call === 'start' ? 'running' : 'stopped';
+    const ask = async (member: StoredMember) => {
+      const { nodeId, hostId } = member;
+      const request = { clusterId: cluster.clusterId, nodeId, hostId, call, wanted } as const;
+      const send = () => requestServiceState(deps.nodes, request, run.signal);
+      const service = await log.record(deps.hosts.get(hostId).name, `agent: ${call} ${nodeId}`, send).catch(() => null);
+      return service?.state === wanted ? [] : [member];
+    };
+    const results = await Promise.all([...this.#active].map(ask));
+    run.signal.throwIfAborted();
+    return results.flat();
+  }
+}
