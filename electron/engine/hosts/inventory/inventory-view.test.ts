@@ -167,11 +167,6 @@ it('says that a comment has become part of a value', async () => {
   expect(skipped[0]?.failure.message).toMatch(/line 3: ansible_user .* the comment as part of the value/);
 });
 
-it('tells the JSON of ansible-inventory from an inventory', async () => {
-  const listing = { _meta: { hostvars: {} }, all: { children: ['db'] }, db: { hosts: ['a'] } };
-  await expect(view(JSON.stringify(listing))).rejects.toThrow('the JSON that ansible-inventory or a script prints');
-});
-
 it.each([
   ['ip=10.0.0.1', { peerAddress: '10.0.0.1' }, ''],
   ['ip=192.0.2.1 access_ip=192.0.2.1', {}, ''],

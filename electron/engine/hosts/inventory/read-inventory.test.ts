@@ -74,6 +74,12 @@ describe(`like ${recording.version}`, () => {
     expect(synods(await read(sample.inventory, sample.files), sample)).toEqual(listedBy(name));
   });
 
+  it.for(Object.entries(samples))('the output of ansible-inventory --list: %s', async ([name, sample]) => {
+    const { hostvars, groups } = recording.listed[name] ?? expect.unreachable(name);
+    const files = { 'listed.json': JSON.stringify({ _meta: { hostvars }, ...groups }, null, 4) };
+    expect(synods(await read('listed.json', files), sample)).toEqual(listedBy(name));
+  });
+
   it('logs in with the settings that ssh gets', async () => {
     const { hosts } = await read(samples.logins.inventory, samples.logins.files);
     const logins = hosts.map((host) => {
@@ -186,5 +192,31 @@ describe('limits', () => {
   it('reads only regular files that exist', async () => {
     expect((await refusal(readInventory('/dev/null')))?.message).toContain('not a regular file');
     expect((await refusal(read('hosts', {})))?.message).toContain('hosts: there is no such file');
+  });
+});
+
+describe('the output of ansible-inventory --list', () => {
+  const listing = (groups: object, hostvars: unknown = {}) =>
+    JSON.stringify({ _meta: { hostvars }, ...groups }, null, 1);
+
+  it('keeps the variables of a host from a group of the same name, and unwraps unsafe text', async () => {
+    const text = listing({ db: ['db', 'other'] }, { db: { ansible_host: { __ansible_unsafe: '10.0.0.1' } } });
+    const { hosts } = await read('listed.json', { 'listed.json': text });
+    expect(hosts.map(({ name, groups, variable }) => [name, groups, variable('ansible_host')?.value])).toEqual([
+      ['db', ['db'], '10.0.0.1'],
+      ['other', ['db'], undefined],
+    ]);
+  });
+
+  it.for([
+    [listing({ db: { hosts: 'a' } }), 'line 6: hosts must be a list of names'],
+    [listing({ db: { hosts: ['a', {}] } }), 'line 8: hosts must be a list of names'],
+    [listing({ db: 5 }), 'line 5: a group must be a map'],
+    [listing({ db: { children: ['db'] } }), 'line 7: the group db contains itself'],
+    [listing({}, { a: 'secret' }), 'line 4: the variables of a host must be a map'],
+    [listing({}, []), 'line 3: hostvars must be a map'],
+    [listing({ db: { hosts: ['a'] } }).slice(0, -9), 'this is not valid YAML'],
+  ] as const)('is refused with the place and the cause (%#)', async ([text, message]) => {
+    expect((await refusalOf('listed.json', text))?.message).toMatch(new RegExp(`listed.json, .*${message}`));
   });
 });

@@ -60,7 +60,7 @@ export async function readInventory(path: string, workingFolder?: string): Promi
 }
 
 function writeItOut(path: string): string {
-  return `Export the inventory with Ansible and import the resulting file, which will include any secrets: ansible-inventory -i ${shellQuote(path)} --list -y > listed.yml`;
+  return `Export the inventory with Ansible and import the resulting file, which will include any secrets: ansible-inventory -i ${shellQuote(path)} --list > listed.json`;
 }
 
 /** Returns why the file is not read, or null. */
@@ -72,12 +72,6 @@ function addFile(inventory: Inventory, text: string, file: string): string | nul
   if (isYaml(text)) {
     const yaml = new YamlInventoryFile(inventory, text, file);
     if (yaml.isPlugin) return 'this file configures an inventory plugin, which Synod does not run.';
-    if (yaml.isListing)
-      refuseInventory(
-        { file },
-        'this is the JSON that ansible-inventory or a script prints, not an inventory.',
-        'Import the inventory itself, or the output of ansible-inventory with --list -y.',
-      );
     yaml.addGroups();
   } else readIniInventory(inventory, text, file);
   return null;

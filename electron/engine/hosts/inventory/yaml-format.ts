@@ -1,8 +1,14 @@
 /** Reads an inventory in Ansible's YAML format, and files of variables. JSON is YAML too. Pure. */
-import { type ErrorCode, isMap, isScalar, LineCounter, type Node } from 'yaml';
+import { type ErrorCode, isMap, isScalar, isSeq, LineCounter, type Node } from 'yaml';
 import { MAX_YAML_DEPTH, type YamlProblem, parseYamlTree } from '../../state/yaml/yaml-tree.ts';
 import { addHostsFromPattern } from './host-pattern.ts';
-import { type Inventory, MAX_INVENTORY_ENTRIES, type InventoryValue, type InventoryVariable } from './inventory.ts';
+import {
+  checkInventoryName,
+  type Inventory,
+  MAX_INVENTORY_ENTRIES,
+  type InventoryValue,
+  type InventoryVariable,
+} from './inventory.ts';
 import { type SourceLocation, refuseInventory } from './problems.ts';
 import { parseYamlValue } from './scalars.ts';
 
@@ -37,13 +43,11 @@ export class YamlInventoryFile {
     return this.#top('groups').some(({ name, node }) => name === 'plugin' && typeof valueOf(node) === 'string');
   }
 
-  /** The file is what `ansible-inventory --list` prints without `-y`, which Ansible does not read as a file either. */
-  get isListing(): boolean {
-    return this.#top('groups').some(({ name, node }) => name === '_meta' && isMap(node) && node.has('hostvars'));
-  }
-
   addGroups(): void {
-    for (const entry of this.#top('groups')) this.#addGroup(entry);
+    const groups = this.#top('groups');
+    const meta = groups.find(({ name, node }) => name === '_meta' && isMap(node) && node.has('hostvars'));
+    if (meta !== undefined) this.#addListing(meta, groups);
+    else for (const entry of groups) this.#addGroup(entry);
   }
 
   variables(): InventoryVariable[] {
@@ -52,6 +56,42 @@ export class YamlInventoryFile {
 
   #top(what: string): Entry[] {
     return this.#entries(this.#root, `the file must be a map of ${what}.`);
+  }
+
+  /** Reads what `ansible-inventory --list` or an inventory script prints. Its names are literal, not patterns. */
+  #addListing(meta: Entry, groups: readonly Entry[]): void {
+    const inventory = this.#inventory;
+    const addHost = ({ name, origin }: Entry, group: string) => {
+      checkInventoryName(name, origin);
+      inventory.addHost(name, { group, port: null, origin });
+    };
+    // Hosts come first, because a group would get the variables of a host that has the same name.
+    const hostvars = this.#entries(meta.node, '').find(({ name }) => name === 'hostvars')?.node ?? null;
+    for (const host of this.#entries(hostvars, 'hostvars must be a map of hosts.')) {
+      addHost(host, 'all');
+      for (const one of this.#entries(host.node, 'the variables of a host must be a map.'))
+        inventory.set(host.name, variableOf(one));
+    }
+    for (const { name: group, node, origin } of groups.filter((one) => one !== meta)) {
+      inventory.addGroup(group, origin);
+      const sections = isSeq(node)
+        ? [{ name: 'hosts', node, origin }]
+        : this.#entries(node, 'a group must be a map of hosts, vars and children.');
+      for (const section of sections)
+        if (section.name === 'hosts') for (const host of this.#names(section)) addHost(host, group);
+        else if (section.name === 'children') for (const child of this.#names(section)) this.#addChild(child, group);
+        else if (section.name === 'vars')
+          for (const one of this.#entries(section.node, 'vars must be a map.')) inventory.set(group, variableOf(one));
+    }
+  }
+
+  #names({ name: section, node, origin }: Entry): Entry[] {
+    const problem = `${section} must be a list of names.`;
+    if (!isSeq<Node | null>(node)) refuseInventory(origin, problem);
+    return node.items.map((item) => {
+      const [name, at] = [valueOf(item), this.#originAt(item?.range?.[0])];
+      return typeof name === 'string' ? { name, node: null, origin: at } : refuseInventory(at, problem);
+    });
   }
 
   /** false: the entry is not a group. */
@@ -120,6 +160,9 @@ function valueOf(node: Node | null): InventoryValue {
   if (node.tag?.startsWith('!vault')) return { unread: 'vault' };
   // This is how Ansible writes an encrypted value in JSON.
   if (isMap(node) && node.items.length === 1 && node.has('__ansible_vault')) return { unread: 'vault' };
+  // And this is a text from a dynamic source, in which it expands no templates.
+  const unsafe = isMap(node) && node.items.length === 1 ? node.get('__ansible_unsafe') : undefined;
+  if (typeof unsafe === 'string') return unsafe;
   if (!isScalar(node)) return { unread: 'collection' };
   const text = node.source ?? '';
   return node.type === 'PLAIN' && node.tag !== 'tag:yaml.org,2002:str' ? parseYamlValue(text) : text;
