@@ -102,3 +102,11 @@ it.each(['|', '>-'])('refuses a private key in place of its path without repeati
 it('takes an empty list of further names as none', () => {
   expect(read('name: a\nhosts: a\nsettings: {tls-san: []}')).toEqual(read('name: a\nhosts: a'));
 });
+
+it('takes null for an entry that is left out', () => {
+  expect(read('name: a\nplace: null\nhosts: [{name: a, via: null, user: ~, labels: {rack: "null"}}]')).toEqual(
+    read('name: a\nhosts: [{name: a, labels: {rack: "null"}}]'),
+  );
+  expect(read('{"name": "a", "hosts": [{"name": "a", "via": null}]}').hosts).toEqual([{ name: 'a' }]);
+  expect(refusal('hosts: [a]\nname: null')).toContain('"name" is missing');
+});

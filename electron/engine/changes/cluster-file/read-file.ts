@@ -94,7 +94,10 @@ function entriesOf(node: YAMLMap<Node, Node | null>, schema: Schema, path: YamlP
     const form = known.includes(name) ? properties[name] : additionalProperties;
     if (typeof form !== 'object') return reading.refuse(at, unknownKeywordMessage(name, known));
     if (entries.has(name)) return reading.refuse(at, `"${name}" is specified twice.`);
-    entries.set(name, valueOf(value, form, at, reading));
+    // Programs write null for what is not set. An empty value is more likely a mistake.
+    const isAbsent = isScalar(value) && value.value === null && value.source !== '';
+    if (isAbsent) reading.offsets.delete(idOf(at));
+    entries.set(name, isAbsent ? undefined : valueOf(value, form, at, reading));
   }
   return Object.fromEntries([...entries].filter(([, value]) => value !== undefined));
 }
