@@ -80,7 +80,7 @@ it.each([
     /^The file is not valid JSON at line 2. .* for a missing or extra comma/,
   ],
   [Buffer.from('\n'), /^The file is empty.$/],
-  [Buffer.from('{"kvs":[]}'), /not a key export/],
+  [Buffer.from('{"items":[]}'), /not a key export/],
   [fileOf([{ key: 'a' }]), /Entry 1 .*either "value" or "base64"/],
   [
     fileOf([
@@ -99,4 +99,47 @@ it.each([
   [fileOf([{ key: 'a', value: '\ud800' }]), /unpaired Unicode surrogate/],
 ])('refuses a bad file %#', async (file, reason) => {
   await expect(validateKeyFile(sourceOf(file))).rejects.toThrow(reason);
+});
+
+async function pairsOf(content: string) {
+  const pairs = [];
+  for await (const pair of readKeyFilePairs(sourceOf(content))) pairs.push(pair);
+  return pairs;
+}
+
+it('reads the output of etcdctl, with binary keys, empty values and leases', async () => {
+  const output =
+    '{"header":{"cluster_id":14841639068965178418,"revision":4},"kvs":[{"key":"YVz/","create_revision":2,"value":"AAEC"},{"key":"Yg==","lease":7587862072907194628}],"count":2}\n';
+  expect(await pairsOf(output)).toEqual([
+    { key: String.raw`a\\\xff`, value: 'AAEC', lease: null },
+    { key: 'b', value: '', lease: expect.stringMatching(/^694d/) },
+  ]);
+  expect(await pairsOf('{"header":{"revision":4}}')).toEqual([]);
+});
+
+it("reads Consul's export, whose keys have no escapes", async () => {
+  const entries = [
+    { key: 'café/', flags: 0, value: '' },
+    { key: String.raw`a\n`, flags: 42, value: 'MTAw', namespace: 'default' },
+  ];
+  expect(await pairsOf(JSON.stringify(entries, null, '\t'))).toEqual([
+    { key: 'café/', value: '', lease: null },
+    { key: String.raw`a\\n`, value: 'MTAw', lease: null },
+  ]);
+});
+
+it.each([
+  ['{"header":{},"kvs":[{"key":"YQ==","value":"MQ=="}],"more":true,"count":3}', 'only 1 of 3 keys'],
+  ['{"header":{},"count":3}', 'only 0 of 3 keys'],
+  ['{"header":{},"kvs":[{"key":"YQ=="},{"key":"Yg=="}],"count":2}', '--keys-only'],
+  ['{"kvs":[{"key":"YQ==","value":"MQ=="},{"key":"YQ=="}]}', 'The key a appears twice'],
+  ['{"kvs":[{"key":"YQ==","value":"a secret"}]}', 'Entry 1 of "kvs", on line 1, is not valid: value: it is not base64'],
+  ['{"kvs":[{"key":"YQ==","value":"MQ==","lease":1e999}]}', 'Entry 1 of "kvs", on line 1, is not valid: lease'],
+  ['{"header":{},"members":[]}', 'not a key export'],
+  ['{"kvs":[],"keys":[]}', 'not a key export'],
+  ['[{"key":"a","flags":0,"value":""},\n{"key":"b","value":"true"}]', /Entry 2, on line 2, .*"consul kv export"/],
+  ['[{"key":"a","flags":0,"value":""}', 'may be truncated'],
+  ['{"format":"synod-keys","version":1,"keys":[{"key":"a","value":100}]}', /Entry 1 .*put it in double quotes/],
+])('names what is wrong in %s', async (content, message) => {
+  await expect(validateKeyFile(sourceOf(content))).rejects.toThrow(message);
 });

@@ -1,19 +1,16 @@
-/** Reads and validates a file of exported keys as a stream. */
-import * as z from 'zod';
-import { leaseIdSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
+/** Reads and validates a file of keys from Synod, etcdctl or Consul as a stream. */
 import { MAX_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { formatBytes, formatDistinctByteSizes } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatDistinctByteSizes } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { KeyValuePair } from '../contract/key-file.ts';
-import { keyBytes, keyText } from '../contract/key-text.ts';
 import { decodeTextChunks, encodingProblem, type FileSource } from '../contract/text-file.ts';
 import { JsonError, JsonReader } from './json-reader.ts';
-import { base64OfBytes } from './value-text.ts';
+import { keyEntryFormats, keyPairOf } from './key-file-entries.ts';
 
 export const KEY_FILE_FORMAT = 'synod-keys';
 export const MAX_KEY_FILE_BYTES = 256 * 2 ** 20;
 /** JSON takes up to six characters for a byte. */
 const MAX_ENTRY_LENGTH = 6 * MAX_REQUEST_BYTES + 1024;
-const MIN_ENTRY_BYTES = '{"key":"k","value":""}'.length;
+const MIN_ENTRY_BYTES = '{"key":"aw=="}'.length;
 /** Check at most this many repeated fingerprints. Nearly all of that many come from duplicate keys, not hash collisions. */
 const MAX_SUSPECTS = 20;
 
@@ -80,31 +77,70 @@ const HINTS: Record<JsonError['kind'], string> = {
   tooLarge: 'The value there is too large or too deeply nested, or it is never closed.',
 };
 
+const notAnExport = () =>
+  new KeyFileError(
+    `The file is not a key export: it needs "format": "${KEY_FILE_FORMAT}", "version": 1 and one "keys" list, or must be the output of "etcdctl get -w json" or "consul kv export".`,
+  );
+
 /** Throws KeyFileError. */
 export async function* readKeyFilePairs(source: FileSource): AsyncGenerator<KeyValuePair, void> {
   const json = new JsonReader(readableBlocks(source), MAX_ENTRY_LENGTH);
-  const missing = new Map<unknown, unknown>(Object.entries({ format: KEY_FILE_FORMAT, version: 1, keys: [] }));
-  const notAnExport = new KeyFileError(
-    `The file is not a key export: it needs "format": "${KEY_FILE_FORMAT}", "version": 1 and one "keys" list.`,
-  );
+  /** The members of the outer object that tell the format. A list is represented by its length. */
+  const members = new Map<unknown, unknown>();
+  let [entry, hasValues] = [0, false];
   try {
-    if ((await json.peek()) === undefined) throw new KeyFileError('The file is empty.');
-    if ((await json.peek()) === '[') throw notAnExport;
-    for (let hasMember = await json.enter('{'); hasMember; hasMember = await json.next('}')) {
-      const name = await json.name();
-      if (name === 'keys') {
-        if (!missing.has(name) || ((await json.peek()) ?? '[') !== '[') throw notAnExport;
-        for (let entry = 1, hasEntry = await json.enter('['); hasEntry; entry++, hasEntry = await json.next(']'))
-          yield pairOf(await json.value(), () => `Entry ${entry} of "keys", on line ${json.line},`);
-      } else if ((await json.value()) !== missing.get(name) && missing.has(name)) throw notAnExport;
-      missing.delete(name);
+    const first = await json.peek();
+    if (first === undefined) throw new KeyFileError('The file is empty.');
+    const isList = first === '[';
+    for (let hasMember = isList || (await json.enter('{')); hasMember; hasMember = !isList && (await json.next('}'))) {
+      const name = isList ? 'consul' : await json.name();
+      const format = isList ? keyEntryFormats.consul : name === 'keys' || name === 'kvs' ? keyEntryFormats[name] : null;
+      if (format === null) {
+        const value = await json.value();
+        members.set(TELLING_MEMBERS.has(name) ? name : OTHER_MEMBER, value);
+        continue;
+      }
+      if (members.has('keys') || members.has('kvs') || ((await json.peek()) ?? '[') !== '[') throw notAnExport();
+      const refuse = (why: string) => {
+        throw new KeyFileError(
+          `Entry ${entry}${isList ? '' : ` of "${String(name)}"`}, on line ${json.line}, is not valid: ${why}.`,
+        );
+      };
+      for (let hasEntry = await json.enter('['); hasEntry; hasEntry = await json.next(']')) {
+        entry++;
+        const pair = keyPairOf(await json.value(), format, refuse);
+        hasValues ||= pair.value !== '';
+        yield pair;
+      }
+      members.set(name, entry);
     }
     await json.end();
+    if (!isList) checkMembers(members, hasValues);
   } catch (error) {
     if (!(error instanceof JsonError)) throw error;
     throw new KeyFileError(`The file is not valid JSON at line ${error.line}. ${HINTS[error.kind]}`);
   }
-  if (missing.size > 0) throw notAnExport;
+}
+
+const TELLING_MEMBERS: ReadonlySet<unknown> = new Set(['format', 'version', 'header', 'count', 'more']);
+const OTHER_MEMBER = Symbol('other');
+
+function checkMembers(members: ReadonlyMap<unknown, unknown>, hasValues: boolean): void {
+  if (members.has('keys') && members.get('format') === KEY_FILE_FORMAT && members.get('version') === 1) return;
+  // etcdctl omits all that is empty or zero, and the output of its other commands has a header too.
+  const foundNothing = members.has('header') && !members.has(OTHER_MEMBER);
+  if (members.has('keys') || !(members.has('kvs') || foundNothing)) throw notAnExport();
+  const [listed, count] = [Number(members.get('kvs') ?? 0), Number(members.get('count') ?? 0)];
+  if (members.get('more') === true || count > listed)
+    throw new KeyFileError(
+      `The file has only ${listed} of ${count} keys.`,
+      'Nothing was changed. Run "etcdctl get" again without --limit and --count-only.',
+    );
+  if (listed > 0 && !hasValues)
+    throw new KeyFileError(
+      'No key in the file has a value, as after "etcdctl get --keys-only".',
+      'Nothing was changed. Run it again without that option. If the values are really empty, put the keys individually.',
+    );
 }
 
 async function* readableBlocks(source: FileSource): AsyncGenerator<string, void> {
@@ -113,28 +149,4 @@ async function* readableBlocks(source: FileSource): AsyncGenerator<string, void>
     if (problem !== null) throw new KeyFileError(`The file cannot be read: ${problem}.`);
     yield text;
   }
-}
-
-const entrySchema = z.strictObject({
-  key: z.string().min(1),
-  value: z.string().optional(),
-  base64: z.base64().optional(),
-  lease: leaseIdSchema.nullish(),
-});
-
-function pairOf(entry: unknown, place: () => string): KeyValuePair {
-  const wrong = (why: string) => new KeyFileError(`${place()} is not valid: ${why}.`);
-  const parsed = entrySchema.safeParse(entry);
-  if (!parsed.success)
-    throw wrong(parsed.error.issues.map(({ path, message }) => [...path, message].join(': ')).join('; '));
-  const { key, value, base64, lease = null } = parsed.data;
-  const bytes = keyBytes(key);
-  if (bytes === null) throw wrong(String.raw`in a key, write a backslash as \\ and a byte as \x with two hex digits`);
-  if ((value === undefined) === (base64 === undefined)) throw wrong('it needs either "value" or "base64"');
-  if (/\p{Surrogate}/u.test(`${key} ${value}`)) throw wrong('it contains an unpaired Unicode surrogate');
-  const encoded = base64 ?? base64OfBytes(new TextEncoder().encode(value));
-  const valueBytes = Math.floor((encoded.replace(/=+$/, '').length * 3) / 4);
-  if (bytes.length + valueBytes > MAX_REQUEST_BYTES)
-    throw wrong(`a node accepts at most ${formatBytes(MAX_REQUEST_BYTES)}`);
-  return { key: keyText(bytes), value: encoded, lease };
 }

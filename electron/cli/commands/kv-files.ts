@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { reduceFullGcs } from '../../engine/state/computer/garbage.ts';
-import { MAX_KEY_FILE_BYTES, validateKeyFile } from '../../shared/key-file-reader.ts';
+import { KeyFileError, MAX_KEY_FILE_BYTES, validateKeyFile } from '../../shared/key-file-reader.ts';
 import {
   type KeyExportChunk,
   exportKeyChunks,
@@ -67,7 +67,8 @@ export const keyFileCommands = [
     },
   }),
   defineCommand('kv import <file>', {
-    about: 'preview and import keys from a "kv export" file; never deletes keys and is safe to repeat',
+    about:
+      'preview and import keys from a file of "kv export", "etcdctl get -w json" or "consul kv export"; never deletes keys and is safe to repeat',
     options: importOptions,
     async prepare({ file }) {
       reduceFullGcs();
@@ -77,7 +78,7 @@ export const keyFileCommands = [
         return { input, file: await validateKeyFile(input) };
       } catch (error) {
         await input[Symbol.asyncDispose]();
-        throw error;
+        throw error instanceof KeyFileError ? new KeyFileError(`${file}: ${error.message}`, error.nextStep) : error;
       } finally {
         stopTelling();
       }

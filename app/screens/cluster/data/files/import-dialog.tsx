@@ -102,7 +102,7 @@ export function ImportKeyValuesDialog({ clusterId, clusterName, onClose }: Targe
       <TextField
         type="file"
         label="File"
-        hint={file?.name}
+        hint={file?.name ?? 'An export from Synod, or the output of “etcdctl get -w json” or “consul kv export”.'}
         accept=".json,application/json"
         // Otherwise, choosing the same file again after correcting it fires no event.
         onClick={(event) => (event.currentTarget.value = '')}

@@ -1,0 +1,73 @@
+/** One key of a file, as Synod, etcdctl and Consul write it. */
+import * as z from 'zod';
+import { formatLeaseId, leaseIdSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { MAX_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
+import type { KeyValuePair } from '../contract/key-file.ts';
+import { keyBytes, keyText } from '../contract/key-text.ts';
+import { base64OfBytes, bytesOfBase64 } from './value-text.ts';
+
+/** Throws with the entry's place. */
+type Refuse = (why: string) => never;
+type EntryFormat = (entry: unknown, refuse: Refuse) => Omit<KeyValuePair, 'key'> & { readonly key: Uint8Array };
+
+const encoder = new TextEncoder();
+const base64Schema = z.base64('it is not base64');
+
+const ownSchema = z.strictObject({
+  key: z.string().min(1),
+  value: z.string('a value is text, so put it in double quotes, even if it is a number or JSON').optional(),
+  base64: base64Schema.optional(),
+  lease: leaseIdSchema.nullish(),
+});
+const etcdSchema = z.object({
+  key: base64Schema.min(1),
+  value: base64Schema.optional(),
+  /** The JSON gateway writes it as text. */
+  lease: z.union([z.number(), z.string().regex(/^-?\d{1,19}$/)]).optional(),
+});
+const consulSchema = z.object({
+  // Without this mark, a handwritten list whose values happen to be valid base64 would be decoded.
+  flags: z.number('a list of keys must come from "consul kv export", which writes this number'),
+  key: z.string().min(1),
+  value: base64Schema.nullable(),
+});
+
+function parsed<T>(schema: z.ZodType<T>, entry: unknown, refuse: Refuse): T {
+  const { data, error } = schema.safeParse(entry);
+  return error ? refuse(error.issues.map(({ path, message }) => [...path, message].join(': ')).join('; ')) : data;
+}
+
+function checkUnicode(text: string, refuse: Refuse): void {
+  if (/\p{Surrogate}/u.test(text)) refuse('it contains an unpaired Unicode surrogate');
+}
+
+/** `keys` and `kvs` are the names of the lists in the files of Synod and etcdctl. */
+export const keyEntryFormats = {
+  keys(entry, refuse) {
+    const { key, value, base64, lease = null } = parsed(ownSchema, entry, refuse);
+    const bytes =
+      keyBytes(key) ?? refuse(String.raw`in a key, write a backslash as \\ and a byte as \x with two hex digits`);
+    if ((value === undefined) === (base64 === undefined)) refuse('it needs either "value" or "base64"');
+    checkUnicode(`${key} ${value}`, refuse);
+    return { key: bytes, value: base64 ?? base64OfBytes(encoder.encode(value)), lease };
+  },
+  kvs(entry, refuse) {
+    const { key, value = '', lease = 0 } = parsed(etcdSchema, entry, refuse);
+    // JSON.parse rounds the ID, which does no harm: an import only asks whether a key had a lease.
+    const id = Math.trunc(Number(lease));
+    return { key: bytesOfBase64(key), value, lease: id === 0 ? null : formatLeaseId(BigInt(id)) };
+  },
+  consul(entry, refuse) {
+    const { key, value } = parsed(consulSchema, entry, refuse);
+    checkUnicode(key, refuse);
+    return { key: encoder.encode(key), value: value ?? '', lease: null };
+  },
+} satisfies Record<string, EntryFormat>;
+
+export function keyPairOf(entry: unknown, format: EntryFormat, refuse: Refuse): KeyValuePair {
+  const { key, value, lease } = format(entry, refuse);
+  const valueBytes = Math.floor((value.replace(/=+$/, '').length * 3) / 4);
+  if (key.length + valueBytes > MAX_REQUEST_BYTES) refuse(`a node accepts at most ${formatBytes(MAX_REQUEST_BYTES)}`);
+  return { key: keyText(key), value, lease };
+}
