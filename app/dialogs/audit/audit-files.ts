@@ -19,15 +19,18 @@ const columns: readonly (readonly [string, (entry: AuditEntry) => string])[] = [
   ['commands', (entry) => entry.commands.map(({ host, command }) => `${host}: ${command}`).join('\n')],
 ];
 
-/** CSV after RFC 4180, one line per entry. */
+/** CSV after RFC 4180, one line per entry. Without the byte order mark, Excel does not read it as UTF-8. */
 export function auditCsv(entries: readonly AuditEntry[]): string {
   const lines = [columns.map(([name]) => name), ...entries.map((entry) => columns.map(([, of]) => of(entry)))];
-  return lines.map((line) => `${line.map(quoted).join(',')}\r\n`).join('');
+  return `\ufeff${lines.map((line) => `${line.map(quoted).join(',')}\r\n`).join('')}`;
 }
 
-/** A leading apostrophe prevents spreadsheets from running the text as a formula. */
+/**
+ * An apostrophe keeps spreadsheets from running text as a formula. One that separates cells by semicolons or tabs
+ * ignores our quotes, so it may also begin a cell after such a character or a line break.
+ */
 function quoted(text: string): string {
-  const safe = /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
+  const safe = text.replace(/(?<=^|[;\t\r\n])(?=[ "]*[=+\-@])/g, "'");
   return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 }
 
