@@ -4,6 +4,8 @@ export const REDACTED = '[removed]';
 
 export const SECRET_NAME_PATTERN =
   /(?:password|passwd|passphrase|secret|token|authorization|(?:private|api|access)[_-]?key)/i;
+/** "expired token: INC-4711" gives a reason. A ticket's number is too short and too regular for a secret. */
+const TICKET = String.raw`(?<=:\s)(?:(?:see|per|ticket)\s)*(?:(?-i:[A-Z]{2,10})-?|#|(?<=ticket\s))\d{1,8}[.,;)]?(?!\S)`;
 const secretForms: readonly (readonly [RegExp, string])[] = [
   [/-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g, REDACTED],
   [
@@ -12,7 +14,7 @@ const secretForms: readonly (readonly [RegExp, string])[] = [
   ],
   [
     new RegExp(
-      String.raw`(${SECRET_NAME_PATTERN.source}\w{0,20}\s?[=:]\s?|--${SECRET_NAME_PATTERN.source} )('[^']*'|(Bearer |Basic )?[^\s"]+)`,
+      String.raw`(${SECRET_NAME_PATTERN.source}\w{0,20}\s?[=:]\s?|--${SECRET_NAME_PATTERN.source} )(?!${TICKET})('[^']*'|(Bearer |Basic )?[^\s"]+)`,
       'gi',
     ),
     `$1${REDACTED}`,
