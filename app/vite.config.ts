@@ -4,10 +4,11 @@ import tailwindcss from '@tailwindcss/vite';
 import react from '@vitejs/plugin-react';
 import { defineConfig } from 'vite';
 
-export default defineConfig({
+export default defineConfig(({ command }) => ({
   root: fileURLToPath(new URL('.', import.meta.url)),
   base: './',
-  plugins: [react(), tailwindcss()],
+  plugins: [react(command === 'build' ? { jsxImportSource: '#jsx' } : {}), tailwindcss()],
+  resolve: { alias: { '#jsx/jsx-runtime': fileURLToPath(new URL('ui/jsx/jsx-runtime.ts', import.meta.url)) } },
   build: {
     outDir: fileURLToPath(new URL('../dist/app', import.meta.url)),
     emptyOutDir: true,
@@ -16,4 +17,4 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     chunkSizeWarningLimit: 1500,
   },
-});
+}));

@@ -1,4 +1,5 @@
 /** Markup helpers shared by the report page and its charts. */
+import { escapeDirectionOverrides } from '../../../../cluster-node/shared/basics/printable.ts';
 import type { DrillReportSvg } from '../../../contract/drills.ts';
 
 export const DRILL_CHART_WIDTH = 960;
@@ -12,7 +13,7 @@ rect { fill: var(--data) } rect.bad { fill: var(--bad) } rect.gap { fill: var(--
 
 /** Escapes text for HTML and SVG. XML forbids control characters and a few others. */
 export function escapeXml(text: string): string {
-  return text
+  return escapeDirectionOverrides(text)
     .replaceAll(/[^\P{Cc}\n\t]|[\p{Cs}\ufffe\uffff]/gu, '')
     .replaceAll(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 }
