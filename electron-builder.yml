@@ -51,6 +51,7 @@ electronFuses:
   enableNodeCliInspectArguments: false
   enableEmbeddedAsarIntegrityValidation: true
   onlyLoadAppFromAsar: true
+  grantFileProtocolExtraPrivileges: false
   # The fuses break Electron's signature. Without a certificate nothing else renews it, and Apple's processors demand one.
   resetAdHocDarwinSignature: true
 linux:

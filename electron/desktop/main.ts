@@ -15,6 +15,7 @@ import { EngineProcess } from './engine-link.ts';
 import { disableGpuIfNeeded, restartIfBlank } from './graphics.ts';
 import { IN_BROWSER_SWITCH, offerBrowserIfWindowLate, openInBrowser } from './in-browser.ts';
 import { menuTemplate } from './menu.ts';
+import { APP_ID } from './origin.ts';
 import { quitGracefully } from './quitting.ts';
 import { hasOverlongDeepLink, findDeepLink } from './screen-link.ts';
 import { type SecretCipher, secretCipherOf } from './sealing.ts';
@@ -107,6 +108,7 @@ function main(): void {
     void app.whenReady().then(() => refuseStateFolder(error as Error));
     return;
   }
+  if (desktopConventions.needsApplicationId) app.setAppUserModelId(app.isPackaged ? APP_ID : process.execPath);
   app.enableSandbox();
   disableGpuIfNeeded();
   useKeyring();

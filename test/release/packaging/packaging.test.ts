@@ -129,6 +129,8 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     expect(stdout).toBe('');
     // In this order: run as Node, encrypt cookies, NODE_OPTIONS, --inspect, check the archive's integrity, load only the archive.
     expect(fusesOf(readFileSync(binary)).slice(0, 6)).toBe('010011');
+    // The privileges of pages that are loaded from file: URLs.
+    expect(fusesOf(readFileSync(binary))[7]).toBe('0');
   });
 
   describe.skipIf(!canInstall)('in a throw-away root', () => {

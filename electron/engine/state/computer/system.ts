@@ -28,6 +28,8 @@ export const desktopConventions = {
   usesSecretService: currentOs === 'linux',
   /** The installer for Windows does not register the application's links. */
   registersOwnLinks: currentOs === 'windows',
+  /** Windows shows an application's notifications only if it has the ID of its shortcut in the Start menu. */
+  needsApplicationId: currentOs === 'windows',
   hasDisplay: (): boolean => currentOs !== 'linux' || displays().length > 0,
   /** For Electron and Chromium. They go by XDG_SESSION_TYPE, and give up if that names a display that is not there. */
   displaySwitches: (): string[] => {
