@@ -5,6 +5,8 @@
 
 const MAX_DEPTH = 100;
 const SPACE = /[ \t\n\r]*/y;
+/** Most scalars are plain strings or whole numbers, which need no further check. */
+const PLAIN_SCALAR = /"[ !#-[\]-\uffff]*"|(?:0|[1-9]\d*)(?=[,\s\]}])/y;
 const BARE_WORD = /[\w.+-]*/y;
 
 export class JsonError extends Error {
@@ -123,6 +125,8 @@ export class JsonReader {
 
   #skipScalar(): void {
     const [text, start] = [this.#text, this.#at];
+    PLAIN_SCALAR.lastIndex = start;
+    if (PLAIN_SCALAR.test(text)) return void (this.#at = PLAIN_SCALAR.lastIndex);
     if (text[start] === '"') {
       let at = start + 1;
       while (at < text.length && text[at] !== '"' && text[at] !== '\n') at += text[at] === '\\' ? 2 : 1;
