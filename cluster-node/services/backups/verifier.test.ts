@@ -136,6 +136,13 @@ it('finds damage on an idle cluster within ten minutes, withdraws the recovery p
   expect([site.verifiedSlot, site.trouble]).toEqual([2, undefined]);
 });
 
+it('reports a destination that cannot be read, and withdraws the recovery point', async () => {
+  const site = await new Site(shared()).write(2);
+  site.flaw = { kind: 'unreadable', reason: 'permission denied' };
+  await site.pass(900);
+  expect([site.reading, site.trouble]).toEqual([null, expect.stringContaining('permission denied')]);
+});
+
 it('asks for ever fewer backups if they do not help', async () => {
   const site = await new Site(['own']).write(1);
   expect(site.reading).toMatchObject({ isSecondHost: false });
