@@ -98,6 +98,8 @@ export const actionConsequenceSchema = objectionsSchema.extend({
   words: actionWordsSchema,
   /** What the action repairs, in one sentence. */
   result: z.string().optional(),
+  /** The action's goal is already reached. */
+  isNoOp: z.boolean().optional(),
   /** What will run on which host. */
   runs: z.array(z.object({ host: z.string(), what: z.string() })),
   before: quorumFiguresSchema,

@@ -87,6 +87,8 @@ export const remedySchema = z.object({
   authority: z.string().optional(),
   /** The name of an intermediate. */
   ca: z.string().optional(),
+  /** The node is no longer a member, and only its files are left. */
+  isRemoved: z.boolean().optional(),
   /** A node's data folder. */
   folder: z.string().optional(),
   /** A generation that is set aside. */

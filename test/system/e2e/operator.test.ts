@@ -368,7 +368,8 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
       await here.page.getByLabel(`Type ${name} to confirm`).fill(name);
       await here.at('preview-run').click();
       await here.succeeds(here.dialog);
-      if (name === 'orders') await here.shown(here.dialog, /db-1 matches its state at .* compared\)/);
+      if (name === 'orders')
+        await here.shown(here.dialog, /db-1.* (matches its|match their) state before the installation/);
       await here.closeDialog();
       await expect.poll(() => link.count()).toBe(0);
     }

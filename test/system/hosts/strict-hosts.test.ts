@@ -60,7 +60,7 @@ describe.skipIf(obstacle !== null)(`strict hosts (skipped: ${obstacle})`, { time
       expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
       const destroy = { kind: 'clusterDestroy', clusterId, confirmName: request.name } as const;
       const gone = await succeeded(under.client, (await under.client.actions.run(destroy)).operationId);
-      expect(gone.outcome?.match(/matches its state/g)).toHaveLength(3);
+      expect(gone.outcome).toMatch(/\S+, \S+ and \S+ match their state before the installation/);
       expect(await captures()).toEqual(before);
     },
   );

@@ -241,7 +241,7 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     expect((await clusterOf(clusterId)).quorum).toMatchObject({ voters: 3, working: 3 });
     expect(await valuesOf(clusterId)).toEqual(['kept', 'kept', 'kept']);
     const cleaned = await done({ kind: 'remove', clusterId, nodeId });
-    expect(cleaned.outcome).toMatch(/deleted from db2\. db2 matches its state at/);
+    expect(cleaned.outcome).toMatch(/deleted from db2\. db2 matches its state before/);
     expect((await clusterOf(clusterId)).leaving).toEqual([]);
   });
 });

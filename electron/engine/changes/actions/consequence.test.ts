@@ -180,7 +180,7 @@ describe('what would happen', () => {
     expect(reported).toMatchObject({ predictedLeader: null, expectedUnavailabilityMs: 350, refusals: [] });
     expect(reported.warnings).toEqual([
       'node-1 is the leader. Writes stop for about 350 ms, until node-2 or node-3 becomes the leader.',
-      'The supervisor of node-1 restarts it automatically. The node will be back in about 2 s; until then the cluster tolerates fewer failures.',
+      'The supervisor of node-1 restarts it automatically. The node will be back in about 2 s.',
       'Until then no further failure is tolerated.',
     ]);
     expect(reported.undo).toBeNull();

@@ -28,7 +28,12 @@ export function actionConsequenceOf(observed: ObservedCluster, action: Action): 
   const already = noOpMessage(status, action);
   const draft = already === null ? actionKindOf(action).consequence(status, action) : nothingToDo(status, already);
   const runs = draft.runs ?? actionStepsOf(status, action).flatMap(({ says }) => says);
-  return { ...completed(status, draft), runs, words: actionLabelsOf(status, action) };
+  return {
+    ...completed(status, draft),
+    runs,
+    words: actionLabelsOf(status, action),
+    ...(already !== null && { isNoOp: true }),
+  };
 }
 
 /**

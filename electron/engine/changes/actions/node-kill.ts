@@ -13,7 +13,7 @@ export const nodeKillAction: ActionKind<ActionOf<'nodeKill'>> = {
     verb: 'kill',
     consequence(status, { name, service, fresh }, usual) {
       const dead = fresh && service?.state !== 'unknown' && service?.pid == null;
-      const back = `The supervisor of ${name} restarts it automatically. The node will be back in about ${estimatedRestartSeconds(status)} s; until then the cluster tolerates fewer failures.`;
+      const back = `The supervisor of ${name} restarts it automatically. The node will be back in about ${estimatedRestartSeconds(status)} s.`;
       const refusals = [...usual.refusals, ...(dead ? [`${name} has no process to kill.`] : [])];
       return { ...usual, refusals, warnings: [...usual.warnings, back], quorumBackMs: estimatedRestartMs(status) };
     },

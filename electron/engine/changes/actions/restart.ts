@@ -16,7 +16,7 @@ export const nodeRestartAction: ActionKind<ActionOf<'nodeRestart'>> = {
     verb: 'restart',
     consequence(status, member, usual) {
       if (isMendedByRestart(status, member)) return mended(member, usual);
-      const back = `${member.name} will be back in about ${estimatedRestartSeconds(status)} s; until then the cluster tolerates fewer failures.`;
+      const back = `${member.name} will be back in about ${estimatedRestartSeconds(status)} s.`;
       return { ...usual, warnings: [...usual.warnings, back], quorumBackMs: estimatedRestartMs(status) };
     },
     says: ({ name }) => `stop ${name}, then start it again`,

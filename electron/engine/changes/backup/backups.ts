@@ -14,6 +14,7 @@ import { encrypterFor } from './age.ts';
 import { BACKUP_MAGIC_BYTES } from './backup-file.ts';
 import { refuseExistingFile } from './backup-place.ts';
 import { type BackupWriteOptions, takeBackup } from './take-backup.ts';
+import { formatZonedTime } from '../../../shared/times.ts';
 
 const TAKEN = { kind: 'backup', schema: takenBackupSchema, limit: 100 };
 const MAX_NAMED = 5;
@@ -191,7 +192,7 @@ async function beginsAsBackup(path: string): Promise<boolean> {
 export function describePartialBackups(leftovers: readonly PartialBackup[]): string {
   if (leftovers.length === 0) return '';
   const shown = leftovers.slice(0, MAX_NAMED).map(({ path, bytes, writtenAtUnixMs }) => {
-    return `${path} (${formatBytes(bytes)}, last written ${new Date(writtenAtUnixMs).toISOString()})`;
+    return `${path} (${formatBytes(bytes)}, last written ${formatZonedTime(writtenAtUnixMs)})`;
   });
   const more = leftovers.length > MAX_NAMED ? ` and ${leftovers.length - MAX_NAMED} more` : '';
   return ` The same directory contains unfinished backups: ${shown.join(', ')}${more}. Remove them unless another console is writing them now.`;

@@ -18,6 +18,7 @@ import {
   refuseForeignClusterRecords,
   type ClusterRecordOnHost,
 } from './judge.ts';
+import { formatZonedTime } from '../../../shared/times.ts';
 
 const cluster = { name: 'orders', clusterId: 'c-0000test', place: 'home' } as const;
 
@@ -176,7 +177,7 @@ describe('what hosts show to a console', () => {
     expect(lockedByOtherError({ host: 'db1', kept }, cluster).failure).toMatchObject({
       kind: 'lockedByOther',
       host: 'db1',
-      message: `orders is being worked on by ops@laptop (console k-1): "Apply to orders", o-1, since 1970-01-01T00:00:00.000Z according to that console's clock. The lock on db1 expires in 42 s unless it is renewed. Nothing was changed.`,
+      message: `orders is being worked on by ops@laptop (console k-1): "Apply to orders", o-1, since ${formatZonedTime(0)} according to that console's clock. The lock on db1 expires in 42 s unless it is renewed. Nothing was changed.`,
       nextStep: expect.stringContaining('within 42 s'),
     });
   });

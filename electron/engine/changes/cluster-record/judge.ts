@@ -15,6 +15,7 @@ import {
   type SignedClusterRecord,
   verifyClusterRecord,
 } from './cluster-record.ts';
+import { formatZonedTime } from '../../../shared/times.ts';
 
 export interface ClusterRecordOnHost {
   readonly host: string;
@@ -149,7 +150,7 @@ function behind(
   return new FailureError({
     kind: 'behind',
     host,
-    message: `Another console changed ${cluster.name} in the meantime: "${title}" by ${who} at ${new Date(startedAtUnixMs).toISOString()} (record ${record.sequence} on ${host}; this console knows ${known?.sequence ?? 'none'}). Nothing was changed.`,
+    message: `Another console changed ${cluster.name} in the meantime: "${title}" by ${who} at ${formatZonedTime(startedAtUnixMs)} (record ${record.sequence} on ${host}; this console knows ${known?.sequence ?? 'none'}). Nothing was changed.`,
     nextStep: 'Run this again. It then starts from that change.',
   });
 }
@@ -192,5 +193,5 @@ export function lockLostError({ host, kept }: ClusterRecordOnHost, cluster: Pick
 }
 
 function describeTime(unixMs: number): string {
-  return `${new Date(unixMs).toISOString()} according to that console's clock`;
+  return `${formatZonedTime(unixMs)} according to that console's clock`;
 }

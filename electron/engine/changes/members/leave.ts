@@ -1,22 +1,15 @@
 /** Removes a node: first from the configuration, so that the cluster no longer needs it, then from its host. */
 import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { Remedy } from '../../../contract/remedies.ts';
 import { adviceToForgetHost } from '../../hosts/registry/host-in-use.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
-import {
-  type Advice,
-  advice,
-  asNextStep,
-  failureAsAdvice,
-  joinAdvice,
-  nextStepOf,
-  adviceText,
-} from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, asNextStep, joinAdvice, nextStepOf } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { leaderSuccessorOf, runFailover } from '../actions/hand-over.ts';
 import { fenceOutdatedNode } from '../generations/fence-outdated.ts';
-import { desiredHostAfterRemoval, verifyHostClean } from '../install/cluster/removal.ts';
+import { describeCleanHosts, desiredHostAfterRemoval, verifyHostClean } from '../install/cluster/removal.ts';
 import {
   type ClusterStep,
   type ClusterStepContext,
@@ -37,7 +30,7 @@ const REMOVE = { ...CLUSTER_WIDE_STEP, step: 'Remove from the cluster' };
 interface Cleaning {
   /** A sentence, with a leading space, confirming that the host is clean. Otherwise "". */
   readonly proof: string;
-  /** Why files are left, and what to do. null: none are. */
+  /** Which files are left, and why. null: none are. */
   readonly left: string | null;
 }
 
@@ -81,10 +74,12 @@ export function leaveSteps(facts: MembershipFacts, { ifNotCleaned }: { ifNotClea
         try {
           setCleaning({ proof: await takeOff(work, { ...member, isLeaving: true }), left: null });
         } catch (error) {
-          if (ifNotCleaned === 'fail' || work.run.signal.aborted) throw error;
-          const failure = failureOf(error);
-          work.run.recommend(failure.remedies);
-          setCleaning({ proof: '', left: adviceText(failureAsAdvice(failure)) });
+          if (ifNotCleaned === 'fail' || work.run.signal.aborted || !(error instanceof FailureError)) throw error;
+          work.run.recommend(error.failure.remedies);
+          const { message, nextStep } = failureOf(error.cause);
+          const left = `${host.name} was not cleaned up, and still has the files of ${member.name}: ${asSentence(message)}`;
+          // The operator replaces a node on a dead host knowingly, and needs no advice about SSH.
+          setCleaning({ proof: '', left: work.deps.hosts.isReachable(host.hostId) ? `${left} ${nextStep}` : left });
         }
       },
     },
@@ -193,8 +188,13 @@ export async function cleanUpMember(work: ClusterStepContext, member: StoredMemb
   work.deps.store.removeMember(member.nodeId);
 }
 
-export function retryRemovalAdvice(cluster: StoredCluster, member: StoredMember): Advice {
+export function retryRemovalAdvice(
+  cluster: StoredCluster,
+  member: StoredMember,
+  more: Pick<Remedy, 'isRemoved'> = {},
+): Advice {
   return advice('Then remove the node again to clean up the host.', {
+    ...more,
     kind: 'removeNode',
     cluster: cluster.name,
     node: member.name,
@@ -211,7 +211,7 @@ async function takeOff(work: ClusterStepContext, member: StoredMember): Promise<
     await apply.remove();
     await apply.verify();
     const proof = await verifyHostClean(deps, apply);
-    return proof === null ? '' : ` ${proof}`;
+    return proof === null ? '' : ` ${describeCleanHosts([proof])}`;
   } catch (error) {
     if (run.signal.aborted) throw error;
     const failure = failureOf(error);
@@ -222,7 +222,10 @@ async function takeOff(work: ClusterStepContext, member: StoredMember): Promise<
         ...failure,
         kind: 'notCleaned',
         message: `${member.name} was removed from ${cluster.name}, but ${name} was not cleaned up: ${asSentence(failure.message)}`,
-        ...asNextStep(joinAdvice([nextStepOf(failure), retryRemovalAdvice(cluster, member)]), ...otherwise),
+        ...asNextStep(
+          joinAdvice([nextStepOf(failure), retryRemovalAdvice(cluster, member, { isRemoved: true })]),
+          ...otherwise,
+        ),
       },
       { cause: error },
     );

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { NOW } from '../../monitoring/status/observed-under-test.ts';
 import { factsOf, said, survey } from './facts-under-test.ts';
 import { recoveryPreviewOf } from './recovery.ts';
+import { formatZonedTime } from '../../../shared/times.ts';
 
 describe('the account of the loss', () => {
   it('says what is chosen, what was accepted, and from when nothing is known', () => {
@@ -9,7 +10,7 @@ describe('the account of the loss', () => {
     expect(said(facts)).toEqual([
       'Certainly chosen: Everything up to slot 100. It is kept.',
       'Possibly acknowledged: 2 later slots were accepted and may have been acknowledged. They are kept.',
-      expect.stringMatching(/^Unknown: Everything after 2023-11-14T22:12:20Z \(60 s ago\)/),
+      expect.stringContaining(`Unknown: Everything after ${formatZonedTime(NOW - 60_000)} (60 s ago)`),
     ]);
     expect(recoveryPreviewOf(facts).account?.entries[1]?.details).toEqual(['slot 101: put "jobs/7"', 'and 1 more']);
   });

@@ -8,12 +8,12 @@ import {
   formatDuration,
   formatList,
   roundDuration,
-  formatUtcTime,
 } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DataLossReport } from '../../../contract/recovery.ts';
 import { generationOf } from '../../state/store/records.ts';
 import { countSlots } from '../install/plan/salvage-plan.ts';
 import { type SurvivingData, rivalGenerationSince } from './remains.ts';
+import { formatZonedTime } from '../../../shared/times.ts';
 
 type Facts = Pick<SurvivingData, 'cluster' | 'nodes' | 'status' | 'generation' | 'disks' | 'plan'>;
 type Figures = Omit<DataLossReport, 'entries'>;
@@ -63,7 +63,7 @@ export function summarizeDataLoss({
   isComplete,
   knownUntilUnixMs,
 }: DataLossReport): string {
-  const since = knownUntilUnixMs === null ? 'that' : formatUtcTime(knownUntilUnixMs);
+  const since = knownUntilUnixMs === null ? 'that' : formatZonedTime(knownUntilUnixMs);
   const lost = lostSlots === 0 ? '' : `, at least ${lostSlots} lost`;
   return `chosen up to slot ${chosenUpTo}, ${acceptedSlots} more accepted${lost}; ${isComplete ? 'nothing is missing' : `unknown after ${since}`}`;
 }
@@ -120,7 +120,7 @@ function describeUnknown({ isComplete, knownUntilUnixMs }: Figures, nowUnixMs: n
   if (knownUntilUnixMs === null)
     return 'Any writes that the other nodes acknowledged after that are lost, and they may be of any age: no flight record shows when a node with this data had every acknowledged write.';
   const ago = formatDuration(Math.max(1000, roundDuration(nowUnixMs - knownUntilUnixMs)));
-  return `Everything after ${formatUtcTime(knownUntilUnixMs)} (${ago} ago). All writes that were acknowledged before then are kept. Later writes that reached only the other nodes are lost.`;
+  return `Everything after ${formatZonedTime(knownUntilUnixMs)} (${ago} ago). All writes that were acknowledged before then are kept. Later writes that reached only the other nodes are lost.`;
 }
 
 function acceptedWrites({ plan }: Facts, { acceptedSlots }: Figures): string[] {

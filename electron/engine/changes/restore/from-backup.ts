@@ -1,9 +1,5 @@
 import { stat } from 'node:fs/promises';
-import {
-  formatDuration,
-  roundDuration,
-  formatUtcTime,
-} from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { BackupContent } from '../../../contract/backup.ts';
 import { describeRestorePoint } from '../../../contract/restore.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
@@ -15,6 +11,7 @@ import { keysOfBackup } from '../backup/backup-keys.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { outdatedPreviewError } from '../runner/data-consent.ts';
 import type { ResolvedRestoreSource } from './source.ts';
+import { formatZonedTime } from '../../../shared/times.ts';
 
 interface BackupFile {
   readonly path: string;
@@ -56,8 +53,8 @@ async function fromBackup(
   const isDated = 'createdAtUnixMs' in backup;
   const atUnixMs = isDated ? backup.createdAtUnixMs : (await stat(path)).mtimeMs;
   const ageMs = Math.max(0, deps.clock() - atUnixMs);
-  const [age, at] = [formatDuration(Math.max(1000, roundDuration(ageMs))), formatUtcTime(atUnixMs)];
-  const restorePoint = describeRestorePoint(backup, formatUtcTime);
+  const [age, at] = [formatDuration(Math.max(1000, roundDuration(ageMs))), formatZonedTime(atUnixMs)];
+  const restorePoint = describeRestorePoint(backup, formatZonedTime);
   const ordered = { file, ...(restorePoint !== null && { revision: backup.revision }) };
   const about = isDated
     ? `The backup is ${age} old: it was taken from ${backup.clusterName} at ${at}, at revision ${backup.revision}.`

@@ -6,6 +6,7 @@ import type { FaultView } from '../../../contract/model.ts';
 import { healAllFaults } from '../../changes/actions/healing.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { nestedOperationRun, type RunningDrill, waitUntil } from './running.ts';
+import { formatZonedTime } from '../../../shared/times.ts';
 
 /** A CI runner kills a cancelled job after about ten seconds, and the report must be written by then. */
 const AFTER_STOP_MS = 2000;
@@ -39,7 +40,7 @@ export async function healAndCheckRecovery(running: RunningDrill, signal: AbortS
   const poll = (): Proof[] => {
     const held = watch.heldFaults
       .filter(({ command }) => !command)
-      .map(({ title, healsAtUnixMs }) => `${title} until ${new Date(healsAtUnixMs).toISOString()}`);
+      .map(({ title, healsAtUnixMs }) => `${title} until ${formatZonedTime(healsAtUnixMs)}`);
     const missing = unrecovered();
     const changes = port.operations
       .running()

@@ -303,8 +303,8 @@ function unfinishedMembers(status: ClusterStatus): UnfinishedWork[] {
     member.isAbandoned
       ? advice(`${on(member)} was abandoned. Apply the plan to remove it.`, { kind: 'applyPlan', cluster })
       : advice(
-          `${on(member)} was removed, but its host was not cleaned up. Remove the node again. If the host is permanently lost, remove it from the fleet.`,
-          { kind: 'removeNode', cluster, node: member.name },
+          `${on(member)} was removed, but its host was not cleaned up. To delete its files, repeat the removal once the host works. If the host is permanently lost, remove it from the fleet.`,
+          { kind: 'removeNode', cluster, node: member.name, isRemoved: true },
           { kind: 'forgetHost', host: hostNameOf(status, member) },
         );
   const joining = joiningOf(status);
@@ -342,7 +342,9 @@ function unfinishedMembers(status: ClusterStatus): UnfinishedWork[] {
           ifAbandoned: `The data of ${member.name} will stay in the directory that has the complete copy.`,
         }),
       ),
-    ...all('members', clause, left.map(sayLeaving)),
+    ...left.flatMap((one) =>
+      all('members', one.isAbandoned ? clause : `${hostNameOf(status, one)} is not cleaned up`, [sayLeaving(one)]),
+    ),
   ];
 }
 

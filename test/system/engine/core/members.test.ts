@@ -125,7 +125,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
       const leader = (await cluster()).leader?.nodeId ?? '';
       const removed = await done({ kind: 'remove', clusterId, nodeId: leader });
       expect(removed.steps.map(({ step }) => step)).toContain('Transfer leadership');
-      expect(removed.outcome).toContain('matches its state at');
+      expect(removed.outcome).toContain('matches its state before the installation');
     });
     const told = (await at.client.events.list({ clusterId, beforeEventId: null, limit: 200 }))
       .filter(({ text }) => text.startsWith('under ballot'))

@@ -1,6 +1,6 @@
 /** Destroys a cluster, or resumes doing so. Each member is deleted once its host is clean; the keys go last. */
 import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList, pluralize } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { adviceToForgetHost } from '../../../hosts/registry/host-in-use.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { advice, asNextStep, joinAdvice, nextStepOf } from '../../../state/failures/pure/advice.ts';
@@ -52,7 +52,7 @@ export const destroyClusterChange: Change<Order, Facts, ProvisioningDeps> = {
     const cluster: StoredCluster = { ...before, lifecycle: 'destroying', beforeDestroy };
     const count = new Set(hosts.map(({ hostId }) => hostId)).size;
     const gone = `${name} was removed from ${count === 1 ? 'its host' : count === 0 ? 'its hosts' : `all ${count} hosts`}.`;
-    const proofs: string[] = [];
+    const proofs: HostComparison[] = [];
     let isBegun = false;
     const archiving = archiveStep(before, acceptLoss);
     // Once data is deleted, the last writes are no longer known.
@@ -88,7 +88,8 @@ export const destroyClusterChange: Change<Order, Facts, ProvisioningDeps> = {
         },
         { title: 'Forget the cluster and its keys', risk: 'none', run: ({ deps }) => forgetCluster(deps, clusterId) },
       ],
-      outcome: () => [gone, ...archiving.findings, ...proofs.toSorted()].join(' '),
+      outcome: () =>
+        [gone, ...archiving.findings, ...(proofs.length === 0 ? [] : [describeCleanHosts(proofs)])].join(' '),
       onFailure({ deps }, error) {
         if (!isBegun && !archiving.hasStoppedNodes()) deps.store.putCluster(before);
         return error;
@@ -167,7 +168,10 @@ export async function forgetCluster({ store, seeds, keysOf }: ClusterContext, cl
  * Cleans the hosts independently, so that a failing host does not block the others. Adds to `proofs`. Throws
  * FailureError `incomplete` with what remains.
  */
-async function takeAllOff({ deps, cluster, claim, run, log }: ClusterStepContext, proofs: string[]): Promise<void> {
+async function takeAllOff(
+  { deps, cluster, claim, run, log }: ClusterStepContext,
+  proofs: HostComparison[],
+): Promise<void> {
   const { clusterId } = cluster;
   const nodes = deps.store
     .listNodes(clusterId)
@@ -194,7 +198,7 @@ async function takeAllOff({ deps, cluster, claim, run, log }: ClusterStepContext
 }
 
 /** Returns the result of `verifyHostClean`, if any. */
-async function takeOff(deps: ClusterContext, one: HostApplier): Promise<string[]> {
+async function takeOff(deps: ClusterContext, one: HostApplier): Promise<HostComparison[]> {
   const { store } = deps;
   await one.check();
   await one.remove((phase) => {
@@ -226,23 +230,35 @@ export function desiredHostAfterRemoval(
   };
 }
 
-/**
- * Compares the host with its state before Synod, in one sentence. null: other nodes remain, or that state is unknown.
- */
+/** How a host's files, users, units and firewall rules differ from their state before the installation. */
+interface HostComparison {
+  readonly host: string;
+  readonly differences: readonly string[];
+}
+
+/** null: other nodes remain on the host, or its earlier state is unknown. */
 export async function verifyHostClean(
   deps: ClusterContext,
   { desired, inspected }: HostApplier,
-): Promise<string | null> {
+): Promise<HostComparison | null> {
   if (!isOnlyNodeOnHost(inspected.gone, inspected.observed)) return null;
   const request = baselineRequestOf(desired, inspected);
   const proof = await compareWithBaseline(deps, request);
   if (proof === null) return null;
   deleteHostBaseline(deps.store, desired.host.hostId);
-  const since = new Date(proof.takenAtUnixMs).toISOString();
-  const { name } = desired.host;
-  return proof.differences.length === 0
-    ? `${name} matches its state at ${since} (files, users, units and rules: ${proof.compared} compared).`
-    : `${name} differs from its state at ${since} in ${proof.differences.length} of ${proof.compared} items: ${proof.differences.slice(0, 5).join(', ')}.`;
+  return { host: desired.host.name, differences: proof.differences };
+}
+
+export function describeCleanHosts(comparisons: readonly HostComparison[]): string {
+  const sorted = comparisons.toSorted((a, b) => a.host.localeCompare(b.host));
+  const clean = sorted.filter(({ differences }) => differences.length === 0).map(({ host }) => host);
+  const match = `${formatList(clean)} ${clean.length === 1 ? 'matches its' : 'match their'} state before the installation.`;
+  const others = sorted.flatMap(({ host, differences }) =>
+    differences.length === 0
+      ? []
+      : `${host} differs from its state before the installation in ${pluralize(differences.length, 'item')}: ${differences.slice(0, 5).join(', ')}.`,
+  );
+  return [...(clean.length === 0 ? [] : [match]), ...others].join(' ');
 }
 
 /** Describes what remains on a host. */

@@ -112,9 +112,6 @@ function foldersIn({ folders, lines }: Capture, { dataFolders }: HostBaselineReq
 }
 
 export interface HostBaselineComparison {
-  readonly takenAtUnixMs: number;
-  /** Number of compared entries. */
-  readonly compared: number;
   /** `+ ` for new entries, `- ` for missing ones. */
   readonly differences: readonly string[];
 }
@@ -135,8 +132,6 @@ export async function compareWithBaseline(
   const then = before.lines.filter((line) => !/^unit (?!synod)/.test(line));
   const [was, is] = [new Set(then), new Set(now)];
   return {
-    takenAtUnixMs: before.takenAtUnixMs,
-    compared: then.length,
     differences: [
       ...now.filter((line) => !was.has(line)).map((line) => `+ ${line}`),
       ...then.filter((line) => !is.has(line)).map((line) => `- ${line}`),

@@ -1,5 +1,5 @@
 /** Finds the backup destination and the cluster that a request refers to, and lists that cluster's files there. */
-import { formatList, formatUtcTime } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type BackupMetadata,
   formatBackupDestination,
@@ -24,6 +24,7 @@ import {
 } from '../../backup/scheduled.ts';
 import { missingSettingAdvice } from '../../backup/store-advice.ts';
 import { generationPositionsAt, type ArchiveContents } from './pure/replay-plan.ts';
+import { formatZonedTime } from '../../../../shared/times.ts';
 
 /** Hosts need not share a folder, so a destination may have several locations, each with a copy of a file. */
 export type WithBackupLocation<T> = T & { readonly place: BackupLocation };
@@ -219,7 +220,7 @@ export function unreadableLocationError(
 function describeClusters(clusters: readonly (readonly BackupMetadata[])[]): string {
   const newest = clusters.flatMap((notes) => notes.toSorted((a, b) => b.createdAtUnixMs - a.createdAtUnixMs)[0] ?? []);
   return formatList(
-    newest.map((one) => `${one.clusterName} (${one.clusterId}, last backup ${formatUtcTime(one.createdAtUnixMs)})`),
+    newest.map((one) => `${one.clusterName} (${one.clusterId}, last backup ${formatZonedTime(one.createdAtUnixMs)})`),
   );
 }
 

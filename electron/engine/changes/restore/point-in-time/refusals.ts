@@ -1,9 +1,9 @@
 /** Explains why a restore point is unavailable, and names the available alternatives. */
-import { formatUtcTime } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { firstRestorableUnixMs } from '../../../../../cluster-node/shared/contract/services/periods.ts';
 import type { RestoreTarget } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { ArchivePosition, NoReplayPlan } from './pure/replay-plan.ts';
+import { formatZonedTime } from '../../../../shared/times.ts';
 
 /** A file at the backup destination that cannot be used. */
 export interface ArchiveFileDefect {
@@ -43,11 +43,11 @@ export function describeArchiveFileDefect({ kind, location, reason }: ArchiveFil
 
 function describeTarget(target: RestoreTarget): string {
   if (target.kind === 'latest') return 'its latest point in time';
-  return target.kind === 'time' ? formatUtcTime(target.atUnixMs) : `revision ${target.revision}`;
+  return target.kind === 'time' ? formatZonedTime(target.atUnixMs) : `revision ${target.revision}`;
 }
 
 const describeMark = ({ revision, atUnixMs }: ArchivePosition) =>
-  `revision ${revision}, as of ${formatUtcTime(atUnixMs)}`;
+  `revision ${revision}, as of ${formatZonedTime(atUnixMs)}`;
 
 export function noRestorePointError(
   wanted: Wanted,
