@@ -1,6 +1,7 @@
 /** The figures of a host in a table's row. */
 import type { HostHealthSummary } from '../../electron/contract/host-health.ts';
 import type { ClusterView, HostView, NodeView } from '../../electron/contract/model.ts';
+import { dataDiskUsedRatio, usedRatio } from '../../electron/shared/node-figures.ts';
 import { type DeduplicatedHostReasons, deduplicateHostReasons } from '../../electron/shared/one-computer.ts';
 import { lastKnownHostState, lastKnownNodeState } from './last-known.ts';
 
@@ -28,11 +29,8 @@ export function buildHostRows(
   }));
 }
 
-/** Used share of the disk with the nodes' data. Without nodes: of the fullest disk. */
 export function hostDiskUsedRatio(host: HostView): number | null {
-  const disks = lastKnownHostState(host).sample?.disks ?? [];
-  const data = disks.filter((disk) => disk.holdsData);
-  return highest((data.length > 0 ? data : disks).map((disk) => usedRatio(disk.totalBytes, disk.freeBytes)));
+  return dataDiskUsedRatio(lastKnownHostState(host).sample);
 }
 
 export function hostMemoryUsedRatio(host: HostView): number | null {
@@ -43,10 +41,6 @@ export function hostMemoryUsedRatio(host: HostView): number | null {
 /** The highest fsync latency of the host's nodes. null: there were no writes, or no node answers. */
 export function fsyncP99Ms(nodes: readonly NodeView[]): number | null {
   return highest(nodes.map((node) => lastKnownNodeState(node).sample?.fsyncLatency.p99Ms ?? null));
-}
-
-function usedRatio(total: number | null | undefined, free: number | null | undefined): number | null {
-  return total == null || free == null || total === 0 ? null : 1 - free / total;
 }
 
 function highest(values: readonly (number | null)[]): number | null {

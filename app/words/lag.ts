@@ -1,11 +1,11 @@
 /** How far a node is behind its cluster, in words. */
 import type { NodeView } from '../../electron/contract/model.ts';
+import { lagSlotsOf } from '../../electron/shared/node-figures.ts';
 import { formatCompactCount } from './format.ts';
 
 /** "in sync", or "91 k behind". null: unknown. */
-export function describeLag({ position, condition }: Pick<NodeView, 'position' | 'condition'>): string | null {
-  if (position === undefined) return null;
-  if (position.lagSlots > 0) return `${formatCompactCount(position.lagSlots)} behind`;
-  // The other nodes may have advanced without this node.
-  return condition === 'minority' ? null : 'in sync';
+export function describeLag(node: Pick<NodeView, 'position' | 'condition'>): string | null {
+  const slots = lagSlotsOf(node);
+  if (slots === null) return null;
+  return slots === 0 ? 'in sync' : `${formatCompactCount(slots)} behind`;
 }
