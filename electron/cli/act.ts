@@ -2,8 +2,8 @@ import type { Action, ActionConsequence } from '../contract/actions.ts';
 import type { Operation } from '../contract/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { requireConsent, throwIfRefused, type ConsentOptions, printStepsBeforeConsent } from './consent.ts';
-import { printNote } from './context.ts';
 import { followOperation } from './follow.ts';
+import { addNotes, withdrawNotes } from './report.ts';
 
 /** Existing scripts rely on running these actions without `--yes`, even if they stop writes. */
 const SCRIPTS_MAY = new Set<Action['kind']>([
@@ -20,6 +20,9 @@ const SCRIPTS_MAY = new Set<Action['kind']>([
   'abandon',
 ]);
 
+/** The warnings of these actions describe only the time while they run. */
+const PASSING = new Set<Action['kind']>(['nodeRestart', 'nodeKill', 'clusterDestroy']);
+
 /**
  * Previews an action, prints its warnings on stderr, runs it, and follows it to its end. Asks for confirmation first if
  * the action would stop writes. `shown`: the preview's `consent`, if the command has already asked for confirmation
@@ -33,14 +36,19 @@ export async function runAction(
   const consequence = await client.actions.preview(action);
   throwIfRefused(consequence);
   printStepsBeforeConsent(given, actionStepLines(consequence));
-  for (const warning of consequence.warnings) printNote(`  note: ${warning}`);
+  // If there is nothing to do, the outcome says so.
+  if (!consequence.isNoOp) addNotes(consequence.warnings);
   await agreeIfWritesStop(given, consequence, SCRIPTS_MAY.has(action.kind));
   const { operationId } = await client.actions.run({
     ...action,
     why: given.why,
     consent: given.shown ?? consequence.consent,
   });
-  return followOperation(client, operationId);
+  try {
+    return await followOperation(client, operationId);
+  } finally {
+    if (PASSING.has(action.kind)) withdrawNotes(consequence.warnings);
+  }
 }
 
 export function actionStepLines({ runs }: Pick<ActionConsequence, 'runs'>): string[] {

@@ -18,7 +18,9 @@ import {
   UsageError,
 } from './context.ts';
 import { remedyHintsFor } from './hints.ts';
-import { indented } from './lines.ts';
+import type { OutputLines } from './lines.ts';
+import { isShortForm } from './output.ts';
+import { addNotes } from './report.ts';
 import { confirm, confirmName, isAtTerminal } from './terminal.ts';
 
 const flags = {
@@ -115,7 +117,7 @@ export async function confirmPreview(
     more = [],
     refusalsAdvise = false,
     ...rest
-  }: ConsentRequest & { more?: readonly string[]; refusalsAdvise?: boolean } = {},
+  }: ConsentRequest & { more?: OutputLines; refusalsAdvise?: boolean } = {},
 ): Promise<void> {
   const { title, runs, warnings, refusals } = preview;
   const advice = refusalsAdvise && { nextStep: 'Nothing was changed.' };
@@ -123,7 +125,7 @@ export async function confirmPreview(
   const notes = [...warnings.map((warning) => `note: ${warning}`), ...remedyHintsFor(preview)];
   const lines = () => [`${title}:`, numberedLines(runs), more, notes];
   const matter: ConsentRequest = { mode: 'preview', show: () => printResult(given, { preview }, lines), ...rest };
-  if (hasConsent(given, matter)) printNote(...indented(notes));
+  if (hasConsent(given, matter)) addNotes(warnings, remedyHintsFor(preview));
   await requireConsent(given, matter);
 }
 
@@ -133,9 +135,9 @@ export function numberedLines(runs: readonly string[] = []): string[] {
 
 export const shouldPrintSteps = (given: ConsentOptions) => !given.json && !hasConsent(given);
 
-/** For a command whose result is not its preview. Prints nothing with `--json`, or if an option gives consent. */
+/** For a command whose result is not its preview. Prints nothing in the short form, with `--json`, or if an option gives consent. */
 export function printStepsBeforeConsent(given: ConsentOptions, runs: readonly string[] = []): void {
-  if (shouldPrintSteps(given) && runs.length > 0) printNote(...numberedLines(runs));
+  if (shouldPrintSteps(given) && !isShortForm('stderr')) printNote(...numberedLines(runs));
 }
 
 /**
@@ -150,7 +152,7 @@ export async function printPlannedSteps(
   if (!shouldPrintSteps(given)) return;
   const { runs, warnings = [] } = (await client.plans.steps(order).catch(() => null)) ?? {};
   printStepsBeforeConsent(given, runs);
-  for (const warning of warnings) printNote(`  note: ${warning}`);
+  addNotes(warnings);
 }
 
 /** Throws CommandFailure if there are any refusals. */
@@ -177,7 +179,7 @@ export async function confirmPlan(given: ConsentOptions, cluster: ClusterView, p
   if (hasRestarts(plan)) await confirmRollingRestart(given, cluster);
   const costs = plan.stopsWrites ? plan.warnings : (plan.losses ?? []);
   // `--plan` does not consent to an outage, because the hash covers the settings but not how many nodes are working.
-  if (given.yes || (given.plan && !plan.stopsWrites)) printNote(...costs.map((cost) => `  note: ${cost}`));
+  if (given.yes || (given.plan && !plan.stopsWrites)) addNotes(costs);
   else if (costs.length > 0) await requireConsent(given, { what: costs.join(' ') });
   return consentToRestarts(cluster, plan);
 }

@@ -13,11 +13,11 @@ import type { EngineClient } from '../serve/engine-socket.ts';
 import { formatRerunCommand, withActualCommandName, type OptionOverrides } from './rerun-command.ts';
 import type { EngineHandle } from './engine.ts';
 import { nextStepWithHints } from './hints.ts';
-import { type OutputLines, labelledLines } from './lines.ts';
-import { printJson } from './output.ts';
+import { type OutputLines, labelledLines, verbatim } from './lines.ts';
+import { printJson, isShortForm } from './output.ts';
 import { answerPrompts } from './prompts.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
-import { printProse, printReport, type Report } from './report.ts';
+import { printProse, printReport, type Report, withdrawNotesStatedIn } from './report.ts';
 import { wasInterrupted } from './signals.ts';
 import { isGivenStateDirMissing, resolveStateDir } from './state-dir.ts';
 import { isAtTerminal } from './terminal.ts';
@@ -253,16 +253,16 @@ function withKnownRemedies(data: unknown): unknown {
 }
 
 export function printFailure({ message, host, step, command, exitCode, stderr, nextStep }: Failure): void {
-  const details = Object.entries({
-    host,
-    step,
-    command,
-    'exit code': exitCode,
-    stderr: stderr?.trim(),
-    next: nextStep,
-  });
-  printNote(
-    ...labelledLines('synod: ', message),
-    ...details.flatMap(([name, text]) => (text == null ? [] : labelledLines(`  ${name}:`.padEnd(13), String(text)))),
+  const where = fieldLines({ host, step });
+  const remote = verbatim(fieldLines({ command, 'exit code': exitCode, stderr: stderr?.trim() }));
+  const next = fieldLines({ next: nextStep });
+  const details = isShortForm('stderr') ? [where, next, remote] : [where, remote, next];
+  withdrawNotesStatedIn([message, where]);
+  printProse([labelledLines('synod: ', withActualCommandName(message)), details], 'stderr');
+}
+
+function fieldLines(fields: Readonly<Record<string, string | number | null | undefined>>): string[] {
+  return Object.entries(fields).flatMap(([name, text]) =>
+    text == null ? [] : labelledLines(`  ${name}:`.padEnd(13), String(text)),
   );
 }

@@ -10,9 +10,10 @@ import {
   engineStopFunctionOf,
 } from './context.ts';
 import { remedyHintsFor } from './hints.ts';
-import { isShortForm } from './output.ts';
+import { renderLines } from './lines.ts';
+import { isShortForm, columnsOf } from './output.ts';
 import { createStepLog, describeProgress, describeRunningSteps, showProgress } from './progress.ts';
-import { addNotes } from './report.ts';
+import { addNotes, heldNoteLines } from './report.ts';
 import { markCommandInterrupted, onFirstInterrupt, wasInterrupted } from './signals.ts';
 
 /**
@@ -43,9 +44,11 @@ export async function followOperation(
   };
   // Long-running commands handle Ctrl-C themselves.
   const stopListening = stop === undefined ? null : onFirstInterrupt(onInterrupt);
-  const stopTelling = showProgress(() =>
-    last === null ? [] : (keepsSteps(last) ? describeRunningSteps : describeProgress)(last, Date.now()),
-  );
+  const stopTelling = showProgress(() => {
+    if (last === null) return [];
+    if (keepsSteps(last)) return describeRunningSteps(last, Date.now());
+    return [...describeProgress(last, Date.now()), ...renderLines(heldNoteLines(), columnsOf('stderr') - 1)];
+  });
   try {
     for await (const operation of await client.operations.watch({ operationId }, { signal: left.signal })) {
       last = operation;
@@ -60,7 +63,7 @@ export async function followOperation(
   if (left.signal.aborted) throw goesOn(last);
   const ended = last ?? (await client.operations.get({ operationId }));
   if (ended.state === 'succeeded') {
-    if (!keepsSteps(ended)) addNotes(ended.steps.flatMap(describeToleratedFailure));
+    if (!keepsSteps(ended)) addNotes(ended.steps.flatMap((step) => describeToleratedFailure(step, ended)));
     return ended;
   }
   if (wasInterrupted()) throw interruptedFailureOf(ended, { during, goOn });
@@ -76,10 +79,14 @@ export async function followOperation(
 /** Whether each step leaves a line. The steps of a drill are its result. */
 const keepsSteps = ({ kind }: Operation): boolean => !isShortForm('stderr') || kind === 'drillRun';
 
-/** An operation can succeed without one of its steps. */
-function describeToleratedFailure({ host, step, state, detail, failure }: OperationStep): string[] {
-  if (state !== 'failed' && state !== 'unknown') return [];
+/** An operation can succeed without one of its steps. Its outcome usually says so. */
+function describeToleratedFailure(
+  { host, step, state, detail, failure }: OperationStep,
+  { outcome }: Operation,
+): string[] {
   const why = failure?.message ?? detail;
+  const isSaid = why !== null && outcome?.toLowerCase().includes(why.toLowerCase());
+  if ((state !== 'failed' && state !== 'unknown') || isSaid) return [];
   const what = state === 'failed' ? `"${step}" failed` : `the result of "${step}" is unknown`;
   return [`${host === null ? '' : `${host}: `}${what}${why === null ? '' : `: ${why}`}`];
 }

@@ -172,7 +172,10 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     'To add the node',
     ['cluster', 'add-node', cluster, host, ...optionToArgv('--data-dir', folder)],
   ],
-  removeNode: ({ cluster, node }) => ['To remove the node', ['cluster', 'remove-node', cluster, node]],
+  removeNode: ({ cluster, node, isRemoved }) => [
+    isRemoved ? 'To delete the files later' : 'To remove the node',
+    ['cluster', 'remove-node', cluster, node],
+  ],
   replaceNode: ({ cluster, node, host, folder }) => [
     'To replace the node',
     ['cluster', 'replace-node', cluster, node, host, ...optionToArgv('--data-dir', folder)],

@@ -19,7 +19,7 @@ import { connectToLauncher, detachIfEngineShared, waitUntilResumed } from './lau
 import { splitLines } from './lines.ts';
 import { flushOutput, tolerateClosedOutput, stdoutClosedSignal, print, printJson } from './output.ts';
 import { createCliProgram } from './program.ts';
-import { printHeldNotes } from './report.ts';
+import { printHeldNotes, printProse } from './report.ts';
 import { exitAsInterrupted, handleLauncherCtrlC, wasInterrupted } from './signals.ts';
 import { formatUsageError } from './wrong-use.ts';
 
@@ -28,7 +28,7 @@ declare const __SYNOD_VERSION__: string;
 
 const program = createCliProgram(__SYNOD_VERSION__, {
   writeOut: (text) => (isJson() ? (helpText += text) : print(splitLines(text))),
-  writeErr: (text) => print(splitLines(text), 'stderr'),
+  writeErr: (text) => printProse(splitLines(text), 'stderr'),
   outputError: (text, write) => write(formatUsageError(text)),
 });
 let helpText = '';

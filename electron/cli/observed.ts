@@ -8,7 +8,9 @@ import { printNote } from './context.ts';
 import { clusterIdsContaining, findCluster, findHost, fetchRefreshedFleet, noteIfBehind } from './find.ts';
 import { remedyHintsFor } from './hints.ts';
 import { labelledLines } from './lines.ts';
+import { clearProgressLines, isShortForm, showProgressLines } from './output.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
+import { addNotes } from './report.ts';
 import { isPromptOpen } from './terminal.ts';
 
 /** Timeout for connecting and logging in. Once a host is connected, the engine decides when to give up on its agent. */
@@ -111,9 +113,9 @@ export function hasNodeReported({ nodeId, observedAtUnixMs, sample }: NodeView, 
   );
 }
 
-/** Hosts whose nodes cannot be monitored, with what to do. Hosts with the same next step share it. */
-export function monitoringProblems({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | 'clusters'>): string[] {
-  const found = hosts.flatMap(({ hostId, name, nodeIds, reachability }) => {
+/** Hosts whose nodes cannot be monitored, with what to do. */
+function unmonitoredHosts({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | 'clusters'>) {
+  return hosts.flatMap(({ hostId, name, nodeIds, reachability }) => {
     const { failure } = reachability;
     if (failure === null || nodeIds.length === 0) return [];
     // The connection to a host does not know its clusters, so its remedies do not name one.
@@ -125,7 +127,11 @@ export function monitoringProblems({ hosts, clusters }: Pick<FleetSnapshot, 'hos
     const message = failure.message.startsWith(name) ? failure.message : `${name}: ${failure.message}`;
     return [{ message: message.replace(/\.?$/, '.'), nextStep }];
   });
-  return [...Map.groupBy(found, ({ nextStep }) => nextStep)].flatMap(([nextStep, all]) => [
+}
+
+/** The full form of `unmonitoredHosts`. Hosts with the same next step share it. */
+export function monitoringProblems(fleet: Pick<FleetSnapshot, 'hosts' | 'clusters'>): string[] {
+  return [...Map.groupBy(unmonitoredHosts(fleet), ({ nextStep }) => nextStep)].flatMap(([nextStep, all]) => [
     ...all.map(({ message }) => `  note: ${message}`),
     ...labelledLines('  next: ', nextStep),
   ]);
@@ -180,20 +186,26 @@ async function waitForHosts(client: ReadOnlyClient, first: FleetSnapshot, scope:
     // Time in which the person types a password does not count.
     if (isPromptOpen()) return;
     waitedMs += TICK_MS;
-    if (waitedMs > QUIET_MS && said !== names()) printNote(`Waiting for ${(said = names())}.`);
+    if (waitedMs <= QUIET_MS) return;
+    if (isShortForm('stderr')) showProgressLines([`Waiting for ${names()}.`]);
+    else if (said !== names()) printNote(`Waiting for ${(said = names())}.`);
   }, TICK_MS);
   try {
     const changes = await client.fleet.changes(undefined, { signal: patience.signal });
     for await (const snapshot of fromJsonDiffs<FleetSnapshot>(changes)) {
       latest = snapshot;
       if (missingIn(latest).length > 0) continue;
-      printNote(...monitoringProblems(narrowed(latest, scope, { withLeaving: true })));
+      const watched = narrowed(latest, scope, { withLeaving: true });
+      // In the short form, the only next step is that of the command's own result.
+      if (isShortForm('stderr')) addNotes(unmonitoredHosts(watched).map(({ message }) => message));
+      else printNote(...monitoringProblems(watched));
       return latest;
     }
   } catch (error) {
     if (!patience.signal.aborted) throw error;
   } finally {
     clearInterval(ticking);
+    clearProgressLines();
     limit.stop();
   }
   printNote(

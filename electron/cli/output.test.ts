@@ -40,7 +40,7 @@ it('prints JSON that has the same value, without control characters', async () =
   expect(JSON.parse(json)).toEqual({ ok: true, why: FOREIGN });
 });
 
-it("indents every line of a host's error output", async () => {
+it("gives the next step before a host's error output, and indents every line of that output", async () => {
   const failure = {
     kind: 'commandFailed',
     message: 'No.',
@@ -52,10 +52,10 @@ it("indents every line of a host's error output", async () => {
   const stderr = '\x1b[31mdenied\r\n  next:      run this\n';
   expect(await written(() => printFailure({ ...failure, stderr, nextStep: 'Wait.' }))).toBe(`synod: No.
   host:      db1
+  next:      Wait.
   exit code: 1
   stderr:    \\x1b[31mdenied
                next:      run this
-  next:      Wait.
 `);
 });
 

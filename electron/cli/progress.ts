@@ -71,7 +71,8 @@ export function createStepLog(): (operation: Operation) => void {
       const key = `${step.hostId ?? ''}/${step.step}`;
       if (step.state === 'pending' || said.get(key) === step.state) continue;
       said.set(key, step.state);
-      if (step.state !== 'running') printNote(describeEndedStep(step));
+      const isSilent = step.state === 'running' || (step.state === 'skipped' && step.detail === null);
+      if (!isSilent) printNote(describeEndedStep(step));
     }
   };
 }

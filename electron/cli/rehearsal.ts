@@ -1,7 +1,6 @@
 /** `backup verify` of a cluster or a destination. */
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
-import { formatUtcTime } from '../../cluster-node/shared/contract/common/wording.ts';
 import { parseBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
 import { describeRehearsal, type LastRehearsals } from '../contract/rehearsal.ts';
 import { isLocalPath } from '../shared/local-paths.ts';
@@ -11,6 +10,7 @@ import { printResult } from './context.ts';
 import { followReplay } from './restore-point.ts';
 import { awaitObservedCluster, awaitObservedFleet } from './observed.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
+import { formatSecond } from './times.ts';
 
 /** false: the text names a single backup, or a local path that is no directory. */
 export function isBackupDestination(typed: string): boolean {
@@ -39,7 +39,7 @@ export async function runRestoreRehearsal(
   const rehearsal = await followReplay((signal) => client.restores.rehearse(request, { signal }));
   const { problems, notes } = rehearsal;
   printResult(given, { ok: problems.length === 0, rehearsal }, () => [
-    ...describeRehearsal(rehearsal, formatUtcTime),
+    ...describeRehearsal(rehearsal, formatSecond),
     ...problems.flatMap(({ message, nextStep }) => [`problem: ${message}`, `  next: ${nextStep}`]),
     ...notes.map((text) => `note: ${text}`),
   ]);
@@ -52,7 +52,7 @@ export function describeRestoreRehearsals({ succeeded, failed, isOutdated }: Las
       ? `, but ${succeeded.warning}`
       : '.';
   return [
-    ...(failed ? [`The last restore rehearsal failed at ${formatUtcTime(failed.atUnixMs)}: ${failed.message}`] : []),
-    ...(succeeded ? [`A restore rehearsal last succeeded at ${formatUtcTime(succeeded.startedAtUnixMs)}${since}`] : []),
+    ...(failed ? [`The last restore rehearsal failed at ${formatSecond(failed.atUnixMs)}: ${failed.message}`] : []),
+    ...(succeeded ? [`A restore rehearsal last succeeded at ${formatSecond(succeeded.startedAtUnixMs)}${since}`] : []),
   ];
 }

@@ -2,7 +2,7 @@
  * How every result is presented: the outcome, at most one next step, the notes, and then the details. A terminal gets
  * this short form. A pipe, and a terminal with `--verbose`, get the full form.
  */
-import { labelledLines, type OutputLines } from './lines.ts';
+import { labelledLines, type OutputLines, renderLines } from './lines.ts';
 import { columnsOf, isShortForm, print, type Stream } from './output.ts';
 import { withActualCommandName } from './rerun-command.ts';
 
@@ -29,42 +29,69 @@ const said = new Set<string>();
 
 /**
  * Notes go to stderr, each only once. The full form prints them at once. The short form prints them below the outcome,
- * or above a question, and merges notes that differ only in their host: "db1, db2: text".
+ * or above a question, and merges notes that differ only in their host: "db1, db2: text". It omits what the outcome says.
+ * `hints`: commands that follow the notes.
  */
-export function addNotes(notes: readonly string[]): void {
+export function addNotes(notes: readonly string[], hints: readonly string[] = []): void {
   const fresh = [...new Set(notes)].filter((note) => !said.has(note));
   for (const note of fresh) said.add(note);
+  if (hints.length > 0) fresh.push([fresh.pop() ?? [], hints].flat().join('\n'));
   if (isShortForm('stderr')) held.push(...fresh);
-  else printNotes(fresh, '  note: ');
+  else if (fresh.length > 0) printProse(noteLines(fresh, '  note: '), 'stderr');
 }
 
+/** For notes that no longer apply. Those that were printed stay. */
+export function withdrawNotes(notes: readonly string[]): void {
+  held = held.filter((note) => !notes.includes(note));
+}
+
+export function withdrawNotesStatedIn(lines: OutputLines): void {
+  const stated = renderLines(lines).join(' ');
+  held = held.filter((note) => !Object.values(splitHost(note)).every((part = '') => stated.includes(part)));
+}
+
+/** Progress shows these lines, so that a warning is seen while there is time to press Ctrl-C. */
+export const heldNoteLines = (): string[] => noteLines(mergeByHost(held), 'note: ');
+
 export function printHeldNotes(): void {
-  printNotes(mergeByHost(held), 'note: ');
+  if (held.length > 0) printProse(heldNoteLines(), 'stderr');
   held = [];
 }
 
-function printNotes(notes: readonly string[], label: string): void {
-  const lines = notes.flatMap((note) => labelledLines(label, withActualCommandName(note)));
-  if (lines.length > 0) printProse(lines, 'stderr');
+function noteLines(notes: readonly string[], label: string): string[] {
+  return notes.flatMap((note) => labelledLines(label, withActualCommandName(note)));
 }
 
 /** "db1: text" and "db2: text" become "db1, db2: text". */
-export function mergeByHost(notes: readonly string[]): string[] {
-  const split = notes.map((note) => /^(\S+): (.*)$/s.exec(note) ?? [note, undefined, note]);
-  return [...Map.groupBy(split, ([, , text = '']) => text)].map(([text, same]) => {
-    const hosts = new Set(same.flatMap(([, host]) => host ?? []));
-    return hosts.size === 0 ? text : `${[...hosts].join(', ')}: ${text}`;
+function mergeByHost(notes: readonly string[]): string[] {
+  return [...Map.groupBy(notes.map(splitHost), ({ text }) => text)].map(([text, same]) => {
+    const hosts = same.flatMap(({ host }) => host ?? []);
+    return hosts.length === 0 ? text : `${hosts.join(', ')}: ${text}`;
   });
 }
 
+function splitHost(note: string): { host: string | undefined; text: string } {
+  const [, host, text = note] = /^([a-z0-9-]+): (.*)$/s.exec(note) ?? [];
+  return { host, text };
+}
+
 /** Plain lines are an outcome. */
+const asReport = (given: Report | OutputLines): Report =>
+  typeof given === 'object' && 'outcome' in given ? given : { outcome: given };
+
+/** The short form without its notes, for a report that is a part of other output. */
+export function linesOfReport(given: Report | OutputLines): OutputLines {
+  const { outcome, next = [], details = [] } = asReport(given);
+  return [outcome, next, details];
+}
+
 export function printReport(given: Report | OutputLines): void {
-  const report: Report = typeof given === 'object' && 'outcome' in given ? given : { outcome: given };
-  const { outcome, next = [], notes = [], details = [], full } = report;
+  const { outcome, next = [], notes = [], details = [], full } = asReport(given);
   if (full !== undefined && !isShortForm('stdout')) printProse(full());
   else {
     printProse([outcome, next]);
     addNotes(notes);
+    withdrawNotesStatedIn(outcome);
     printHeldNotes();
     printProse(details);
   }

@@ -6,7 +6,7 @@ import { wrapText } from './wrap.ts';
 
 const GAP = '  ';
 /** Columns whose values are coloured. */
-const judged = new Set(['state', 'verdict', 'condition', 'result']);
+const judged = new Set(['state', 'verdict', 'condition', 'role', 'result']);
 /** Only problems have a colour. The first word of the value decides. */
 const colours: readonly (readonly [RegExp, Colour])[] = [
   [/^(bad|fail|failed|stopped|unreachable|authFailed|hostKeyChanged)\b/, 'red'],

@@ -22,11 +22,18 @@ it.each([
   ['Run this on the host: ', 'sudo loginctl enable-linger deploy', ''],
 ])('keeps the command in "%s%s%s" on one line at every width', (before, command, after) => {
   for (let width = 20; width <= 100; width++) {
-    const lines = wrapLine(before + command + after, width);
+    const lines = wrapLine(before + command + after, width).map((line) => line.trimStart());
     expect(lines.filter((line) => line.includes(command))).toHaveLength(1);
     expect(lines.filter((line) => line.length > width && !line.startsWith(command))).toEqual([]);
     expect(lines.join(' ')).toBe(before + command + after);
   }
+});
+
+it('keeps a time in one piece', () => {
+  expect(wrapLine('It began at 2026-01-31 14:02:11 +01:00.', 30)).toEqual([
+    'It began at',
+    '2026-01-31 14:02:11 +01:00.',
+  ]);
 });
 
 it('keeps the space at the end of a question', () => {

@@ -1,7 +1,7 @@
 /** Wraps prose at spaces. A command is never broken, so that it can be copied. Pure. */
 
-/** The spaces before a line's text, with its bullet, number or label. Continuation lines are indented as far. */
-const LEAD = /^ *(?:[-✓] |\d+\. |(?:synod|note|next|warning|host|step|command|stderr): +)?/;
+/** The spaces before a line's text, with its bullet, number, time or short label. Continuation lines are indented as far. */
+const LEAD = /^ *(?:[-✓] |\d+\. |[\d-]{10} [\d:]{8} \S+  |[A-Za-z][a-z ]{0,9}: +)?/;
 /** A command ends with its sentence or its line. The quoted words in it may contain anything. */
 const ARGUMENTS = String.raw`(?:'[^']*'|"[^"]*"|(?![.,;)]+(?: |$)).)*\S*`;
 /** Synod's own command anywhere, and the programs that its messages advise, after a colon or at the start. */
@@ -9,7 +9,8 @@ const PROGRAM = String.raw`(?:npm run )?synod (?=[a-z-])|(?<=^ *|: +)(?:sudo|ssh
 const QUOTED = String.raw`\(?(?:\x60[^\x60]*\x60|"synod [^"]*")\S*`;
 /** A number stays with its unit. */
 const QUANTITY = String.raw`\S*\d (?:m?s|min|h|%|[KMGT]i?B)(?![\w-])\S*`;
-const UNBROKEN = new RegExp(` *(?:${QUOTED}|\\(?(?:${PROGRAM})${ARGUMENTS}|${QUANTITY}|\\S+)`, 'g');
+const TIME = String.raw`\(?\d{4}-\d\d-\d\d \d\d:\d\d:\d\d (?:UTC|[+-]\d)\S*`;
+const UNBROKEN = new RegExp(` *(?:${QUOTED}|\\(?(?:${PROGRAM})${ARGUMENTS}|${TIME}|${QUANTITY}|\\S+)`, 'g');
 
 /** A word or command that is longer than `width` gets a line of its own. */
 export function wrapText(text: string, width: number, indent = ''): string[] {

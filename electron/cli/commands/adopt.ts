@@ -19,6 +19,7 @@ import { saveOutputFile } from '../output-file.ts';
 import { formatTable } from '../table.ts';
 import { askUser, withPromptLock, isAtTerminal } from '../terminal.ts';
 import { readSecretDecodings, readTextInput, secretFromStdin } from '../text-input.ts';
+import { formatInstant } from '../times.ts';
 
 export const adoptCommands = [
   defineCommand('cluster adopt', {
@@ -108,7 +109,7 @@ const standings: Readonly<Record<ClusterAdoption['standing'], string>> = {
 
 function describe(found: ClusterAdoption): OutputLines {
   const { lastOperation: last } = found;
-  const when = new Date(last.startedAtUnixMs).toISOString();
+  const when = formatInstant(last.startedAtUnixMs);
   const known = found.isAuthorityKnown
     ? 'known to this console'
     : 'new to this console: compare it with the fingerprint on the other console';
@@ -153,7 +154,7 @@ function describeShared(shared: ClusterRecordStatus): OutputLines {
     lock === null ? noLock : `lock on ${lock.host}: ${lock.state}${by}, ${lock.leftSeconds} s left`,
     record === null
       ? 'no record was found'
-      : `record ${record.sequence}: "${record.title}" by ${record.who} at ${new Date(record.startedAtUnixMs).toISOString()}: ${record.result}`,
+      : `record ${record.sequence}: "${record.title}" by ${record.who} at ${formatInstant(record.startedAtUnixMs)}: ${record.result}`,
     behind === null ? upToDate : [behind.message, labelledLines('  next: ', nextStepWithHints(behind))],
     `${hosts - unreached.length} of ${pluralize(hosts, 'host')} responded`,
     ...unreached,

@@ -37,12 +37,15 @@ import { printPlannedSteps } from '../consent.ts';
 import { printNote, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster, findNodeOrFormerMember, fetchStoredCluster } from '../find.ts';
 import { followAndPrintOperation, followOperation, printOperationOutcome } from '../follow.ts';
+import { type OutputLines, verbatim } from '../lines.ts';
 import { withWaitIndicator } from '../progress.ts';
 import { resolveLocalPath } from '../local-path.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { parseOrThrow, repeatedOption, requiredOption, integerParser, auditReasonOption } from '../options.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
 import { describeRestoreRehearsals, isBackupDestination, runRestoreRehearsal } from '../rehearsal.ts';
+import { formatGrid } from '../table.ts';
+import { formatInstant, formatSecond } from '../times.ts';
 import { applyingOptions, prepareSettingsChange } from './change-settings.ts';
 import { singleNodeReadOption } from './data.ts';
 
@@ -108,7 +111,14 @@ export const backupCommands = [
       printResult(given, found, () =>
         found.backups.length === 0
           ? 'No backups are known to this console.'
-          : [...found.backups.map((one) => describe(one, given)), ...describePeriods(found)],
+          : {
+              outcome: formatGrid(
+                ['taken', 'cluster', 'revision', 'size', 'backup'],
+                found.backups.map((one) => rowOf(one, given)),
+              ),
+              details: describePeriods(found),
+              full: () => [found.backups.map((one) => describe(rowOf(one, given))), describePeriods(found)],
+            },
       );
       for (const line of found.rehearsals ? describeRestoreRehearsals(found.rehearsals) : []) printNote(line);
       for (const { place, reason } of found.unknown) printNote(`unknown: ${place} could not be read: ${reason}.`);
@@ -224,7 +234,7 @@ export function describeBackupContent(manifest: BackupContent): string {
   const { clusterName, clusterId, revision, slot, nodeName, nodeVersion, createdAtUnixMs, snapshotBytes } = manifest;
   return [
     `The backup is complete: ${clusterName} (${clusterId}) up to revision ${revision} and slot ${slot},`,
-    `taken from ${nodeName} (${nodeVersion}) at ${new Date(createdAtUnixMs).toISOString()}; ${snapshotBytes} bytes,`,
+    `taken from ${nodeName} (${nodeVersion}) at ${formatInstant(createdAtUnixMs)}; ${snapshotBytes} bytes,`,
     `SHA-256 ${manifest.snapshotSha256}`,
   ].join(' ');
 }
@@ -264,11 +274,11 @@ async function findBackups(client: ReadOnlyClient, given: OptionValues<typeof li
 function describePeriods({ backups, periods, gaps }: Awaited<ReturnType<typeof findBackups>>): string[] {
   if (periods.length === 0) return [];
   const nameOf = (id: string) => backups.find(({ clusterId }) => clusterId === id)?.clusterName ?? id;
-  const begin = (restorePoint: RestorePoint) => showTime(firstRestorableUnixMs(restorePoint));
+  const begin = (restorePoint: RestorePoint) => formatSecond(firstRestorableUnixMs(restorePoint));
   const span = (from: RestorePoint, to: RestorePoint) =>
     to.atUnixMs - from.atUnixMs < 1000
       ? `${new Date(from.atUnixMs).toISOString()} to ${new Date(to.atUnixMs).toISOString()}`
-      : `${begin(from)} to ${showTime(to.atUnixMs)}`;
+      : `${begin(from)} to ${formatSecond(to.atUnixMs)}`;
   const rows = [
     ...periods.map((period) => {
       const { clusterId, from, to } = period;
@@ -277,7 +287,7 @@ function describePeriods({ backups, periods, gaps }: Awaited<ReturnType<typeof f
     }),
     ...gaps.map((gap) => ({
       atUnixMs: gap.from.atUnixMs,
-      text: `${showTime(gap.from.atUnixMs)} ${gap.to ? `to ${begin(gap.to)}` : 'and later'}  ${nameOf(gap.clusterId)}  gap: ${describeRestoreGap(gap)}`,
+      text: `${formatSecond(gap.from.atUnixMs)} ${gap.to ? `to ${begin(gap.to)}` : 'and later'}  ${nameOf(gap.clusterId)}  gap: ${describeRestoreGap(gap)}`,
     })),
   ];
   return [
@@ -290,16 +300,17 @@ function describePeriods({ backups, periods, gaps }: Awaited<ReturnType<typeof f
   ];
 }
 
-function showTime(unixMs: number): string {
-  return `${new Date(unixMs).toISOString().slice(0, 19)}Z`;
+function rowOf(backup: ListedBackup | ScheduledBackup, { from }: OptionValues<typeof listOptions>) {
+  const { clusterName, createdAtUnixMs, revision, snapshotBytes, path } = backup;
+  const where =
+    'copies' in backup
+      ? `${from === undefined ? `${backup.name}  (${describeBackupCopies(backup)})` : path}${backup.isDiscarded ? '  (discarded history)' : ''}`
+      : `${path}${backup.isCutOff ? '  (truncated)' : backup.isThere ? '' : '  (no longer there)'}`;
+  return [formatSecond(createdAtUnixMs), clusterName, revision, formatBytes(snapshotBytes), where] as const;
 }
 
-function describe(backup: ListedBackup | ScheduledBackup, { from }: OptionValues<typeof listOptions>): string {
-  const { clusterName, createdAtUnixMs, revision, snapshotBytes, path } = backup;
-  const head = `${showTime(createdAtUnixMs)}  ${clusterName}  revision ${revision}  ${formatBytes(snapshotBytes)}`;
-  if ('copies' in backup)
-    return `${head}  ${from === undefined ? `${backup.name}  (${describeBackupCopies(backup)})` : path}${backup.isDiscarded ? '  (discarded history)' : ''}`;
-  return `${head}  ${path}${backup.isCutOff ? '  (truncated)' : backup.isThere ? '' : '  (no longer there)'}`;
+function describe([taken, cluster, revision, size, where]: ReturnType<typeof rowOf>): OutputLines {
+  return verbatim(`${taken}  ${cluster}  revision ${revision}  ${size}  ${where}`);
 }
 
 /** Options for S3 that are not given stay as they are, unless the endpoint changes. Throws UsageError. */

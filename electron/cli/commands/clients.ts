@@ -22,7 +22,7 @@ import {
 import { formatZonedTime } from '../../shared/times.ts';
 import { defineCommand } from '../command.ts';
 import { requireConsent, throwIfRefused } from '../consent.ts';
-import { CommandFailure, printNote, printResult, UsageError } from '../context.ts';
+import { CommandFailure, printResult, UsageError } from '../context.ts';
 import { findNode } from '../find.ts';
 import { followOperation, printOperationOutcome } from '../follow.ts';
 import { type OutputLines, joinParagraphs } from '../lines.ts';
@@ -36,7 +36,9 @@ import {
   auditReasonOption,
   yesOption,
 } from '../options.ts';
+import { addNotes } from '../report.ts';
 import { formatGrid } from '../table.ts';
+import { formatInstant } from '../times.ts';
 
 export const clientsCommand = defineCommand('clients', {
   about: "show each client's requests, resource usage and errors, and the key prefixes in use",
@@ -116,7 +118,7 @@ export const clientLimitCommand = defineCommand('clients limit <client>', {
     const { clusterId } = await awaitObservedCluster(client, given.cluster);
     const preview = await client.actions.preview({ ...order, clusterId });
     throwIfRefused(preview);
-    for (const warning of preview.warnings) printNote(`  note: ${warning}`);
+    addNotes(preview.warnings);
     if (!given.off) await requireConsent(given, { what: `${preview.words.title}.` });
     const { operationId } = await client.actions.run({
       ...order,
@@ -128,7 +130,7 @@ export const clientLimitCommand = defineCommand('clients limit <client>', {
   },
 });
 
-const timeOfDay = (unixMs: number) => new Date(unixMs).toTimeString().slice(0, 8);
+const timeOfDay = (unixMs: number) => formatInstant(unixMs, new Date(unixMs).toTimeString().slice(0, 8));
 
 function heading({ fromUnixMs, toUnixMs, countedBy, clients }: ClientTrafficReport, isLive: boolean): OutputLines {
   const when = isLive

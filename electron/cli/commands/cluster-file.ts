@@ -16,7 +16,6 @@ import { requireConsent, confirmDowngrade, hasConsent, type ConsentRequest } fro
 import {
   CommandFailure,
   type GlobalOptions,
-  printNote,
   planExitCodes,
   printResult,
   provideSudoPassword,
@@ -32,6 +31,7 @@ import { splitLines, verbatim } from '../lines.ts';
 import { resolveLocalPath } from '../local-path.ts';
 import { commaListOption, downgradeOption, auditReasonOption, yesOption } from '../options.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
+import { addNotes } from '../report.ts';
 import { confirm } from '../terminal.ts';
 import { readTextInput } from '../text-input.ts';
 import { throwIfPlanRefused, describeClusterFilePlan, warnOfOnlyCaKeyCopy } from './plan-text.ts';
@@ -97,8 +97,7 @@ export async function applyClusterFile(given: FileOptions): Promise<void> {
       refuseOtherPlan(plan, given);
     }
     const matter = matterOf(plan, given);
-    if (hasConsent(given, matter))
-      printNote(...[...describeSecretFiles(plan), ...plan.warnings].map((one) => `  note: ${one}`));
+    if (hasConsent(given, matter)) addNotes([...describeSecretFiles(plan), ...plan.warnings]);
     await requireConsent(given, matter);
     const acceptDowngrade = await confirmDowngrade(given, plan);
     const order = {

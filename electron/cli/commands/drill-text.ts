@@ -19,6 +19,7 @@ import { remedyHintsFor } from '../hints.ts';
 import { indented, type OutputLines, labelledLines, joinParagraphs } from '../lines.ts';
 import { resolveLocalPath } from '../local-path.ts';
 import { formatGrid, formatTable } from '../table.ts';
+import { formatInstant } from '../times.ts';
 
 export function describeDrillPreview(preview: DrillPreview): OutputLines {
   const effectsOf = (name: string) => (preview.effects ?? []).flatMap(({ step, text }) => (step === name ? text : []));
@@ -28,7 +29,8 @@ export function describeDrillPreview(preview: DrillPreview): OutputLines {
     preview.layers ?? [],
     preview.load ? `Load: ${preview.load}` : [],
     preview.probes?.length ? ['Probes:', ...indented(preview.probes)] : [],
-    describeDrillExpectations(preview),
+    // The consequences are listed with their steps.
+    describeDrillExpectations({ ...preview, effects: [] }),
     'Aborted if:',
     ...indented(preview.aborts),
     describeDrillShellCommands(preview),
@@ -90,7 +92,7 @@ export function describeDrillReport(
 
 export const drillRunColumns: TableColumns<DrillRun> = {
   run: (one) => one.operationId,
-  when: (one) => new Date(one.startedAtUnixMs).toISOString(),
+  when: (one) => formatInstant(one.startedAtUnixMs),
   drill: (one) => one.drill,
   cluster: (one) => one.cluster,
   'write downtime': (one) => (one.writeGapMs === undefined ? null : formatInSeconds(one.writeGapMs)),

@@ -1,5 +1,6 @@
 /** What was recorded: the audit log, and samples as CSV, JSON or OpenMetrics text. */
 import { formatBytes, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
+import type { AuditEntry } from '../../contract/audit.ts';
 import {
   type HistoryBatch,
   type HistoryCatalogue,
@@ -18,6 +19,7 @@ import { saveOutputFile } from '../output-file.ts';
 import { printRawData } from '../output.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
 import { formatGrid, formatTable } from '../table.ts';
+import { formatInstant } from '../times.ts';
 
 const QUIET_MS = 3000;
 
@@ -33,7 +35,8 @@ export const historyCommands = [
     engine: 'reading',
     async run({ limit, search, ...given }, client) {
       const entries = await client.audit.list({ limit, search });
-      printResult(given, { entries }, () => formatTable(entries, auditColumns) ?? 'No entries found.');
+      const when = ({ startedAtUnixMs }: AuditEntry) => formatInstant(startedAtUnixMs);
+      printResult(given, { entries }, () => formatTable(entries, { ...auditColumns, when }) ?? 'No entries found.');
       for (const { gap } of entries) if (gap) printNote(gap);
     },
   }),
@@ -219,7 +222,7 @@ function describeCatalogue({ metrics, subjects }: HistoryCatalogue): OutputLines
 
 function describeStatus(status: HistoryStatus): OutputLines {
   const { file } = status;
-  const oldest = file?.oldestUnixMs == null ? 'nothing yet' : new Date(file.oldestUnixMs).toISOString();
+  const oldest = file?.oldestUnixMs == null ? 'nothing yet' : formatInstant(file.oldestUnixMs);
   return formatGrid(
     ['what', ''],
     [

@@ -23,6 +23,7 @@ import { type OutputLines, labelledLines, joinParagraphs } from '../lines.ts';
 import { awaitObservedFleet, awaitObservedHosts } from '../observed.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
 import { formatTable } from '../table.ts';
+import { formatInstant } from '../times.ts';
 
 export const hostHealthCommand = defineCommand('host health [hosts...]', {
   about:
@@ -158,6 +159,6 @@ function share(total: number | null, free: number | null): string | null {
 
 function describeForecast(forecast: DiskForecast): string {
   if (forecast.kind === 'none') return forecast.why;
-  const day = (at: number) => `${new Date(at).toISOString().slice(0, 16)}Z`;
+  const day = (at: number) => formatInstant(at, `${new Date(at).toISOString().slice(0, 16)}Z`);
   return `about ${day(forecast.fullAtUnixMs)} (${day(forecast.earliestUnixMs)} to ${day(forecast.latestUnixMs)})`;
 }

@@ -19,6 +19,7 @@ import { followOperation } from '../follow.ts';
 import { remedyHintsFor } from '../hints.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { auditReasonOption, commaListOption, yesOption } from '../options.ts';
+import { addNotes } from '../report.ts';
 import { agreeToPlan, reportApplied, runApply } from './apply-plan.ts';
 import { applyClusterFile, clusterApplyOptions, clusterFileOption, planFromClusterFile } from './cluster-file.ts';
 import { throwIfPlanRefused, planApplyHint, reportPlan, warnOfOnlyCaKeyCopy } from './plan-text.ts';
@@ -45,7 +46,11 @@ export const planCommands = [
         : await create(given, client, await loadClusterRequest(fleet, name, given));
       const operation = await followOperation(client, operationId);
       const access = await client.clusters.access({ clusterId });
-      printResult(given, { clusterId, ...access }, () => operation.outcome ?? `${name} is running.`);
+      printResult(given, { clusterId, ...access }, () => {
+        const outcome = operation.outcome ?? `${name} is running.`;
+        const next = remedyHintsFor({ remedies: [{ kind: 'showAccess', cluster: name }] });
+        return { outcome, next, full: () => outcome };
+      });
       if (!existing && !given.json) warnOfOnlyCaKeyCopy(name);
     },
   }),
@@ -106,9 +111,9 @@ async function findDescribed(client: EngineClient, name: string, given: NewClust
 
 async function create(given: ConsentOptions & { why?: string }, client: EngineClient, request: NewClusterRequest) {
   const plan = await client.clusters.plan(request);
-  for (const warning of [...describeToleratedLosses(plan), ...plan.warnings]) printNote(`  note: ${warning}`);
+  const hints = plan.refusals.length === 0 ? remedyHintsFor(plan) : [];
+  addNotes([...describeToleratedLosses(plan), ...plan.warnings], hints);
   throwIfPlanRefused(plan);
-  for (const hint of remedyHintsFor(plan)) printNote(`  ${hint}`);
   printStepsBeforeConsent(given, plan.runs);
   return client.clusters.create({ ...request, why: given.why });
 }

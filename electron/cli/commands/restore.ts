@@ -1,5 +1,5 @@
 /** Replaces a cluster's data: from a backup, from what was set aside, or from the disks that are left. */
-import { formatBytes, formatList, formatUtcTime } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { revisionBumpSchema, DEFAULT_REVISION_BUMP } from '../../contract/backup.ts';
 import type { RecoveryPreview } from '../../contract/recovery.ts';
 import { describeRestorePoint, type RestoreSource, type OldGenerationData } from '../../contract/restore.ts';
@@ -37,8 +37,10 @@ import {
 } from '../restore-point.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { commaListOption, consentOptions, downgradeOption, auditReasonOption } from '../options.ts';
-import { print } from '../output.ts';
+import { isShortForm } from '../output.ts';
+import { addNotes, printProse } from '../report.ts';
 import { formatTable } from '../table.ts';
+import { formatInstant, formatSecond } from '../times.ts';
 import { describeBackupContent, generationOption } from './backup.ts';
 
 const deletingOptions = { ...consentOptions('name'), ...auditReasonOption };
@@ -138,10 +140,13 @@ need the backup file.`,
         );
       const reading = `reading ${target === null ? file : 'the result'}`;
       const { clusterId, manifest, operationId } = await withWaitIndicator(reading, client.backups.restore(order));
-      printNote(describeRestorePoint(manifest, formatUtcTime) ?? describeBackupContent(manifest));
-      if ('replayed' in manifest) printNote(...(manifest.replayed?.doubts ?? []).map((doubt) => `note: ${doubt}`));
-      if (revisionBump > 0)
-        printNote(`${name} starts at revision ${manifest.revision + revisionBump}; earlier revisions are compacted.`);
+      addNotes([
+        describeRestorePoint(manifest, formatSecond) ?? describeBackupContent(manifest),
+        ...('replayed' in manifest ? (manifest.replayed?.doubts ?? []) : []),
+        ...(revisionBump > 0
+          ? [`${name} starts at revision ${manifest.revision + revisionBump}; earlier revisions are compacted.`]
+          : []),
+      ]);
       const goOn = formatSynodCommand(['cluster', 'create', name, '--hosts', given.hosts ?? '']);
       printOperationOutcome(given, await followOperation(client, operationId, goOn), { clusterId, manifest });
     },
@@ -208,10 +213,17 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
       checkConfirmedName(given, name);
       const without = (given.without?.split(',') ?? []).map((node) => findNodeOrFormerMember(cluster, node).nodeId);
       const preview = await withWaitIndicator('reading the disks', client.recoveries.preview({ clusterId, without }));
-      if (preview.refusals.length === 0 && (hasConsent(given) || !given.json))
-        print(describeLoss(preview), hasConsent(given) ? 'stderr' : 'stdout');
+      // The short form shows the loss below the title of the preview, or else below the outcome.
+      const isShort = isShortForm() && !given.json;
+      if (preview.refusals.length === 0 && (hasConsent(given) || !given.json) && !isShort)
+        printProse(describeLoss(preview), hasConsent(given) ? 'stderr' : 'stdout');
       const what = `This gives up the other nodes of ${name}, and any data that exists only on those nodes.`;
-      await confirmPreview(given, preview, { what, names: [name], refusalsAdvise: true });
+      await confirmPreview(given, preview, {
+        what,
+        names: [name],
+        refusalsAdvise: true,
+        more: isShort ? ['', describeLoss(preview)] : [],
+      });
       const acceptDowngrade = await confirmDowngrade(given, preview);
       const started = client.recoveries.run({
         acceptDowngrade,
@@ -225,6 +237,7 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
         why: given.why ?? null,
       });
       await followAndPrintOperation(given, client, started, { clusterId, preview });
+      if (isShort && hasConsent(given)) printProse(accountLines(preview));
     },
   }),
 ];
@@ -259,7 +272,7 @@ async function restoreInPlace(
     'comparing with the cluster',
     client.restores.preview({ clusterId, ...wanted }),
   );
-  if (hasConsent(given) && preview.refusals.length === 0) printNote(...preview.facts);
+  if (hasConsent(given) && preview.refusals.length === 0 && !isShortForm('stderr')) printNote(...preview.facts);
   const what = `This replaces the data of ${name}.`;
   await confirmPreview(given, preview, { more: preview.facts, what, names: [name], pinned });
   const order = { clusterId, ...wanted, consent: preview.consent, confirmName: name, why: given.why ?? null };
@@ -273,7 +286,7 @@ async function restoreInPlace(
 
 function describeSetAside({ generations, unknownOn }: OldGenerationData, cluster: string): string[] {
   const lines = generations.flatMap(({ generation, untilUnixMs, hasServed, copies }) => [
-    `generation ${generation}${untilUnixMs === null ? '' : `, until ${new Date(untilUnixMs).toISOString()}`}${hasServed ? '' : ' (its restore was interrupted)'}`,
+    `generation ${generation}${untilUnixMs === null ? '' : `, until ${formatInstant(untilUnixMs)}`}${hasServed ? '' : ' (its restore was interrupted)'}`,
     ...copies.map(
       ({ node, host, path, bytes, isFormer }) =>
         `  ${node} on ${host}${isFormer ? ', a former member' : ''}: ${path}, ${formatBytes(bytes)}`,
@@ -285,7 +298,11 @@ function describeSetAside({ generations, unknownOn }: OldGenerationData, cluster
   return unknown.length === 0 ? ['No data is set aside.'] : [...unknown, 'No other host has data set aside.'];
 }
 
-function describeLoss({ nodes, account }: RecoveryPreview): OutputLines {
-  const entries = (account?.entries ?? []).map(({ label, text, details }) => [`${label}: ${text}`, indented(details)]);
-  return [formatTable(nodes, recoveredNodeColumns) ?? [], '', entries.length === 0 ? [] : [entries, '']];
+function describeLoss(preview: RecoveryPreview): OutputLines {
+  const account = accountLines(preview);
+  return [formatTable(preview.nodes, recoveredNodeColumns) ?? [], '', account.length === 0 ? [] : [account, '']];
+}
+
+function accountLines({ account }: RecoveryPreview): string[] {
+  return (account?.entries ?? []).flatMap(({ label, text, details }) => [`${label}: ${text}`, ...indented(details)]);
 }
