@@ -1,41 +1,29 @@
 /** The state of clusters: once, continuously, or as exit code. */
-import { formatBallot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
-import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { isProbeFailure, type ProbePathState } from '../../../cluster-node/shared/contract/clients/probes.ts';
-import { formatDuration, roundDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { describeAuthor } from '../../contract/authors.ts';
 import { fromJsonDiffs } from '../../contract/json-diff.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
-import { labelKeysOf, labelOf } from '../../contract/labels.ts';
-import type { ClusterView, NodeView } from '../../contract/model.ts';
-import { withoutStartOrHealRemedies } from '../../contract/remedies.ts';
-import {
-  couldArchiveLog,
-  describeActiveBackupSchedule,
-  describeDataAtRisk,
-  describeBackupSchedule,
-  takesBackups,
-  ENABLE_ARCHIVING_ADVICE,
-} from '../../contract/scheduled-backups.ts';
-import { pendingSettingsOf } from '../../contract/settings.ts';
+import type { ClusterView, HostView } from '../../contract/model.ts';
 import type { TableColumns } from '../../contract/tables.ts';
-import { formatSynodCommand } from '../rerun-command.ts';
 import { defineCommand } from '../command.ts';
 import { type GlobalOptions, printNote, printResult, withReadOnlyEngine } from '../context.ts';
-import { remedyHintsFor } from '../hints.ts';
 import { type OutputLines, joinParagraphs } from '../lines.ts';
 import { awaitProbedClusters } from '../observed.ts';
-import { isTerminal, stdoutClosedSignal, print, printJson, redrawScreen } from '../output.ts';
+import { isTerminal, stdoutClosedSignal, print, printJson, redrawScreen, isShortForm } from '../output.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
+import { linesOfReport, type Report, printHeldNotes } from '../report.ts';
 import { waitForInterrupt } from '../signals.ts';
-import { recoverCommandHint } from '../stopped.ts';
-import { formatGrid, formatTable } from '../table.ts';
+import { formatTable } from '../table.ts';
+import { statusReport } from './status-report.ts';
+import { describeCluster, leaderOf } from './status-text.ts';
+import { formatZonedTime } from '../../shared/times.ts';
 
 /** 1 and 2 are not used, because they mean that the command itself failed. */
 const exitCodes = { ok: 0, warn: 3, unknown: 5, bad: 4 } as const satisfies Record<
   ClusterView['health']['level'],
   number
 >;
+
+/** The worst first. */
+const LEVELS = ['bad', 'unknown', 'warn', 'ok'] as const;
 
 const REDRAW_MS = 900;
 
@@ -50,7 +38,7 @@ export const statusCommands = [
   }),
   ...(['cluster status [cluster]', 'status [cluster]'] as const).map((usage) =>
     defineCommand(usage, {
-      about: "show a cluster's leader and health, and each node's replication progress",
+      about: "show a cluster's health, what to do next, its nodes and its last backup",
       options: {
         '--exit-code': 'report the health in the exit code; if several clusters are shown, report the worst health',
         '--watch': {
@@ -66,7 +54,8 @@ no client is being served; 5 health is unknown, the cluster is starting, or ther
         const show = async (client: ReadOnlyClient): Promise<void> => {
           const clusters = await awaitProbedClusters(client, given.cluster);
           if (given.watch) return watch(client, given, given.cluster && clusters[0]?.clusterId);
-          printResult(given, { clusters }, () => describeClusters(clusters));
+          const { hosts } = await client.fleet.get();
+          printResult(given, { clusters }, () => describeClusters(clusters, hosts));
           if (given.exitCode) process.exitCode = exitCodeOf(clusters);
         };
         return withReadOnlyEngine(given, show, { isRepeatable: !given.watch });
@@ -82,23 +71,10 @@ const clusterColumns: TableColumns<ClusterView> = {
   health: (one) => one.health.headline,
 };
 
-function leaderOf({ nodes, leader, quorum }: ClusterView): string {
-  return (
-    nodes.find(({ nodeId }) => nodeId === leader?.nodeId)?.name ?? (quorum.tolerates === null ? 'unknown' : 'none')
-  );
-}
-
-function leaderLine(cluster: ClusterView): string {
-  const { leader } = cluster;
-  const ballot = leader && ` under ballot ${formatBallot(leader.ballot)}, by ${leader.believedBy} of ${leader.asked}`;
-  // Piped output keeps the label of earlier releases, because scripts search for it.
-  return `${isTerminal('stdout') ? 'leader' : 'believed leader'}: ${leaderOf(cluster)}${ballot ?? ''}`;
-}
-
 function exitCodeOf(clusters: readonly ClusterView[]): number {
   const levels = new Set(clusters.map(({ health }) => health.level));
   if (levels.size === 0) return exitCodes.unknown;
-  return exitCodes[(['bad', 'unknown', 'warn'] as const).find((level) => levels.has(level)) ?? 'ok'];
+  return exitCodes[LEVELS.find((level) => levels.has(level)) ?? 'ok'];
 }
 
 /** Redraws the status at a terminal. Elsewhere, prints a line for each change of health. */
@@ -107,6 +83,7 @@ async function watch(client: ReadOnlyClient, options: GlobalOptions, clusterId: 
   void waitForInterrupt().then(() => ended.abort());
   const signal = AbortSignal.any([ended.signal, stdoutClosedSignal]);
   const isScreen = isTerminal('stdout') && !options.json;
+  printHeldNotes();
   if (isScreen) redrawScreen([]);
   const said = new Map<string, string>();
   let shown = { headlines: '', atMs: Number.NEGATIVE_INFINITY };
@@ -117,7 +94,8 @@ async function watch(client: ReadOnlyClient, options: GlobalOptions, clusterId: 
       const headlines = clusters.map(({ health }) => health.headline).join('\n');
       if (headlines === shown.headlines && performance.now() - shown.atMs < REDRAW_MS) continue;
       shown = { headlines, atMs: performance.now() };
-      if (isScreen) redrawScreen([new Date(fleet.atUnixMs).toTimeString().slice(0, 8), describeClusters(clusters)]);
+      if (isScreen)
+        redrawScreen([linesOfReport(describeClusters(clusters, fleet.hosts)), '', formatZonedTime(fleet.atUnixMs)]);
       else if (options.json) printJson({ ok: true, clusters });
       else describeChanges(clusters, said);
       if (clusterId !== undefined && clusters.length === 0) return printNote('The cluster was destroyed.');
@@ -137,174 +115,12 @@ function describeChanges(clusters: readonly ClusterView[], said: Map<string, str
   }
 }
 
-function describeClusters(clusters: readonly ClusterView[]): OutputLines {
-  return clusters.length === 0 ? 'No clusters yet.' : joinParagraphs(clusters.map(describeCluster));
-}
-
-function placementLines({ survival = [], leaderSite }: ClusterView): string[] {
-  return [
-    ...(leaderSite
-      ? [`leader site: ${leaderSite.text}`, ...remedyHintsFor(leaderSite).map((hint) => `  ${hint}`)]
-      : []),
-    ...survival.map(({ text }) => `survival: ${text}`),
-  ];
-}
-
-function certificatesLine({ certificatesExpireAtUnixMs: expireAt }: ClusterView): string[] {
-  if (expireAt === null) return [];
-  const date = new Date(expireAt).toISOString().slice(0, 10);
-  return [`certificates: ${expireAt < Date.now() ? 'expired on' : 'valid until'} ${date}`];
-}
-
-/**
- * How many probes reach the node's client port, such as "3 of 3", plus the number of unmonitored paths. null: no probe
- * has run.
- */
-function reachedBy({ clients }: ClusterView, memberSlot: number): string | null {
-  const states = (clients?.paths ?? []).filter(({ to }) => to === memberSlot).map(({ state }) => state);
-  const count = (isCounted: (state: ProbePathState) => boolean) => states.filter(isCounted).length;
-  const [ok, broken, closed] = [
-    count((one) => one === 'ok'),
-    count(isProbeFailure),
-    count((one) => one === 'notWatched'),
-  ];
-  if (ok + broken === 0) return closed === 0 ? null : 'not monitored';
-  return `${ok} of ${ok + broken}${closed === 0 ? '' : `, ${closed} not monitored`}`;
-}
-
-function conditionOf({ condition, standing, isVouchedFor }: NodeView): string {
-  if (isVouchedFor) return 'working, according to peers';
-  return standing === 'voter' ? condition : `${condition}, ${standing}`;
-}
-
-function stoppedLines({ nodes }: ClusterView): string[] {
-  return nodes.flatMap(({ name, stoppedBy }) => {
-    if (stoppedBy === undefined) return [];
-    const why = stoppedBy.why === null ? '' : `: ${stoppedBy.why}`;
-    return `stopped: ${name} by ${describeAuthor(stoppedBy)} at ${new Date(stoppedBy.atUnixMs).toISOString()}${why}`;
-  });
-}
-
-function keysLine({ keys, name }: ClusterView): string[] {
-  if (keys?.authorityKey === 'missing') return ['keys: the CA key is not on this computer'];
-  if (keys?.authorityKey !== 'onlyHere') return [];
-  const command = formatSynodCommand(['cluster', 'export-keys', name, '--out', `${name}.keys`]);
-  return [`keys: this computer has the only copy of the CA key; export it: ${command}`];
-}
-
-function notAppliedLines(cluster: ClusterView): string[] {
-  const schedule = cluster.backups?.notApplied;
-  const settings = pendingSettingsOf(cluster);
-  // Without a changed setting, a node may still have missed a change of its duties.
-  const wanted = settings.join(', ') || (schedule && `backups ${describeBackupSchedule(schedule)}`);
-  if (!wanted || cluster.isBehind) return [];
-  return [
-    `not yet applied: ${wanted}. ${remedyHintsFor({ remedies: [{ kind: 'applyPlan', cluster: cluster.name }] }).join()}`,
-  ];
-}
-
-function backupLines({ name, backups }: ClusterView): string[] {
-  if (backups?.inEffect === undefined) return [];
-  if (!takesBackups(backups)) {
-    const hints = backups.notApplied ? [] : remedyHintsFor({ remedies: [{ kind: 'scheduleBackups', cluster: name }] });
-    return [['backups: off.', ...hints].join(' ')];
-  }
-  const { lastAtUnixMs: last, trouble } = backups;
-  const age = last ? `${formatDuration(Math.max(1000, roundDuration(Date.now() - last)))} ago` : 'unknown';
-  const line = `backups: ${last === null ? 'none yet' : `last successful backup ${age}`}; ${describeActiveBackupSchedule(backups)}`;
-  if (!trouble) return backups.warning ? [line, `  Warning: ${backups.warning}`] : [line];
-  return [
-    line,
-    `  ${trouble.text} ${trouble.nextStep}`,
-    `  To test them: ${formatSynodCommand(['backup', 'test', name])}`,
-  ];
-}
-
-function lossLines(cluster: ClusterView): string[] {
-  const { name, backups: { loss, isLogSent, problem, trouble } = {} } = cluster;
-  if (loss === undefined) return [];
-  const line = `data at risk if all hosts are lost: ${describeDataAtRisk(loss, Date.now())}${isLogSent && !trouble && loss.kind === 'since' ? '; log archiving is on' : ''}`;
-  if (problem && problem.text !== trouble?.text) return [line, `  ${problem.text} ${problem.nextStep}`];
-  if (!couldArchiveLog(cluster)) return [line];
-  return [
-    line,
-    `  ${ENABLE_ARCHIVING_ADVICE} To turn it on: ${formatSynodCommand(['cluster', 'configure', name, '--record-changes', 'on'])}`,
-  ];
-}
-
-function largeWritesLine({ nodes }: ClusterView): string[] {
-  const wereMade = nodes.some(({ sample }) => sample?.hasLargeWrites);
-  return wereMade
-    ? ['large writes: used, so the cluster cannot be downgraded to a release that does not support them']
-    : [];
-}
-
-function alertsLine({ alerts }: ClusterView): string[] {
-  if (!alerts?.receivers.length) return [];
-  const firing = alerts.firing === null ? 'unknown' : alerts.firing.map(({ title }) => title).join('; ') || 'nothing';
-  return [`alerts: to ${alerts.receivers.map(({ name }) => name).join(', ')}; firing: ${firing}`];
-}
-
-function verdictLines(cluster: ClusterView): string[] {
-  const { name, clusterId, health, wayOut, change } = cluster;
-  const { headline, detail, level, points = [detail] } = health;
-  const head = `${name} (${clusterId}): ${headline}`;
-  // Unfinished changes and maintenance have lines of their own.
-  const isReportedBelow = wayOut?.isOfChange && change?.state !== 'running' && change?.state !== 'unapplied';
-  const first = isReportedBelow ? [] : (wayOut?.remedies ?? []);
-  const others = change?.state === 'blocking' ? [] : withoutStartOrHealRemedies(health.remedies);
-  const below = remedyHintsFor(cluster);
-  return [
-    ...(level === 'ok' && points.length === 1
-      ? [`${head} ${detail}`]
-      : [head, ...points.map((point) => `  - ${point}`)]),
-    ...(wayOut && !isReportedBelow ? [`next: ${wayOut.nextStep.replaceAll('\n', ' ')}`] : []),
-    ...remedyHintsFor({ remedies: [...first, ...others] })
-      .filter((hint) => !below.includes(hint))
-      .map((hint) => `  ${hint}`),
-    ...recoverCommandHint(cluster),
-    ...cluster.unfinished.map((sentence) => `unfinished: ${sentence}`),
-    ...below.map((hint) => `  ${hint}`),
-    ...(health.overload
-      ? [
-          `load: ${health.overload.text} ${health.overload.nextStep}`,
-          ...remedyHintsFor({ remedies: [{ kind: 'showClients', cluster: name }] }).map((hint) => `  ${hint}`),
-        ]
-      : []),
-  ];
-}
-
-function describeCluster(cluster: ClusterView): OutputLines {
-  const keys = labelKeysOf(cluster.nodes);
-  const rows = cluster.nodes.map((node) => [
-    node.name,
-    clientEndpointOf(node),
-    conditionOf(node),
-    node.sample === null ? null : formatBallot(node.sample.promised),
-    // Cap at the node's position when the leader was sampled, so that a later sample does not show it ahead of the leader.
-    ...[node.sample?.decidedUpTo, node.sample?.appliedUpTo].map((slot) =>
-      slot === undefined ? null : Math.min(slot, node.position?.slot ?? slot),
-    ),
-    node.behindSlots,
-    reachedBy(cluster, node.memberSlot),
-    ...keys.map((key) => labelOf(node, key) ?? null),
-  ]);
-  return [
-    ...verdictLines(cluster),
-    ...stoppedLines(cluster),
-    leaderLine(cluster),
-    ...placementLines(cluster),
-    ...certificatesLine(cluster),
-    ...keysLine(cluster),
-    ...backupLines(cluster),
-    ...lossLines(cluster),
-    ...notAppliedLines(cluster),
-    ...largeWritesLine(cluster),
-    ...alertsLine(cluster),
-    ...(cluster.cautions ?? []).flatMap((caution) => [
-      `caution: ${caution.cause} ${caution.nextStep}`,
-      ...remedyHintsFor(caution).map((hint) => `  ${hint}`),
-    ]),
-    formatGrid(['node', 'clients', 'condition', 'promised', 'decided', 'applied', 'behind', 'probes', ...keys], rows),
-  ];
+function describeClusters(clusters: readonly ClusterView[], hosts: readonly HostView[]): Report | OutputLines {
+  const [only] = clusters;
+  if (only === undefined) return 'No clusters yet.';
+  if (!isShortForm()) return joinParagraphs(clusters.map(describeCluster));
+  if (clusters.length === 1) return statusReport(only, hosts);
+  // The cluster that needs attention comes first.
+  const sorted = LEVELS.flatMap((level) => clusters.filter(({ health }) => health.level === level));
+  return joinParagraphs(sorted.map((cluster) => linesOfReport(statusReport(cluster, hosts))));
 }

@@ -1,0 +1,60 @@
+import { expect, it } from 'vitest';
+import type { ClusterView } from '../../contract/model.ts';
+import { type Change, NOW, observedExample } from '../../engine/monitoring/status/observed-under-test.ts';
+import { clusterView } from '../../engine/monitoring/status/views.ts';
+import { renderLines } from '../lines.ts';
+import { linesOfReport } from '../report.ts';
+import { statusReport } from './status-report.ts';
+
+const DAY_MS = 86_400_000;
+const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
+const alone = { quorumConnected: false, believedLeader: 0, role: 'follower' } as const;
+const overdue = { condition: 'backupOverdue', text: 'The backup is overdue.', nextStep: 'Test it.' } as const;
+const failing = { backups: { lastAtUnixMs: NOW - DAY_MS, lookedAtUnixMs: NOW, isSettled: true, trouble: overdue } };
+
+function viewOf(change: Record<number, Change> = {}, certificatesExpireAtUnixMs = NOW + 300 * DAY_MS): ClusterView {
+  const view = clusterView({ ...observedExample({ voters: 3, change }), certificatesExpireAtUnixMs });
+  return { ...view, keys: { authorityKey: 'onlyHere', replacement: null } };
+}
+
+const shown = (view: ClusterView) => renderLines(linesOfReport(statusReport(view, [])));
+
+it('begins with the verdict, and only counts standing suggestions', () => {
+  const lines = shown(viewOf());
+  expect(lines[0]).toMatch(/^orders: Ready for writes\. 3 of 3 nodes work/);
+  expect(lines[2]).toMatch(/^node +host +role +lag +disk +version$/);
+  expect(lines.at(-1)).toMatch(/^\d suggestions?: .*status orders --verbose$/);
+  expect(lines.join()).not.toMatch(/CA key|ballot/);
+});
+
+it('shows an overdue backup and a certificate that expires soon, each once', () => {
+  const text = shown(viewOf({ 1: { sample: failing } }, NOW + DAY_MS)).join('\n');
+  expect(text.match(/The backup is overdue/g)).toHaveLength(1);
+  expect(text.match(/Certificates expire on/g)).toHaveLength(1);
+  expect(text).toMatch(/^next: Replace the certificates\.\n.*rotate-certificates orders$/m);
+});
+
+it('has one next step during an outage, and nothing about backups, keys or certificates', () => {
+  const view = viewOf({ 1: { sample: { ...alone, ...failing } }, 2: stopped, 3: stopped }, NOW + DAY_MS);
+  expect(view.health.detail).toMatch(/Certificates expire/);
+  expect(view.health.detail).toMatch(/overdue/);
+  const lines = shown(view);
+  expect(lines[0]).toMatch(/^orders: Writes have stopped/);
+  expect(lines.filter((line) => line.startsWith('next:'))).toEqual([lines[1]]);
+  expect(lines.join()).not.toMatch(/backup|key|certificate|suggestion/i);
+});
+
+it('gives the command for an apply once, however many risks it resolves', () => {
+  const remedies = [{ kind: 'applyPlan', cluster: 'orders' }] as const;
+  const cautions = (['dutiesMissing', 'drivesUnread', 'backupFolder'] as const).map((kind) => ({
+    kind,
+    nodeIds: [],
+    cause: `Risk of ${kind}.`,
+    nextStep: 'Apply the plan.',
+    remedies,
+  }));
+  const text = shown({ ...viewOf(), cautions }).join('\n');
+  expect(text.match(/^warning: Risk of/gm)).toHaveLength(3);
+  expect(text.match(/Apply the plan/g)).toHaveLength(1);
+  expect(text.match(/cluster apply orders/g)).toHaveLength(1);
+});

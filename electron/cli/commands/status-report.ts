@@ -1,0 +1,168 @@
+/** A cluster's status at a glance: the verdict, one next step, the nodes and the last backup. */
+import {
+  formatDuration,
+  formatPercent,
+  pluralize,
+  pluralizeWithCommas,
+  roundDuration,
+} from '../../../cluster-node/shared/contract/common/wording.ts';
+import { labelKeysOf, labelOf } from '../../contract/labels.ts';
+import {
+  type ClusterView,
+  type FaultView,
+  type HostView,
+  mayBeActiveFault,
+  type NodeView,
+} from '../../contract/model.ts';
+import type { Remedy } from '../../contract/remedies.ts';
+import { couldArchiveLog, describeDataAtRisk, takesBackups } from '../../contract/scheduled-backups.ts';
+import { dataDiskUsedRatio, lagSlotsOf } from '../../shared/node-figures.ts';
+import { formatZonedTime } from '../../shared/times.ts';
+import { remedyHintsFor } from '../hints.ts';
+import { indented, labelledLines, type OutputLines } from '../lines.ts';
+import type { Report } from '../report.ts';
+import { formatSynodCommand } from '../rerun-command.ts';
+import { recoverCommandHint } from '../stopped.ts';
+import { formatGrid } from '../table.ts';
+import { conditionOf, notAppliedOf, stoppedLines } from './status-text.ts';
+
+/** Something that does not affect the health yet, but needs attention. */
+interface Risk {
+  readonly text: string;
+  readonly nextStep?: string | undefined;
+  readonly remedies?: readonly Remedy[] | undefined;
+  /** It follows from how the cluster was installed, so an operator may have accepted it. */
+  readonly isStanding?: boolean;
+}
+
+export function statusReport(cluster: ClusterView, hosts: readonly HostView[]): Report {
+  const { name, health } = cluster;
+  const isOutage = health.level === 'bad' || health.level === 'unknown';
+  const points = pointsOf(cluster, isOutage);
+  const margin = health.level === 'ok' ? points.splice(0, 1) : [];
+  const risks = isOutage ? [] : risksOf(cluster);
+  const step = nextStepLines(cluster);
+  // If the health needs no step, the first risk gets it. The advice for the other risks counts as suggestions.
+  const first = step.length === 0 ? risks.find(({ isStanding }) => !isStanding) : undefined;
+  const others = risks.filter((risk) => risk !== first);
+  const advice = new Set(others.flatMap(({ nextStep }) => (nextStep === first?.nextStep ? [] : (nextStep ?? []))));
+  const suggestions = countStandingSuggestions(cluster) + advice.size;
+  const more = `${pluralize(suggestions, 'suggestion')}: ${formatSynodCommand(['status', name, '--verbose'])}`;
+  const footer = isOutage ? [] : [...backupLine(cluster), ...(suggestions === 0 ? [] : [more])];
+  return {
+    outcome: [`${name}: ${health.headline}`, ...margin].join(' '),
+    next: first ? riskWithStep(first) : step,
+    details: [
+      points.map((point) => `- ${point}`),
+      stoppedLines(cluster),
+      cluster.faults.filter(mayBeActiveFault).map(faultLine),
+      others.map(({ text }) => `warning: ${text}`),
+      '',
+      nodeTable(cluster, hosts),
+      footer.length === 0 ? [] : ['', footer],
+    ],
+  };
+}
+
+/** During an outage, backups and certificates that are still valid can wait. */
+function pointsOf(
+  { health: { detail, points = [detail] }, diagnoses = [], backups }: ClusterView,
+  isOutage: boolean,
+): string[] {
+  const expiring = diagnoses.filter(({ kind }) => kind === 'certificatesExpiring').map(({ cause }) => cause);
+  const postponed = isOutage ? [...expiring, ...(backups?.trouble ? [backups.trouble.text] : [])] : [];
+  return points.filter((point) => !postponed.some((text) => point.includes(text)));
+}
+
+const faultLine = ({ title, healsAtUnixMs }: FaultView) => `fault: ${title}, until ${formatZonedTime(healsAtUnixMs)}`;
+
+function nextStepLines(cluster: ClusterView): string[] {
+  const { wayOut, health } = cluster;
+  if (wayOut === undefined) return [...remedyHintsFor(health), ...recoverCommandHint(cluster)];
+  const commands = [...remedyHintsFor(wayOut), ...recoverCommandHint(cluster)];
+  return [...labelledLines('next: ', wayOut.nextStep), ...indented(commands)];
+}
+
+function riskWithStep({ text, nextStep, remedies }: Risk): string[] {
+  return [`warning: ${[text, nextStep].filter(Boolean).join(' ')}`, ...indented(remedyHintsFor({ remedies }))];
+}
+
+/** Leaves out what the health or its next step already says. */
+function risksOf(cluster: ClusterView): Risk[] {
+  const { name, health, wayOut, backups, cautions = [], unfinished, remedies, leaderSite, alerts } = cluster;
+  const notApplied = notAppliedOf(cluster);
+  const { loss } = backups ?? {};
+  const isUnrestorable = loss?.kind === 'unknown' && loss.cause !== undefined && loss.cause !== 'notVerifiedYet';
+  const all: (Risk | false | null | undefined)[] = [
+    ...unfinished.map((text) => ({ text, remedies })),
+    backups?.trouble,
+    backups?.problem,
+    backups?.warning !== undefined && { text: backups.warning },
+    isUnrestorable && { text: `Data at risk if all hosts are lost: ${describeDataAtRisk(loss, Date.now())}.` },
+    health.overload && { ...health.overload, remedies: [{ kind: 'showClients', cluster: name }] },
+    ...cautions
+      // The next step ends a maintenance, and the settings that are not applied are named below.
+      .filter(({ kind }) => !(kind === 'maintenance' && cluster.change?.state === 'maintenance' && wayOut?.isOfChange))
+      .filter(({ kind }) => !(kind === 'dutiesMissing' && notApplied !== null))
+      .map((caution) => ({ ...caution, text: caution.cause, isStanding: caution.kind === 'downAfterReboot' })),
+    notApplied !== null && {
+      text: `Not yet applied: ${notApplied}.`,
+      remedies: [{ kind: 'applyPlan', cluster: name }],
+    },
+    leaderSite?.isThere === false && leaderSite,
+    health.level === 'ok' &&
+      Boolean(alerts?.firing?.length) && { text: `Firing: ${alerts?.firing?.map(({ title }) => title).join('; ')}.` },
+  ];
+  const isSaid = ({ text }: Risk) => health.detail.includes(text) || text === wayOut?.nextStep;
+  const risks = all.flatMap((risk) => (risk && !isSaid(risk) ? [risk] : []));
+  return [...Map.groupBy(risks, ({ text }) => text).values()].flatMap((same) => same.slice(0, 1));
+}
+
+/** Each of these has a line in the full form. */
+function countStandingSuggestions(cluster: ClusterView): number {
+  const { keys, backups, survival = [] } = cluster;
+  return [
+    keys !== undefined && keys.authorityKey !== 'copied',
+    backups?.inEffect !== undefined && (!takesBackups(backups) || backups.loss?.kind === 'everything'),
+    couldArchiveLog(cluster),
+    ...survival.map(({ stopsWrites }) => stopsWrites.length > 0),
+  ].filter(Boolean).length;
+}
+
+function backupLine({ backups }: ClusterView): string[] {
+  if (backups?.inEffect === undefined) return [];
+  if (!takesBackups(backups)) return ['Scheduled backups are off.'];
+  const { lastAtUnixMs: last, inEffect, loss } = backups;
+  if (last === null) return ['No scheduled backup has been taken yet.'];
+  if (last === undefined) return ['The time of the last backup is unknown.'];
+  const age = formatDuration(Math.max(1000, roundDuration(Date.now() - last)));
+  const isOnlyOnHosts = loss?.kind === 'everything' || inEffect.every(({ handling }) => handling?.location === null);
+  const location = inEffect.find(({ handling }) => handling?.location)?.handling?.location;
+  return [
+    `Last backup ${age} ago${isOnlyOnHosts ? ', on the hosts only' : location ? `, destination ${location}` : ''}.`,
+  ];
+}
+
+function nodeTable({ nodes }: ClusterView, hosts: readonly HostView[]): OutputLines {
+  const keys = labelKeysOf(nodes);
+  const rows = nodes.map((node) => {
+    const host = hosts.find(({ hostId }) => hostId === node.hostId);
+    const used = dataDiskUsedRatio(host?.sample ?? null);
+    return [
+      node.name,
+      host?.name ?? node.address,
+      conditionOf(node),
+      describeLag(node),
+      used === null ? null : formatPercent(used),
+      node.sample?.version ?? null,
+      ...keys.map((key) => labelOf(node, key) ?? null),
+    ];
+  });
+  return formatGrid(['node', 'host', 'role', 'lag', 'disk', 'version', ...keys], rows);
+}
+
+function describeLag(node: NodeView): string | null {
+  const slots = lagSlotsOf(node);
+  if (slots === null) return null;
+  return slots === 0 ? 'in sync' : `${pluralizeWithCommas(slots, 'slot')} behind`;
+}

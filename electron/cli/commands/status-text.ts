@@ -1,0 +1,215 @@
+/** A cluster's status in full, for a pipe and for `--verbose`. Scripts read these lines. */
+import { formatBallot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { isProbeFailure, type ProbePathState } from '../../../cluster-node/shared/contract/clients/probes.ts';
+import { formatDuration, roundDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { describeAuthor } from '../../contract/authors.ts';
+import { labelKeysOf, labelOf } from '../../contract/labels.ts';
+import type { ClusterView, NodeView } from '../../contract/model.ts';
+import { withoutStartOrHealRemedies } from '../../contract/remedies.ts';
+import {
+  couldArchiveLog,
+  describeActiveBackupSchedule,
+  describeDataAtRisk,
+  describeBackupSchedule,
+  takesBackups,
+  ENABLE_ARCHIVING_ADVICE,
+} from '../../contract/scheduled-backups.ts';
+import { pendingSettingsOf } from '../../contract/settings.ts';
+import { formatSynodCommand } from '../rerun-command.ts';
+import { remedyHintsFor } from '../hints.ts';
+import { type OutputLines } from '../lines.ts';
+import { isTerminal } from '../output.ts';
+import { recoverCommandHint } from '../stopped.ts';
+import { formatGrid } from '../table.ts';
+import { formatInstant } from '../times.ts';
+
+export function leaderOf({ nodes, leader, quorum }: ClusterView): string {
+  return (
+    nodes.find(({ nodeId }) => nodeId === leader?.nodeId)?.name ?? (quorum.tolerates === null ? 'unknown' : 'none')
+  );
+}
+
+function leaderLine(cluster: ClusterView): string {
+  const { leader } = cluster;
+  const ballot = leader && ` under ballot ${formatBallot(leader.ballot)}, by ${leader.believedBy} of ${leader.asked}`;
+  // Piped output keeps the label of earlier releases, because scripts search for it.
+  return `${isTerminal('stdout') ? 'leader' : 'believed leader'}: ${leaderOf(cluster)}${ballot ?? ''}`;
+}
+
+function placementLines({ survival = [], leaderSite }: ClusterView): string[] {
+  return [
+    ...(leaderSite
+      ? [`leader site: ${leaderSite.text}`, ...remedyHintsFor(leaderSite).map((hint) => `  ${hint}`)]
+      : []),
+    ...survival.map(({ text }) => `survival: ${text}`),
+  ];
+}
+
+function certificatesLine({ certificatesExpireAtUnixMs: expireAt }: ClusterView): string[] {
+  if (expireAt === null) return [];
+  const date = new Date(expireAt).toISOString().slice(0, 10);
+  return [`certificates: ${expireAt < Date.now() ? 'expired on' : 'valid until'} ${date}`];
+}
+
+/**
+ * How many probes reach the node's client port, such as "3 of 3", plus the number of unmonitored paths. null: no probe
+ * has run.
+ */
+function reachedBy({ clients }: ClusterView, memberSlot: number): string | null {
+  const states = (clients?.paths ?? []).filter(({ to }) => to === memberSlot).map(({ state }) => state);
+  const count = (isCounted: (state: ProbePathState) => boolean) => states.filter(isCounted).length;
+  const [ok, broken, closed] = [
+    count((one) => one === 'ok'),
+    count(isProbeFailure),
+    count((one) => one === 'notWatched'),
+  ];
+  if (ok + broken === 0) return closed === 0 ? null : 'not monitored';
+  return `${ok} of ${ok + broken}${closed === 0 ? '' : `, ${closed} not monitored`}`;
+}
+
+export function conditionOf({ condition, standing, isVouchedFor }: NodeView): string {
+  if (isVouchedFor) return 'working, according to peers';
+  return standing === 'voter' ? condition : `${condition}, ${standing}`;
+}
+
+export function stoppedLines({ nodes }: ClusterView): string[] {
+  return nodes.flatMap(({ name, stoppedBy }) => {
+    if (stoppedBy === undefined) return [];
+    const why = stoppedBy.why === null ? '' : `: ${stoppedBy.why}`;
+    return `stopped: ${name} by ${describeAuthor(stoppedBy)} at ${formatInstant(stoppedBy.atUnixMs)}${why}`;
+  });
+}
+
+function keysLine({ keys, name }: ClusterView): string[] {
+  if (keys?.authorityKey === 'missing') return ['keys: the CA key is not on this computer'];
+  if (keys?.authorityKey !== 'onlyHere') return [];
+  const command = formatSynodCommand(['cluster', 'export-keys', name, '--out', `${name}.keys`]);
+  return [`keys: this computer has the only copy of the CA key; export it: ${command}`];
+}
+
+/** The settings that await an apply. null: none. */
+export function notAppliedOf(cluster: ClusterView): string | null {
+  const schedule = cluster.backups?.notApplied;
+  const settings = pendingSettingsOf(cluster);
+  // Without a changed setting, a node may still have missed a change of its duties.
+  const wanted = settings.join(', ') || (schedule && `backups ${describeBackupSchedule(schedule)}`);
+  return !wanted || cluster.isBehind ? null : wanted;
+}
+
+function notAppliedLines(cluster: ClusterView): string[] {
+  const wanted = notAppliedOf(cluster);
+  const hints = remedyHintsFor({ remedies: [{ kind: 'applyPlan', cluster: cluster.name }] });
+  return wanted === null ? [] : [`not yet applied: ${wanted}. ${hints.join()}`];
+}
+
+function backupLines({ name, backups }: ClusterView): string[] {
+  if (backups?.inEffect === undefined) return [];
+  if (!takesBackups(backups)) {
+    const hints = backups.notApplied ? [] : remedyHintsFor({ remedies: [{ kind: 'scheduleBackups', cluster: name }] });
+    return [['backups: off.', ...hints].join(' ')];
+  }
+  const { lastAtUnixMs: last, trouble } = backups;
+  const age = last ? `${formatDuration(Math.max(1000, roundDuration(Date.now() - last)))} ago` : 'unknown';
+  const line = `backups: ${last === null ? 'none yet' : `last successful backup ${age}`}; ${describeActiveBackupSchedule(backups)}`;
+  if (!trouble) return backups.warning ? [line, `  Warning: ${backups.warning}`] : [line];
+  return [
+    line,
+    `  ${trouble.text} ${trouble.nextStep}`,
+    `  To test them: ${formatSynodCommand(['backup', 'test', name])}`,
+  ];
+}
+
+function lossLines(cluster: ClusterView): string[] {
+  const { name, backups: { loss, isLogSent, problem, trouble } = {} } = cluster;
+  if (loss === undefined) return [];
+  const line = `data at risk if all hosts are lost: ${describeDataAtRisk(loss, Date.now())}${isLogSent && !trouble && loss.kind === 'since' ? '; log archiving is on' : ''}`;
+  if (problem && problem.text !== trouble?.text) return [line, `  ${problem.text} ${problem.nextStep}`];
+  if (isTerminal('stdout') && loss.kind === 'everything' && loss.cause === 'noStore')
+    return [
+      line,
+      `  To set a destination: ${formatSynodCommand(['backup', 'configure', name, '--to', 'DESTINATION'])}`,
+    ];
+  if (!couldArchiveLog(cluster)) return [line];
+  return [
+    line,
+    `  ${ENABLE_ARCHIVING_ADVICE} To turn it on: ${formatSynodCommand(['cluster', 'configure', name, '--record-changes', 'on'])}`,
+  ];
+}
+
+function largeWritesLine({ nodes }: ClusterView): string[] {
+  const wereMade = nodes.some(({ sample }) => sample?.hasLargeWrites);
+  return wereMade
+    ? ['large writes: used, so the cluster cannot be downgraded to a release that does not support them']
+    : [];
+}
+
+function alertsLine({ alerts }: ClusterView): string[] {
+  if (!alerts?.receivers.length) return [];
+  const firing = alerts.firing === null ? 'unknown' : alerts.firing.map(({ title }) => title).join('; ') || 'nothing';
+  return [`alerts: to ${alerts.receivers.map(({ name }) => name).join(', ')}; firing: ${firing}`];
+}
+
+function verdictLines(cluster: ClusterView): string[] {
+  const { name, clusterId, health, wayOut, change } = cluster;
+  const { headline, detail, level, points = [detail] } = health;
+  const head = `${name} (${clusterId}): ${headline}`;
+  // Unfinished changes and maintenance have lines of their own.
+  const isReportedBelow = wayOut?.isOfChange && change?.state !== 'running' && change?.state !== 'unapplied';
+  const first = isReportedBelow ? [] : (wayOut?.remedies ?? []);
+  const others = change?.state === 'blocking' ? [] : withoutStartOrHealRemedies(health.remedies);
+  const below = remedyHintsFor(cluster);
+  return [
+    ...(level === 'ok' && points.length === 1
+      ? [`${head} ${detail}`]
+      : [head, ...points.map((point) => `  - ${point}`)]),
+    ...(wayOut && !isReportedBelow ? [`next: ${wayOut.nextStep.replaceAll('\n', ' ')}`] : []),
+    ...remedyHintsFor({ remedies: [...first, ...others] })
+      .filter((hint) => !below.includes(hint))
+      .map((hint) => `  ${hint}`),
+    ...recoverCommandHint(cluster),
+    ...cluster.unfinished.map((sentence) => `unfinished: ${sentence}`),
+    ...below.map((hint) => `  ${hint}`),
+    ...(health.overload
+      ? [
+          `load: ${health.overload.text} ${health.overload.nextStep}`,
+          ...remedyHintsFor({ remedies: [{ kind: 'showClients', cluster: name }] }).map((hint) => `  ${hint}`),
+        ]
+      : []),
+  ];
+}
+
+export function describeCluster(cluster: ClusterView): OutputLines {
+  const keys = labelKeysOf(cluster.nodes);
+  const rows = cluster.nodes.map((node) => [
+    node.name,
+    clientEndpointOf(node),
+    conditionOf(node),
+    node.sample === null ? null : formatBallot(node.sample.promised),
+    // Cap at the node's position when the leader was sampled, so that a later sample does not show it ahead of the leader.
+    ...[node.sample?.decidedUpTo, node.sample?.appliedUpTo].map((slot) =>
+      slot === undefined ? null : Math.min(slot, node.position?.slot ?? slot),
+    ),
+    node.behindSlots,
+    reachedBy(cluster, node.memberSlot),
+    ...keys.map((key) => labelOf(node, key) ?? null),
+  ]);
+  return [
+    ...verdictLines(cluster),
+    ...stoppedLines(cluster),
+    leaderLine(cluster),
+    ...placementLines(cluster),
+    ...certificatesLine(cluster),
+    ...keysLine(cluster),
+    ...backupLines(cluster),
+    ...lossLines(cluster),
+    ...notAppliedLines(cluster),
+    ...largeWritesLine(cluster),
+    ...alertsLine(cluster),
+    ...(cluster.cautions ?? []).flatMap((caution) => [
+      `caution: ${caution.cause} ${caution.nextStep}`,
+      ...remedyHintsFor(caution).map((hint) => `  ${hint}`),
+    ]),
+    formatGrid(['node', 'clients', 'condition', 'promised', 'decided', 'applied', 'behind', 'probes', ...keys], rows),
+  ];
+}
