@@ -1,9 +1,8 @@
 /** Checks whether hosts are suitable for nodes, tests the connections between them, and fixes problems. */
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { type HostCheckResult, hostCheckTitle, type LinkCheckResult } from '../../contract/checks.ts';
-import type { HostView } from '../../contract/model.ts';
+import { hostCheckTitle, type LinkCheckResult } from '../../contract/checks.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { formatSynodCommand } from '../rerun-command.ts';
+import { formatSynodCommand, optionToArgv } from '../rerun-command.ts';
 import { defineCommand, type OptionValues } from '../command.ts';
 import { requireConsent } from '../consent.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
@@ -13,7 +12,9 @@ import { withWaitIndicator } from '../progress.ts';
 import { remedyHintsFor } from '../hints.ts';
 import { type OutputLines, labelledLines, joinParagraphs } from '../lines.ts';
 import { millisecondsParser, portOption, yesOption } from '../options.ts';
+import { print } from '../output.ts';
 import { formatGrid } from '../table.ts';
+import { type CheckedHost, type CheckedHosts, hostCheckReport } from './host-check-report.ts';
 
 const options = {
   '--data-dir <dir>': "data directory to check (default: the SSH user's home directory)",
@@ -32,11 +33,6 @@ const options = {
   ...yesOption,
 };
 type CheckOptions = OptionValues<typeof options>;
-
-interface CheckedHost {
-  readonly host: HostView;
-  readonly items: readonly HostCheckResult[];
-}
 
 export const hostCheckCommand = defineCommand('host check <hosts...>', {
   about: 'check whether hosts and their network are suitable for running nodes; exit with code 1 if not',
@@ -58,7 +54,11 @@ export const hostCheckCommand = defineCommand('host check <hosts...>', {
     let report = await check();
     if (given.fix !== undefined && (await putRight(client, report.hosts, given.fix, given))) report = await check();
     const ok = [...report.hosts.flatMap(({ items }) => items), ...report.links].every((one) => one.verdict !== 'fail');
-    printResult(given, { ok, ...report }, () => describe(report, given));
+    const ports = portOptionsOf(given);
+    printResult(given, { ok, ...report }, () => ({
+      ...hostCheckReport(report, ports),
+      full: () => describe(report, ports),
+    }));
   },
 });
 
@@ -81,9 +81,9 @@ async function putRight(
   }
   for (const { host, fix } of fixable) {
     printNote(`${host.name}: ${fix.title}. Commands, run as root:`);
-    for (const command of fix.commands) printNote(...labelledLines('  ', command));
+    printScript(fix.commands);
     printNote('To undo:');
-    for (const command of fix.undo) printNote(...labelledLines('  ', command));
+    printScript(fix.undo);
   }
   await requireConsent({ yes }, { what: 'Nothing was run.', question: 'Run these commands?' });
   for (const { host, fix } of fixable) {
@@ -94,14 +94,22 @@ async function putRight(
   return true;
 }
 
-function describe(
-  report: { hosts: readonly CheckedHost[]; links: readonly LinkCheckResult[] },
-  { peerPort, clientPort }: CheckOptions,
-): OutputLines {
-  const ports = [
-    ...(peerPort ? ['--peer-port', `${peerPort}`] : []),
-    ...(clientPort ? ['--client-port', `${clientPort}`] : []),
+function printScript(commands: readonly string[]): void {
+  print(
+    commands.map((command) => labelledLines('  ', command)),
+    'stderr',
+  );
+}
+
+function portOptionsOf({ peerPort, clientPort }: CheckOptions): string[] {
+  return [
+    ...optionToArgv('--peer-port', peerPort?.toString()),
+    ...optionToArgv('--client-port', clientPort?.toString()),
   ];
+}
+
+/** The full form: a table for each host. */
+function describe(report: CheckedHosts, ports: readonly string[]): OutputLines {
   const parts = report.hosts.map((checked) => describeHost(checked, report.hosts.length > 1, ports));
   if (report.links.length > 0) parts.push(describeLinks(report));
   return joinParagraphs(parts);
@@ -123,13 +131,7 @@ function describeHost({ host, items }: CheckedHost, isBrief: boolean, ports: rea
 /**
  * A table of connections from rows to columns, with the worst result of the ports. Then a description of each problem.
  */
-function describeLinks({
-  hosts,
-  links,
-}: {
-  hosts: readonly CheckedHost[];
-  links: readonly LinkCheckResult[];
-}): OutputLines {
+function describeLinks({ hosts, links }: CheckedHosts): OutputLines {
   const nameOf = new Map(hosts.map(({ host }) => [host.hostId, host.name]));
   const called = hosts.filter(({ host }) => links.some((link) => link.toHostId === host.hostId));
   const rows = called.map(({ host: from }) => [
