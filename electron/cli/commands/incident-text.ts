@@ -96,44 +96,46 @@ function headlineOf(explanation: IncidentExplanation): string {
   return timeline.length === 0 || explanation.verdict === 'quiet' ? explanation.sentence : title;
 }
 
-const headOf = ({ title, text }: CauseFinding) => `${title}: ${text}`;
+export const headOf = ({ title, text }: CauseFinding) => `${title}: ${text}`;
 const figureLine = ({ label, value, note }: IncidentReport['figures'][number]) =>
   `${label}: ${value}${note && ` (${note})`}`;
 const timelineLine = ({ atUnixMs, text }: IncidentReport['timeline'][number]) =>
   `${formatZonedTime(atUnixMs)}  ${text}`;
 
-export function incidentDetails(explanation: IncidentExplanation): OutputLines {
+/** The lines of each section, by its title. */
+export function incidentSections(explanation: IncidentExplanation) {
   const { ruledOut, notKnown, remedies } = explanation;
-  const { figures, timeline } = incidentReportIn(explanation);
+  const report = incidentReportIn(explanation);
   const { reasons, consequences, others, todo } = incidentFindingsByRole(explanation);
-  const doubts = textSection('Not known', [...notKnown, ...remedyHintsFor({ remedies })]);
+  return {
+    Effect: report.figures.map(figureLine),
+    Clients: clientExperienceLines(report),
+    Timeline: report.timeline.map(timelineLine),
+    Causes: reasons.flatMap(causeLines),
+    'What the fault did': consequences.flatMap(causeLines),
+    'What to do': todo.flatMap(todoLines),
+    'What changed': signalChangeLines(report),
+    'Also in this period': others.flatMap((one) => [...causeLines(one), ...indented(todoLines(one))]),
+    'Not known': [...notKnown, ...remedyHintsFor({ remedies })],
+    'Ruled out': ruledOut.map(({ title, text }) => `${title}: ${text}`),
+  };
+}
+
+export function incidentDetails(explanation: IncidentExplanation): OutputLines {
+  const sections = incidentSections(explanation);
+  // Without a cause, what is not known comes first.
+  const ordered = sections.Causes.length === 0 ? Object.assign({ 'Not known': [] }, sections) : sections;
   return joinParagraphs([
     headlineOf(explanation),
-    ...(reasons.length === 0 ? doubts : []),
-    ...textSection('Effect', figures.map(figureLine)),
-    ...textSection('Clients', clientExperienceLines(incidentReportIn(explanation))),
-    ...textSection('Timeline', timeline.map(timelineLine)),
-    ...textSection('Causes', reasons.flatMap(causeLines)),
-    ...textSection('What the fault did', consequences.flatMap(causeLines)),
-    ...textSection('What to do', todo.flatMap(todoLines)),
-    ...textSection('What changed', signalChangeLines(incidentReportIn(explanation))),
-    ...textSection(
-      'Also in this period',
-      others.flatMap((one) => [...causeLines(one), ...indented(todoLines(one))]),
-    ),
-    ...(reasons.length === 0 ? [] : doubts),
-    ...textSection(
-      'Ruled out',
-      ruledOut.map(({ title, text }) => `${title}: ${text}`),
-    ),
+    ...Object.entries(ordered).flatMap(([title, lines]) => textSection(title, lines)),
   ]);
 }
 
-function causeLines({ title, text, evidence }: CauseFinding): string[] {
+export function causeLines({ title, text, evidence }: CauseFinding): string[] {
   return [`${title}: ${text}`, ...indented(evidence.map((one) => one.text))];
 }
 
-function todoLines({ nextStep, remedies }: CauseFinding): string[] {
+export function todoLines({ nextStep, remedies }: CauseFinding): string[] {
   return nextStep === undefined ? [] : [nextStep, ...remedyHintsFor({ remedies })];
 }
 

@@ -38,10 +38,11 @@ import {
   integerParser,
 } from '../options.ts';
 import { formatTable } from '../table.ts';
-import { incidentDetails, textSection, incidentSummary } from './incident-text.ts';
+import { incidentReport } from './incident-report.ts';
+import { incidentDetails, incidentSections, textSection, incidentSummary } from './incident-text.ts';
 
 const formOptions = {
-  '--details': 'print the full report, including the causes that were ruled out',
+  '--details': 'also print all events, and the causes that were ruled out',
   '--markdown': 'print the report as Markdown, for example for a ticket',
 } as const;
 type Form = GlobalOptions & { readonly markdown?: boolean | undefined; readonly details?: boolean | undefined };
@@ -83,7 +84,7 @@ export const incidentCommands = [
     },
   }),
   defineCommand('incident show <id>', {
-    about: "show an incident's symptoms, cause, events, actions and notes",
+    about: "show an incident's cause, what to do, its timeline and the evidence",
     options: formOptions,
     isOnDemand: true,
     prepare: refuseTwoForms,
@@ -207,21 +208,37 @@ async function show(client: EngineClient, id: string, options: Form): Promise<vo
     return printResult(options, {}, () => asMarkdown(explanation, cluster?.name ?? explanation.clusterId, incident));
   }
   const { events = [], actions = [], notes = [] } = period ? await client.incidents.happenings(period) : {};
-  printResult(options, { incident, explanation, events, actions, notes }, () =>
+  const renewal = isToRenew ? [certificateRenewalRemedy(cluster.name, cluster.keys)] : [];
+  const symptoms = (incident.symptoms ?? []).flatMap(symptomLines);
+  const unrecorded =
+    cluster === undefined && explanation === null
+      ? ["The incident's cluster is no longer in the fleet, so there are no recordings."]
+      : [];
+  const full = () =>
     joinParagraphs([
       formatTable([incident], incidentColumns) ?? [],
       incident.text,
-      ...(isToRenew ? remedyHintsFor({ remedies: [certificateRenewalRemedy(cluster.name, cluster.keys)] }) : []),
-      ...textSection('Symptoms', (incident.symptoms ?? []).flatMap(symptomLines)),
-      ...(cluster === undefined && explanation === null
-        ? ["The incident's cluster is no longer in the fleet, so there are no recordings."]
-        : []),
+      ...remedyHintsFor({ remedies: renewal }),
+      ...textSection('Symptoms', symptoms),
+      ...unrecorded,
       ...(explanation === null
         ? []
         : [incidentDetails(options.details ? explanation : { ...explanation, ruledOut: [] })]),
       ...textSection('Events', chronicle({ events, actions, notes })),
-    ]),
-  );
+    ]);
+  const remedies = isToRenew || !cluster ? renewal : [{ kind: 'showStatus', cluster: cluster.name } as const];
+  const more = options.details
+    ? {
+        ...(explanation && { 'Ruled out': incidentSections(explanation)['Ruled out'] }),
+        Symptoms: symptoms,
+        Events: chronicle({ events, actions, notes }),
+      }
+    : { 'Actions and notes': chronicle({ events: [], actions, notes }) };
+  printResult(options, { incident, explanation, events, actions, notes }, () => ({
+    ...incidentReport({ incident, explanation, remedies, more }, Date.now()),
+    notes: unrecorded,
+    full,
+  }));
 }
 
 const incidentColumns: TableColumns<Incident> = {

@@ -1,0 +1,44 @@
+import { expect, it } from 'vitest';
+import type { Incident } from '../../contract/incidents.ts';
+import { explainIncident } from '../../engine/incidents/causes/explain.ts';
+import { at, calmDown, end, facts } from '../../engine/incidents/causes/records-under-test.ts';
+import { renderLines } from '../lines.ts';
+import { linesOfReport } from '../report.ts';
+import { incidentReport } from './incident-report.ts';
+
+const incident = {
+  incidentId: 7,
+  title: 'node-3 of orders is down',
+  text: 'It does not run.',
+  beganAtUnixMs: at(20),
+  endedAtUnixMs: at(32),
+} as Incident;
+
+function shown(given: Partial<Parameters<typeof incidentReport>[0]>): string[] {
+  const report = incidentReport({ incident, explanation: null, remedies: [], more: {}, ...given }, at(50));
+  return renderLines(linesOfReport(report), 80);
+}
+
+it('has the title, the duration, the cause and what to do in the first five lines, however long the cause is', () => {
+  calmDown();
+  end(3, 'killed');
+  const explanation = explainIncident(facts);
+  for (const padding of ['', ' and so on'.repeat(30)]) {
+    const causes = explanation.causes.map((one) => ({ ...one, text: one.text + padding }));
+    const lines = shown({ explanation: { ...explanation, causes } });
+    expect(lines.slice(0, 5).join('\n')).toMatch(
+      /^Incident 7: node-3 of orders is down\nIt began .* lasted .*12 s, and is over\.\nCause: .*\nWhat to do: /s,
+    );
+    expect(lines.filter((line) => /^(Timeline|Evidence)$/.test(line))).toEqual(['Timeline', 'Evidence']);
+    expect(lines.join('').replaceAll(' ', '')).toContain(causes[0]?.text.replaceAll(' ', ''));
+  }
+});
+
+it('points to the status if an open incident has no explanation', () => {
+  const remedies = [{ kind: 'showStatus', cluster: 'orders' }] as const;
+  expect(shown({ incident: { ...incident, endedAtUnixMs: null }, remedies }).slice(1)).toEqual([
+    expect.stringMatching(/ and has been open for 30 s\.$/),
+    'It does not run.',
+    expect.stringMatching(/^To see the status: .*cluster status orders$/),
+  ]);
+});
