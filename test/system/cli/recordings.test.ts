@@ -1,0 +1,187 @@
+/**
+ * A cluster's life at a real terminal. `recordings/` has what each command leaves on the screen. After an intentional
+ * change, run this file with SYNOD_RECORDINGS=rewrite, and review the diff.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Incident } from '../../../electron/contract/incidents.ts';
+import type { ClusterView } from '../../../electron/contract/model.ts';
+import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
+import { readLabState } from '../../../electron/engine/hosts/lab/lab-state.ts';
+import { comparable, recordedEntries, recordingPath } from '../../fixtures/cli/recordings.ts';
+import { commandsIn, type RunningCommand, startSynod } from '../../fixtures/cli/synod.ts';
+import { LabAddresses } from '../../fixtures/engine/lab-addresses.ts';
+import { until } from '../../fixtures/until.ts';
+import { noTerminals } from './at-terminal.ts';
+import { screenAfter } from './screen.ts';
+
+const isRewriting = process.env['SYNOD_RECORDINGS'] === 'rewrite';
+/** What is said only because all hosts are this one machine, which other tests keep busy. It is left out. */
+const OF_THIS_MACHINE = /^(?:warning: .* short of CPU\.|note: .* the same machine id:).*\n(?: .*\n)*/gm;
+/** A line that may be longer than the terminal is wide. */
+const COMMAND = /^ *synod /;
+
+it.for(noTerminals === '' ? [] : [noTerminals])('skipped: %s', (_reason, { skip }) => skip());
+
+describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns', { timeout: 180_000 }, (columns) => {
+  let place: string;
+  let lab: ReturnType<typeof commandsIn>;
+  let commands: ReturnType<typeof commandsIn>;
+  let addresses: LabAddresses;
+  let serving: RunningCommand;
+  const entries: string[] = [];
+
+  interface Expected {
+    readonly code?: number;
+    /** What is typed at each question. */
+    readonly answers?: Record<string, string>;
+    /** The output depends on the machine, so it is recorded but not compared. */
+    readonly varies?: true;
+    /** A table is wider than a terminal if its names and addresses are. */
+    readonly hasWideTable?: true;
+  }
+
+  async function record(line: string, { code = 0, answers, varies, hasWideTable }: Expected = {}) {
+    const env = { SYNOD_STATE: join(place, 'state'), COLUMNS: String(columns), TZ: 'UTC', SSH_AUTH_SOCK: '' };
+    const screen = await screenAfter(line.replace('orders.backup', join(place, 'b')).split(' '), env, answers);
+    const text = `${screen.lines.join('\n')}\n`
+      .replace(OF_THIS_MACHINE, '')
+      .replaceAll(join(place, 'b'), 'orders.backup');
+    const entry = `$ synod ${line}\n${text.replaceAll(place, '/tmp')}`.trimEnd();
+    entries.push(entry);
+    expect(screen.code, entry).toBe(code);
+    const tooWide = screen.lines.filter((one) => one.length > columns && !COMMAND.test(one) && !one.includes(place));
+    expect(hasWideTable ? [] : tooWide).toEqual([]);
+    const expected = varies || isRewriting ? [entry] : recordedEntries(columns);
+    expect.soft(expected.map(comparable), entry).toContain(comparable(entry));
+    return { lines: text.trimEnd().split('\n'), written: screen.written };
+  }
+
+  async function succeeds(line: string, where = commands) {
+    const { code, result, said } = await where.run(...line.split(' '));
+    expect(code, said).toBe(0);
+    return result;
+  }
+
+  const statusIs = (headline: RegExp) =>
+    until(
+      `the status ${headline}`,
+      async () => {
+        const [cluster] = (await succeeds('status'))['clusters'] as ClusterView[];
+        const lags = cluster?.nodes.some(({ position }) => position?.lagSlots);
+        return !lags && headline.test(cluster?.health.headline ?? '');
+      },
+      90_000,
+    );
+
+  beforeAll(async () => {
+    place = mkdtempSync(join(tmpdir(), 'sy-screen-'));
+    const labPlace = mkdtempSync(join(place, 'l'));
+    [lab, commands] = [commandsIn(labPlace), commandsIn(place)];
+    await succeeds('lab up --hosts 4', lab);
+    addresses = new LabAddresses(join(labPlace, 'state'));
+    const { hosts = [], user, clientKeyPath } = (await readLabState(labRootFor(join(labPlace, 'state')))) ?? {};
+    for (const [at, host] of hosts.entries()) {
+      // At an address of its own, a host can be switched off.
+      const { address, port } = await addresses.answersAt(host.name, host.address);
+      const login = `--user ${user} --key ${clientKeyPath} --fingerprint ${host.hostKeyFingerprint}`;
+      await succeeds(`host add db${at + 1} --address ${address} --port ${port} ${login}`);
+    }
+    serving = startSynod(['--state', join(place, 'state'), '--json', 'serve']);
+    await serving.firstObject;
+  }, 180_000);
+
+  afterAll(async () => {
+    if (isRewriting) writeFileSync(recordingPath(columns), `${entries.join('\n\n')}\n`);
+    serving.process.kill('SIGINT');
+    await serving.exited;
+    addresses.close();
+    await succeeds('lab down --yes', lab);
+    for (const one of [lab, commands]) one.close();
+    rmSync(place, { recursive: true });
+  }, 120_000);
+
+  it('checks all hosts in one table, below the verdict', async () => {
+    const { lines } = await record('host check db1 db2 db3', { varies: true });
+    expect(lines[0]).toMatch(/^You can go on: /);
+    expect(lines.filter((line) => line.startsWith('verdict '))).toHaveLength(1);
+  });
+
+  it('creates a cluster with progress that leaves at most 8 lines', async () => {
+    const { lines, written } = await record('cluster create orders --hosts db1,db2,db3');
+    expect(written).toContain('✓ Connect (db1, db2, db3)');
+    expect(lines[0]).toMatch(/^orders is serving on 3 nodes/);
+    expect(lines.length).toBeLessThanOrEqual(8);
+  });
+
+  it('shows a healthy status in at most 10 lines, and ballots with --verbose', async () => {
+    await succeeds('backup test orders');
+    await statusIs(/^Ready for writes\.$/);
+    const { lines } = await record('cluster status orders');
+    expect(lines.length).toBeLessThanOrEqual(10);
+    expect(
+      (await record('cluster status orders --verbose', { varies: true, hasWideTable: true })).lines.join(),
+    ).toContain('promised');
+  });
+
+  it('changes a setting in at most 6 lines', async () => {
+    const answers = { '[yes/no] ': 'yes' };
+    const { lines } = await record('cluster configure orders --backup-every 1h --apply', { answers });
+    expect(lines[0]).toBe('backup-every: 6h -> 1h');
+    expect(lines.length).toBeLessThanOrEqual(6);
+  });
+
+  it('says once that a failover is needless, and leaves no warnings after a restart', async () => {
+    await succeeds('failover node-1');
+    expect((await record('failover node-1')).lines).toHaveLength(1);
+    expect((await record('node restart node-2')).lines).toHaveLength(1);
+  });
+
+  it('has one next step while a host is dead, and during an outage', async () => {
+    await addresses.cutPower('host-3');
+    await statusIs(/^Ready for writes, but node-3 does not respond\.$/);
+    const impaired = await record('cluster status orders');
+    await succeeds('node stop node-2 --yes');
+    await statusIs(/^Writes have stopped: node-2 is stopped\.$/);
+    await until('the incident', async () => (await outageId()) !== undefined);
+    const stopped = await record('cluster status orders');
+    for (const { lines } of [impaired, stopped])
+      expect(lines.filter((line) => /^ *next:/.test(line))).toEqual([lines[1]]);
+    expect(stopped.lines.join()).not.toMatch(/backup|key|certificate/i);
+  });
+
+  async function outageId() {
+    const incidents = (await succeeds('incident list'))['incidents'] as Incident[];
+    return incidents.find(({ kind }) => kind === 'writesStopped')?.incidentId;
+  }
+
+  it('begins an incident with its title, duration, cause and what to do', async () => {
+    const { lines } = await record(`incident show ${await outageId()}`, { varies: true });
+    expect(lines.slice(0, 5).join('\n')).toMatch(/^Incident \d+: .*\nIt began .*\nCause: .*\nWhat to do: /s);
+    await succeeds('node start node-2');
+  });
+
+  it('says that a replacement is done and what is left, and shows the step at which the cleanup fails', async () => {
+    await statusIs(/^Ready for writes/);
+    const { lines } = await record('cluster replace-node orders node-3 db4 --yes');
+    expect(lines[0]).toMatch(/^node-4 on db4 has replaced node-3/);
+    expect(lines.join()).not.toMatch(/SSH|skipped/);
+    const failed = await record('cluster remove-node orders node-3 --yes', { code: 1 });
+    await record('host remove db3 --gone --confirm db3');
+    expect(failed.lines.slice(0, 5).join('\n')).toMatch(/^synod: .*refused\.\s+host: +db3 .*step: +Connect\s+next: /s);
+  });
+
+  it('restores a backup and destroys the cluster in a few lines each', async () => {
+    await succeeds(`cluster backup orders --to ${join(place, 'b')}`);
+    expect((await record('backup list', { varies: true, hasWideTable: true })).lines[0]).toMatch(
+      /^taken +cluster +revision +size +backup$/,
+    );
+    const restored = await record('cluster restore orders.backup --into orders --confirm orders', { varies: true });
+    expect(restored.lines[0]).toMatch(/^orders serves the backup/);
+    expect(restored.lines.length).toBeLessThanOrEqual(6);
+    const { lines } = await record('cluster destroy orders', { answers: { 'to confirm: ': 'orders' } });
+    expect(lines.length).toBeLessThanOrEqual(6);
+  });
+});
