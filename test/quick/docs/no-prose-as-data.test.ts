@@ -14,7 +14,7 @@ const readersOf = {
   zpool: ['devices/zfs.ts'],
   'the makers of disks': ['hardware/controllers.ts', 'disk-items.ts'],
   OpenSSH: ['askpass.ts', 'client-failure.ts', 'host-key-probe.ts', 'openssh-connect.ts'],
-  ssh2: ['ssh2/connect.ts', 'keys/private-key.ts'],
+  ssh2: ['ssh2/algorithms.ts', 'ssh2/connect.ts', 'keys/private-key.ts'],
   'commands on a host': ['ssh-error.ts', 'ssh/elevation.ts', 'probes/input-rules.ts', 'probes/probe.ts', 'scrub.ts'],
   PEM: [
     'keys/agent-keys.ts',
