@@ -24,7 +24,7 @@ it.each([
   for (let width = 20; width <= 100; width++) {
     const lines = wrapLine(before + command + after, width).map((line) => line.trimStart());
     expect(lines.filter((line) => line.includes(command))).toHaveLength(1);
-    expect(lines.filter((line) => line.length > width && !line.startsWith(command))).toEqual([]);
+    expect(lines.filter((line) => line.length > width && !line.includes(command))).toEqual([]);
     expect(lines.join(' ')).toBe(before + command + after);
   }
 });

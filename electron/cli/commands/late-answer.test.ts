@@ -4,21 +4,20 @@ import { beforeEach, expect, it, vi } from 'vitest';
 import type { Action } from '../../contract/actions.ts';
 import { actionConsequenceOf } from '../../engine/changes/actions/consequence.ts';
 import { observedExample } from '../../engine/monitoring/status/observed-under-test.ts';
-import { printNote } from '../context.ts';
 import { createCliProgram } from '../program.ts';
+import { addNotes } from '../report.ts';
 
 const cluster = { clusterId: 'c-00000001', name: 'orders', nodes: [{ standing: 'learner' }] };
 const now = { generation: 1, refusals: [] as string[] };
 const run = vi.fn(async (_action: Action) => ({ operationId: 'o-00000001' }));
 
 function preview(action: Action) {
-  const { consent, ...shown } = actionConsequenceOf(observedExample({ voters: 3 }), action);
+  const { consent, isNoOp: _, ...shown } = actionConsequenceOf(observedExample({ voters: 3 }), action);
   return { ...shown, refusals: now.refusals, warnings: ['Mind.'], consent: { ...consent, generation: now.generation } };
 }
 
 vi.mock('../context.ts', async (real) => ({
   ...(await real<object>()),
-  printNote: vi.fn(),
   printResult: () => {},
   withEngine: (_: unknown, work: (client: object) => unknown) =>
     work({ actions: { preview, run }, fleet: { get: () => ({ clusters: [cluster] }) } }),
@@ -30,6 +29,7 @@ vi.mock('../consent.ts', async (real) => ({
 }));
 vi.mock('../observed.ts', () => ({ awaitObservedCluster: () => cluster }));
 vi.mock('../follow.ts');
+vi.mock('../report.ts');
 
 const give = (command: string) =>
   createCliProgram('0', {}).parseAsync(['--state', tmpdir(), 'cluster', command, 'orders'], { from: 'user' });
@@ -42,11 +42,11 @@ beforeEach(() => {
 it.for(['destroy', 'abandon'])('%s sends what was true before the answer', async (command) => {
   await give(command);
   expect([now.generation, run.mock.calls]).toMatchObject([2, [[{ consent: { generation: 1 } }]]]);
-  expect(printNote).toHaveBeenCalledWith('  note: Mind.');
+  expect(addNotes).toHaveBeenCalledWith(['Mind.']);
 });
 
 it('a refused abandon does not say what it would have done', async () => {
   now.refusals = ['It has served.'];
   await expect(give('abandon')).rejects.toThrow('It has served.');
-  expect(printNote).not.toHaveBeenCalled();
+  expect(addNotes).not.toHaveBeenCalled();
 });
