@@ -44,7 +44,7 @@ function checkUnicode(text: string, refuse: Refuse): void {
 
 /** `keys` and `kvs` are the names of the lists in the files of Synod and etcdctl. */
 export const keyEntryFormats = {
-  keys(entry, refuse) {
+  keys: (entry, refuse) => {
     const { key, value, base64, lease = null } = parsed(ownSchema, entry, refuse);
     const bytes =
       keyBytes(key) ?? refuse(String.raw`in a key, write a backslash as \\ and a byte as \x with two hex digits`);
@@ -52,13 +52,13 @@ export const keyEntryFormats = {
     checkUnicode(`${key} ${value}`, refuse);
     return { key: bytes, value: base64 ?? base64OfBytes(encoder.encode(value)), lease };
   },
-  kvs(entry, refuse) {
+  kvs: (entry, refuse) => {
     const { key, value = '', lease = 0 } = parsed(etcdSchema, entry, refuse);
     // JSON.parse rounds the ID, which does no harm: an import only asks whether a key had a lease.
     const id = Math.trunc(Number(lease));
     return { key: bytesOfBase64(key), value, lease: id === 0 ? null : formatLeaseId(BigInt(id)) };
   },
-  consul(entry, refuse) {
+  consul: (entry, refuse) => {
     const { key, value } = parsed(consulSchema, entry, refuse);
     checkUnicode(key, refuse);
     return { key: encoder.encode(key), value: value ?? '', lease: null };

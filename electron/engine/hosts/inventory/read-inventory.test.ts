@@ -75,7 +75,7 @@ describe(`like ${recording.version}`, () => {
   });
 
   it.for(Object.entries(samples))('the output of ansible-inventory --list: %s', async ([name, sample]) => {
-    const { hostvars, groups } = recording.listed[name] ?? expect.unreachable(name);
+    const { hostvars, groups } = recording.listed[name] as Listed;
     const files = { 'listed.json': JSON.stringify({ _meta: { hostvars }, ...groups }, null, 4) };
     expect(synods(await read('listed.json', files), sample)).toEqual(listedBy(name));
   });
