@@ -103,3 +103,13 @@ it.each([
       expect(clientSelectorsOf(who)).toContain(clientSelectorSchema.parse(selector.trim()));
     }
 });
+
+it.each([
+  [{ revision: 44 }, '--revision 44'],
+  [{ prefix: 'cfg/', sinceUnixMs: 0 }, '--to 1970-01-01T00:00:00.000Z --deletions cfg/'],
+  [{ prefix: '', sinceUnixMs: 0 }, "--to 1970-01-01T00:00:00.000Z --deletions ''"],
+])('offers to undo the deletion %j with options that go together', (which, options) => {
+  expect(remedyHintsFor({ remedies: [{ kind: 'undoDeletion', cluster: 'c', ...which }] })).toEqual([
+    `To undo it: synod kv undo --cluster c ${options}`,
+  ]);
+});

@@ -112,18 +112,12 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     `To restore revision ${revision}`,
     { '--at': null, '--revision': String(revision) },
   ],
-  undoDeletion: ({ cluster, prefix, revisions, sinceUnixMs = 0 }) => [
-    'To undo it',
-    [
-      'kv',
-      'undo',
-      ...(revisions ? ['--revision', revisions] : ['--to', new Date(sinceUnixMs).toISOString()]),
-      '--deletions',
-      '--cluster',
-      cluster,
-      ...(prefix ? [...(prefix.startsWith('-') ? ['--'] : []), prefix] : []),
-    ],
-  ],
+  undoDeletion: ({ cluster, revision, prefix = '', sinceUnixMs = 0 }) => {
+    const since = ['--to', new Date(sinceUnixMs).toISOString(), '--deletions'];
+    const keys = prefix.startsWith('-') ? ['--', prefix] : [prefix];
+    const target = revision === undefined ? [...since, ...keys] : ['--revision', String(revision)];
+    return ['To undo it', ['kv', 'undo', '--cluster', cluster, ...target]];
+  },
   undoRestore: ({ cluster }) => ['To roll back', ['cluster', 'undo-restore', cluster]],
   showSetAside: ({ cluster }) => ['To see the data that is kept', ['cluster', 'set-aside', cluster]],
   recoverCluster: ({ cluster }) => ['To see what a recovery would keep', ['cluster', 'recover', cluster]],

@@ -93,11 +93,10 @@ export const remedySchema = z.object({
   folder: z.string().optional(),
   /** A generation that is set aside. */
   generation: z.number().int().optional(),
-  /** A revision that can be restored. */
+  /** A revision that can be restored or undone. */
   revision: z.number().int().optional(),
-  /** The deletions to undo: those under this prefix, in these revisions ("341-350") or since this time. */
+  /** The deletions to undo, if they span several revisions. */
   prefix: z.string().optional(),
-  revisions: z.string().optional(),
   sinceUnixMs: z.number().optional(),
   /** The advised limit, in requests per second. */
   rate: z.number().int().optional(),

@@ -44,26 +44,21 @@ export function describeDeletion(deletion: MassDeletion): string {
   return `${describeDeletedKeyCount(deletion)}${prefix === '' ? '' : ` under ${prefix}`} were deleted in ${revisions}${by}.`;
 }
 
-export const adviceOnDeletion = (which: Pick<Remedy, 'prefix' | 'revisions' | 'sinceUnixMs'>) =>
+export const adviceOnDeletion = (which: Pick<Remedy, 'revision' | 'prefix' | 'sinceUnixMs'>) =>
   advice('If the deletion was a mistake, undo it before the history is compacted.', { kind: 'undoDeletion', ...which });
 
 /** undefined: the keys expired with their leases, so their clients must write them again. */
-export function adviceOnMassDeletion({ prefix, stamp, fromRevision, toRevision }: MassDeletion) {
+export function adviceOnMassDeletion({ prefix, stamp, fromRevision, toRevision: revision, atUnixMs }: Dated) {
   if (stamp?.author.kind === 'expiry') return undefined;
-  return adviceOnDeletion(
-    fromRevision === toRevision
-      ? { revisions: `${toRevision}` }
-      : { prefix, revisions: `${fromRevision}-${toRevision}` },
-  );
+  return adviceOnDeletion(fromRevision === revision ? { revision } : { prefix, sinceUnixMs: atUnixMs - 1 });
 }
 
 /** The deletions that can be undone, unless a cause in `found` already offers that. */
 export function deletionFindingsIn(facts: IndexedIncidentFacts, found: readonly NamedCause[]): CauseFinding[] {
-  const offered = new Set(found.map((one) => asNextStep(one.advice).remedies?.[0]?.revisions));
   return massDeletionsIn(facts).flatMap((deletion) => {
     const undo = adviceOnMassDeletion(deletion);
     const { nextStep, remedies } = asNextStep(undo ?? '');
-    if (undo === undefined || offered.has(remedies?.[0]?.revisions)) return [];
+    if (undo === undefined || found.some((one) => JSON.stringify(one.advice) === JSON.stringify(undo))) return [];
     return {
       cause: 'keysDeleted',
       title: causeCatalog.keysDeleted.title,

@@ -257,7 +257,7 @@ it('names a mass deletion once, at its own time, although the nodes were healthy
   const explanation = explainIncident(facts);
   expect(explanation.sentence).toMatch(/^3,000 keys were deleted at [\d:]+, while the nodes were healthy/);
   expect(incidentFindingsByRole(explanation).todo).toMatchObject([
-    { remedies: [{ kind: 'undoDeletion', revisions: '812' }] },
+    { remedies: [{ kind: 'undoDeletion', revision: 812 }] },
   ]);
   expect(explanation.ruledOut.map(({ cause }) => cause)).not.toContain('keysDeleted');
   facts.fromUnixMs = at(23);
