@@ -116,8 +116,7 @@ const openFirst = new Set<Step['change']>(['update', 'remove']);
 function HostSteps({ host }: { host: HostPlan }) {
   const [toggled, setToggled] = useState<ReadonlySet<string>>(new Set());
   const [all, setAll] = useState(false);
-  const isOpenFirst = (step: Step) => openFirst.has(step.change) && !step.isOfSettings;
-  const isOpen = (step: Step) => isFolded(step) && (all || isOpenFirst(step) !== toggled.has(keyOf(step)));
+  const isOpen = (step: Step) => isFolded(step) && (all || openFirst.has(step.change) !== toggled.has(keyOf(step)));
   const toggle = (step: Step) => {
     const next = new Set(toggled);
     if (!next.delete(keyOf(step))) next.add(keyOf(step));

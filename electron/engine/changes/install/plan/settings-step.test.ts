@@ -10,6 +10,7 @@ const step = { resource: { kind: 'file', path, content: JSON.stringify({ ...time
 it.for([
   ['only the changed setting differs', JSON.stringify(timeouts), true],
   ['another value was edited on the host', JSON.stringify({ ...timeouts, heartbeatMs: 70 }), false],
+  ['the changed setting was edited on the host', JSON.stringify({ ...timeouts, backupEveryMs: 120_000 }), false],
   ['the file on the host is damaged', '{', false],
 ] as const)('a step is shown as a setting or as a file: %s', ([, onHost, expected]) => {
   expect(isSettingsStep(step as HostStep, { contents: new Map([[path, onHost]]) }, cluster)).toBe(expected);

@@ -1,7 +1,7 @@
 /** Recognises the steps that a plan shows as changed settings instead of as changed files. */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { type ConfiguredSettings, changedSettingNames } from '../../../../contract/settings.ts';
+import { type ConfiguredSettings, changedSettingNames, settingValuesOf } from '../../../../contract/settings.ts';
 import { parseJsonAs } from '../../../state/basics/attempt.ts';
 import type { HostStep } from './host-plan.ts';
 import type { ObservedHost } from './observed-host.ts';
@@ -19,8 +19,13 @@ export function isSettingsStep(
     parseJsonAs(configSchema, text),
   );
   if (!before || !after) return false;
-  const changed: string[] = changedSettingNames(cluster.lastApplied ?? cluster, cluster);
-  if (changed.includes('leaderSite')) changed.push('isInLeaderSite');
+  const { lastApplied = cluster } = cluster;
+  const changed: readonly string[] = changedSettingNames(lastApplied, cluster);
+  const applied: Readonly<Record<string, unknown>> = settingValuesOf(lastApplied);
+  const isExpected = (key: string) =>
+    key === 'isInLeaderSite'
+      ? changed.includes('leaderSite')
+      : changed.includes(key) && isDeepStrictEqual(before[key], applied[key]);
   const differing = Object.keys({ ...before, ...after }).filter((key) => !isDeepStrictEqual(before[key], after[key]));
-  return differing.length > 0 && differing.every((key) => changed.includes(key));
+  return differing.length > 0 && differing.every(isExpected);
 }
