@@ -17,8 +17,8 @@ export type FleetSnapshot = z.infer<typeof fleetSnapshotSchema>;
 
 export const fleetCalls = {
   /**
-   * The result of `get`, now and after each change, at most every `intervalMs` (default: 250). Read it with
-   * `fromJsonDiffs`.
+   * The result of `get`, now and after each change, at most every `intervalMs` (default: 250, and less during the
+   * first seconds). Read it with `fromJsonDiffs`.
    */
   changes: baseCall
     .input(z.object({ intervalMs: z.number().int().min(250).max(60_000).optional() }).nullish())

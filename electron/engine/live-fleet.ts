@@ -28,6 +28,8 @@ import { unfinishedChangesOf } from './state/store/unfinished-change.ts';
 const SECOND_MS = 1000;
 /** Milliseconds between two snapshots, so that a sample is on the screen within 400 ms. */
 const SNAPSHOT_INTERVAL_MS = 250;
+const EARLY_INTERVAL_MS_PER_HOST = 10;
+const EARLY_PERIOD_MS = 2000;
 /** If its timer fires this late, the console counts as slow until its hosts have had time to report again. */
 const LATE_MS = 1500;
 const RECOVERY_MS = 8000;
@@ -353,7 +355,12 @@ export class LiveFleet {
   }
 
   /** The snapshot now and after changes. */
-  watch(signal?: AbortSignal, minIntervalMs = SNAPSHOT_INTERVAL_MS): AsyncGenerator<FleetSnapshot, void, void> {
+  watch(signal?: AbortSignal, intervalMs?: number): AsyncGenerator<FleetSnapshot, void, void> {
+    const { store, clock } = this.#options;
+    // A command waits for the first report of each host, so it gets those sooner. A snapshot's cost grows with the fleet.
+    const earlyMs = Math.min(SNAPSHOT_INTERVAL_MS, EARLY_INTERVAL_MS_PER_HOST * Math.max(3, store.listHosts().length));
+    const earlyUntilUnixMs = clock() + EARLY_PERIOD_MS;
+    const minIntervalMs = intervalMs ?? (() => (clock() < earlyUntilUnixMs ? earlyMs : SNAPSHOT_INTERVAL_MS));
     return streamLatestValues({
       read: () => this.snapshot(),
       subscribe: (onChange) => {

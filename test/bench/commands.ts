@@ -1,9 +1,9 @@
 /**
- * `npm run bench -- commands [--beside CHECKOUT] [--rounds 5]`
+ * `npm run bench -- commands [--beside CHECKOUT] [--only startup|fleet] [--rounds 5]`
  *
  * Runs commands from the files of the npm package, and prints medians as JSON. Needs the lab.
  *
- *   startup   CPU time with a console running, beside another built checkout
+ *   startup   elapsed time without a console and CPU time with one, beside another built checkout and an empty program
  *   fleet     elapsed time for one healthy cluster among four on 20 hosts, two of them frozen, beside that cluster alone
  */
 import { execFile, spawn } from 'node:child_process';
@@ -29,11 +29,11 @@ interface Installation {
 export async function benchCommands(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
-    options: { beside: { type: 'string' }, rounds: { type: 'string', default: '5' } },
+    options: { beside: { type: 'string' }, only: { type: 'string' }, rounds: { type: 'string', default: '5' } },
   });
   const rounds = parseCount('rounds', values.rounds);
-  if (values.beside !== undefined) await benchStartup(resolve(values.beside), rounds);
-  await benchFleet(rounds);
+  if (values.beside !== undefined && values.only !== 'fleet') await benchStartup(resolve(values.beside), rounds);
+  if (values.only !== 'startup') await benchFleet(rounds);
 }
 
 async function benchStartup(checkout: string, rounds: number): Promise<void> {
@@ -41,7 +41,11 @@ async function benchStartup(checkout: string, rounds: number): Promise<void> {
   await using lab = await lightLab(6);
   const pair = [install(root, join(folder.path, 'a')), install(checkout, join(folder.path, 'b'))];
   await Promise.all(pair.map((one, at) => createCluster(one, 'c1', lab, lab.hosts.slice(3 * at, 3 * at + 3))));
+  for (const line of COMMANDS)
+    print({ startup: line, withConsole: false, ...(await compare(pair, line, 'elapsedMs', rounds)) });
   await using _consoles = await startConsoles(pair);
+  const empty = { launcher: '--eval=0', state: folder.path };
+  print({ startup: 'an empty program', ...(await compare([empty, empty], '--', 'cpuMs', rounds)) });
   for (const line of ['--help', ...COMMANDS]) print({ startup: line, ...(await compare(pair, line, 'cpuMs', rounds)) });
 }
 

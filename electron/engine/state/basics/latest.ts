@@ -10,7 +10,7 @@ export interface LatestValueStreamOptions<T> {
   /** Calls `onChange` after each change. Returns a function that unsubscribes. */
   readonly subscribe: (onChange: () => void) => () => void;
   /** Minimum time between two values. Default: 0. */
-  readonly minIntervalMs?: number;
+  readonly minIntervalMs?: number | (() => number);
   /** Returns true for the last value. */
   readonly isLast?: (value: T) => boolean;
   readonly signal?: AbortSignal | undefined;
@@ -27,7 +27,8 @@ export async function* streamLatestValues<T>(options: LatestValueStreamOptions<T
       const value = read();
       yield value;
       if (isLast?.(value)) return;
-      if (minIntervalMs) await abortableSleep(minIntervalMs, signal);
+      if (minIntervalMs)
+        await abortableSleep(typeof minIntervalMs === 'number' ? minIntervalMs : minIntervalMs(), signal);
       await raceWithAbort(changed.promise, signal).catch(() => undefined);
     }
   } finally {
