@@ -9,7 +9,7 @@ import {
   wasMemberDuring,
 } from '../../contract/history.ts';
 import type { Period } from '../../contract/period.ts';
-import { auditColumns } from '../../contract/tables.ts';
+import { auditColumns, type TableColumns } from '../../contract/tables.ts';
 import { defineCommand, defineCommandGroup } from '../command.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
 import { clusterIdsContaining } from '../find.ts';
@@ -18,6 +18,7 @@ import { historyPeriodFromOptions, periodFromOptions, periodOptions, integerPars
 import { saveOutputFile } from '../output-file.ts';
 import { printRawData } from '../output.ts';
 import type { ReadOnlyClient } from '../reading-client.ts';
+import type { Report } from '../report.ts';
 import { formatGrid, formatTable } from '../table.ts';
 import { formatInstant } from '../times.ts';
 
@@ -35,8 +36,7 @@ export const historyCommands = [
     engine: 'reading',
     async run({ limit, search, ...given }, client) {
       const entries = await client.audit.list({ limit, search });
-      const when = ({ startedAtUnixMs }: AuditEntry) => formatInstant(startedAtUnixMs);
-      printResult(given, { entries }, () => formatTable(entries, { ...auditColumns, when }) ?? 'No entries found.');
+      printResult(given, { entries }, () => reportAudit(entries));
       for (const { gap } of entries) if (gap) printNote(gap);
     },
   }),
@@ -122,6 +122,19 @@ export const historyCommands = [
     },
   }),
 ];
+
+/** The short form leaves the room for what has changed. */
+function reportAudit(entries: readonly AuditEntry[]): Report {
+  const { who, what, target, result, why } = auditColumns;
+  const when = ({ startedAtUnixMs }: AuditEntry) => formatInstant(startedAtUnixMs);
+  const table = (columns: TableColumns<AuditEntry>) => formatTable(entries, columns) ?? 'No entries found.';
+  const hasSeveralClusters = new Set(entries.flatMap(({ cluster }) => cluster ?? [])).size > 1;
+  const hasReason = entries.some((entry) => entry.why);
+  return {
+    outcome: table({ when, who, what, ...(hasSeveralClusters && { target }), result, ...(hasReason && { why }) }),
+    full: () => table({ ...auditColumns, when }),
+  };
+}
 
 /** Connects to the clusters whose flight records can fill the gaps of these series. */
 async function connectFor(client: ReadOnlyClient, keys: readonly string[]): Promise<void> {
