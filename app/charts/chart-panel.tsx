@@ -88,7 +88,7 @@ export function ChartPanel(props: ChartPanelProps) {
           </span>
         </div>
         <ZonedTimeAxis />
-        <EventLane>
+        <EventLane omitsOutages={lanes !== undefined}>
           <Crosshair />
         </EventLane>
         {lanes}

@@ -21,7 +21,7 @@ const formatRate = (value: number) => (value < 10 ? String(Number(value.toFixed(
 const units: Record<MetricDefinition['unit'], Style> = {
   count: { unit: 'count', saysUnit: true, format: formatCompactCount, steps: 'whole', showsSpikes: true },
   bytes: { unit: 'bytes', saysUnit: true, format: formatBytes, steps: 'binary', showsSpikes: true },
-  perSecond: { unit: 'per second', format: formatRate, showsSpikes: true },
+  perSecond: { unit: 'per second', format: formatRate, steps: 'whole', showsSpikes: true },
   bytesPerSecond: { unit: 'bytes per second', format: formatBytes, steps: 'binary' },
   ms: { unit: 'ms', format: formatMs },
   ratio: { unit: 'ratio', saysUnit: true, format: formatPercent },
@@ -31,9 +31,9 @@ const units: Record<MetricDefinition['unit'], Style> = {
 
 const full = (value: number, word: string) => ({
   max: 1,
-  limit: { value, text: `${word} at ${formatPercent(value)} or more` },
+  limit: { value, text: `${word} from ${formatPercent(value)}` },
 });
-const slots = { unit: 'slots', saysUnit: false, format: formatCount, isCounter: true };
+const slots = { unit: 'slots', saysUnit: false, format: formatCount, steps: 'whole', isCounter: true } as const;
 const p99 = { unit: 'ms, p99' };
 
 const refinements: Partial<Record<MetricName, Partial<Style>>> = {
@@ -41,8 +41,8 @@ const refinements: Partial<Record<MetricName, Partial<Style>>> = {
   appliedUpTo: slots,
   callP99Ms: p99,
   eventLoopLagMs: p99,
-  commitP99Ms: { ...p99, limit: { value: NOTICEABLE_COMMIT_MS, text: `slow at ${NOTICEABLE_COMMIT_MS} ms or more` } },
-  fsyncP99Ms: { ...p99, limit: { value: SLOW_SYNC_MS, text: `slow if the median reaches ${SLOW_SYNC_MS} ms` } },
+  commitP99Ms: { ...p99, limit: { value: NOTICEABLE_COMMIT_MS, text: `slow from ${NOTICEABLE_COMMIT_MS} ms` } },
+  fsyncP99Ms: { ...p99, limit: { value: SLOW_SYNC_MS, text: `slow median: ${SLOW_SYNC_MS} ms` } },
   quotaUsedRatio: full(FULL_QUOTA_RATIO, 'warning'),
   cpuRatio: full(BUSY_CPU_RATIO, 'busy'),
   memoryUsedRatio: full(FULL_MEMORY_RATIO, 'warning'),

@@ -3,6 +3,7 @@
  * selects a period; releasing or Enter zooms into it, Escape cancels.
  */
 import { type KeyboardEvent, type PointerEvent, type ReactNode, useContext, useState } from 'react';
+import { createPortal } from 'react-dom';
 import { formatDuration, roundDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../electron/contract/period.ts';
 import { fixedPeriodChoice, periodQueryParams, selectedTimeInQuery } from '../live/period-choice.ts';
@@ -18,6 +19,8 @@ import { axisPercentAt, formatAxisTime, positionOnAxis } from './time-axis.ts';
 const MIN_DRAG = 0.01;
 const KEY_STEPS = 100;
 const MAX_EVENTS = 5;
+/** The distance of the tooltip from the pointer and from the window's edges. */
+const TOOLTIP_GAP_PX = 10;
 
 /** Start of the period that is being selected. null: none. */
 const anchor = createStore<number | null>(null);
@@ -46,7 +49,7 @@ export function Crosshair({
 }) {
   const axis = useShownRecording();
   const [at, from] = [useStore(hoveredTime), useStore(anchor)];
-  const [isHovered, setIsHovered] = useState(false);
+  const [pointer, setPointer] = useState<Point | null>(null);
   const end = useSelectionEnd(axis);
   const timeAt = (event: PointerEvent<HTMLElement>) => {
     const { left, width } = event.currentTarget.getBoundingClientRect();
@@ -58,11 +61,11 @@ export function Crosshair({
       data-testid="crosshair"
       className="absolute inset-0 cursor-crosshair touch-pan-y text-2xs select-none"
       onPointerMove={(event) => {
-        setIsHovered(true);
+        setPointer({ x: event.clientX, y: event.currentTarget.getBoundingClientRect().top });
         hoveredTime.set(timeAt(event));
       }}
       onPointerLeave={() => {
-        setIsHovered(false);
+        setPointer(null);
         hoveredTime.set(selectedTimeInQuery(currentRouteQuery()));
       }}
       onPointerDown={(event) => {
@@ -78,14 +81,14 @@ export function Crosshair({
           className="absolute inset-y-0 overflow-hidden border-x border-accent bg-accent/15 text-center font-medium whitespace-nowrap"
           style={positionOnAxis(between(from, at), axis)}
         >
-          {isHovered && formatDuration(roundDuration(Math.abs(at - from)))}
+          {pointer && formatDuration(roundDuration(Math.abs(at - from)))}
         </span>
       )}
       {at !== null && (
         <span className="absolute inset-y-0 border-l border-text/80" style={{ left: `${axisPercentAt(at, axis)}%` }} />
       )}
-      {at !== null && from === null && isHovered && (
-        <Tooltip at={at} notes={notes ?? []}>
+      {at !== null && from === null && pointer && (
+        <Tooltip at={at} beside={pointer} notes={notes ?? []}>
           {renderValues?.(at)}
         </Tooltip>
       )}
@@ -93,18 +96,25 @@ export function Crosshair({
   );
 }
 
-function Tooltip({ at, notes, children }: { at: number; notes: readonly TimelineSpan[]; children: ReactNode }) {
+interface Point {
+  readonly x: number;
+  readonly y: number;
+}
+
+/** It is rendered outside the page, so that it cannot make the page scroll. */
+function Tooltip(props: { at: number; beside: Point; notes: readonly TimelineSpan[]; children: ReactNode }) {
+  const { at, beside, notes, children } = props;
   const axis = useShownRecording();
   const nearMs = (axis.toUnixMs - axis.fromUnixMs) * MIN_DRAG;
   const events = [...notes, ...useEventSpans()].filter(
     (one) => one.fromUnixMs - nearMs <= at && at <= one.toUnixMs + nearMs,
   );
-  const percent = axisPercentAt(at, axis);
-  return (
+  return createPortal(
     <div
+      ref={(tooltip) => void (tooltip && placeInWindow(tooltip, beside))}
+      aria-hidden
       data-testid="chart-values"
-      className="surface pointer-events-none absolute top-0 z-30 mx-2.5 w-max max-w-72 border-edge px-2 py-1 text-xs text-dim shadow-lg"
-      style={percent > 40 ? { right: `${100 - percent}%` } : { left: `${percent}%` }}
+      className="surface pointer-events-none fixed z-60 w-max max-w-80 border-edge px-2 py-1 text-xs text-dim shadow-lg [overflow-wrap:anywhere]"
     >
       <p className="font-semibold text-text">{formatAxisTime(at, axis)}</p>
       {children}
@@ -113,8 +123,16 @@ function Tooltip({ at, notes, children }: { at: number; notes: readonly Timeline
           {text}
         </p>
       ))}
-    </div>
+    </div>,
+    document.body,
   );
+}
+
+/** To the right of the point if there is room, and else to its left. */
+function placeInWindow({ style, offsetWidth, offsetHeight }: HTMLElement, { x, y }: Point): void {
+  const fitsRight = x + offsetWidth + 2 * TOOLTIP_GAP_PX <= innerWidth;
+  style.left = `${Math.max(0, fitsRight ? x + TOOLTIP_GAP_PX : x - TOOLTIP_GAP_PX - offsetWidth)}px`;
+  style.top = `${Math.max(0, Math.min(y, innerHeight - offsetHeight - TOOLTIP_GAP_PX))}px`;
 }
 
 /** Moves the crosshair by keyboard. */

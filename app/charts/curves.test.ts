@@ -20,9 +20,8 @@ it('leaves a gap for a longer silence, which only a counter bridges', () => {
   expect([isolatedPointsPath(broken), gapBridgePath(broken)]).toEqual(['M0,100h0M1000,0h0', 'M0,100L1000,0']);
 });
 
-it('joins rare requests, but not across a long idle time', () => {
-  expect(points('0.........5', '1'.repeat(11))).toHaveLength(2);
-  expect(points(`0${'.'.repeat(19)}5`, '1'.repeat(21))).toHaveLength(3);
+it('breaks a line where there were no requests', () => {
+  expect(points('01.45', '11111').map(({ y }) => y)).toEqual([100, 80, null, 20, 0]);
 });
 
 it('omits rows before the period', () => {

@@ -7,8 +7,6 @@ import { MAX_JOINED_SAMPLE_GAP_MS } from './gaps.ts';
 
 export const PLOT_WIDTH = 1000;
 export const PLOT_HEIGHT = 100;
-/** A curve continues across idle time of up to this length, so that the latencies of rare requests form a line. */
-const IDLE_JOINED_MS = 12_000;
 /** If two rows span at least this long, they are merged samples: one holds the minimum and the other the maximum. */
 const MERGED_FROM_MS = 4000;
 
@@ -45,16 +43,16 @@ export function curvePointsOf(
   { bottom, top }: AxisRange,
 ): PlotPoint[] {
   const points: PlotPoint[] = [];
-  let [drawnAt, knownAt] = [0, 0];
+  let drawnAt = 0;
   for (const row of rows) {
     const value = row.t < fromUnixMs ? null : seriesValueAt(row, line.series);
     const x = tenth(((row.t - fromUnixMs) / (toUnixMs - fromUnixMs)) * PLOT_WIDTH);
     if (value !== null) {
       points.push({ x, y: tenth((1 - Math.min(1, Math.max(0, (value - bottom) / (top - bottom)))) * PLOT_HEIGHT) });
-      drawnAt = knownAt = row.t;
+      drawnAt = row.t;
     } else if (points.at(-1)?.y != null) {
-      if (!areAllLinesUnknown([line], row)) knownAt = row.t;
-      if (row.t - knownAt >= MAX_JOINED_SAMPLE_GAP_MS || row.t - drawnAt >= IDLE_JOINED_MS) points.push({ x, y: null });
+      // A late sample does not interrupt the curve. A sample without anything to measure does.
+      if (!areAllLinesUnknown([line], row) || row.t - drawnAt >= MAX_JOINED_SAMPLE_GAP_MS) points.push({ x, y: null });
     }
   }
   return points;

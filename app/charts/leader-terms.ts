@@ -19,7 +19,7 @@ export function leaderSeriesKeys(subject: string): readonly [leader: string, bal
 }
 
 /** For a cluster, a term continues across a gap if the ballot is unchanged. Not so for one node, which may have been down. */
-export function leaderTermsIn(rows: readonly SampleRow[], subject: string): ValuePeriod<LeaderTerm>[] {
+export const leaderTermsIn = cached((rows, subject): ValuePeriod<LeaderTerm>[] => {
   const [leaders, ballots] = leaderSeriesKeys(subject);
   let last: LeaderTerm | null = null;
   const termAt = (row: SampleRow) => {
@@ -30,9 +30,23 @@ export function leaderTermsIn(rows: readonly SampleRow[], subject: string): Valu
     return last;
   };
   return statePeriodsIn(rows, termAt, ({ ballot }) => ballot !== null && !isNode(subject));
-}
+});
 
-export function availabilityPeriodsIn(rows: readonly SampleRow[], clusterId: string) {
+export const availabilityPeriodsIn = cached((rows, clusterId) => {
   const series = `${clusterId}/clientService`;
   return statePeriodsIn(rows, (row) => clientServiceStates[seriesValueAt(row, series) ?? -1] ?? null);
+});
+
+export function outagesIn(rows: readonly SampleRow[], clusterId: string | null) {
+  return clusterId === null ? [] : availabilityPeriodsIn(rows, clusterId).filter(({ value }) => value === 'stopped');
+}
+
+/** All charts and lanes of a panel ask about the same rows. */
+function cached<T>(find: (rows: readonly SampleRow[], subject: string) => T): typeof find {
+  const known = new WeakMap<readonly SampleRow[], Record<string, T>>();
+  return (rows, subject) => {
+    const ofRows = known.get(rows) ?? {};
+    known.set(rows, ofRows);
+    return (ofRows[subject] ??= find(rows, subject));
+  };
 }

@@ -49,10 +49,11 @@ export function ChartLineToggles({ lines }: { lines: readonly ChartLine[] }) {
     ));
 }
 
-/** A node's value is marked only by the node's colour, because `NodeLegend` already shows the names. */
+/** In a narrow chart, a node's value is marked only by its colour. `NodeLegend` and the tooltip have the names. */
 export function ChartLegend({ chart }: { chart: Chart }) {
   const [at, { members }] = [useStore(hoveredTime), useContext(ChartSubjectContext)];
   const lines = mainLinesAt(chart, at);
+  const nameIfRoom = lines.length > 4 ? '@max-2xl:sr-only' : '@max-md:sr-only';
   return (chart.annotate ? lines.slice(-1) : lines).map((line) => (
     <span
       key={line.series}
@@ -60,7 +61,7 @@ export function ChartLegend({ chart }: { chart: Chart }) {
       className="name flex min-w-0 items-center gap-1 whitespace-nowrap text-dim"
     >
       <Stroke colour={line.colour} />
-      <span className={cn('truncate', members.some(({ memberSlot }) => memberSlot === line.group) && 'sr-only')}>
+      <span className={cn('truncate', members.some(({ memberSlot }) => memberSlot === line.group) && nameIfRoom)}>
         {line.name}
       </span>
       <Value chart={chart} line={line} at={at} />
@@ -77,11 +78,16 @@ function mainLinesAt({ lines, recording }: Chart, at: number | null): ChartLine[
 
 /** All values at one time, beside the pointer. */
 export function ChartValuesTooltip({ chart, at }: { chart: Chart; at: number }) {
+  const { members } = useContext(ChartSubjectContext);
   const minors = chart.lines.filter(({ isMinor }) => isMinor);
+  const nameOf = ({ name, group }: ChartLine) => {
+    const node = members.find(({ memberSlot }) => memberSlot === group);
+    return node ? `${node.name} on ${node.hostName}` : name;
+  };
   const values = mainLinesAt(chart, at).map((line) => (
     <div key={line.series} className="flex items-center gap-1.5 whitespace-nowrap">
       <Stroke colour={line.colour} />
-      <span className="name mr-auto pr-2">{line.name}</span>
+      <span className="name mr-auto pr-2">{nameOf(line)}</span>
       {[line, ...minors.filter(({ group }) => group === line.group)].map((one) => (
         <span key={one.series}>
           {one.part} <Value chart={chart} line={one} at={at} />

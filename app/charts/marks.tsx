@@ -1,8 +1,8 @@
 /** Marks behind a chart's curves: faults, changes, outages, and changes of leader. */
 import { memo, useContext } from 'react';
-import { ChartSubjectContext, useShownRecording } from './chart-context.ts';
+import { ChartSubjectContext, IncidentOverlayContext, useShownRecording } from './chart-context.ts';
 import { useEventSpans } from './event-lane.tsx';
-import { leaderTermsIn, availabilityPeriodsIn } from './leader-terms.ts';
+import { leaderTermsIn, outagesIn } from './leader-terms.ts';
 import { positionOnAxis } from './time-axis.ts';
 
 /** More changes of leader than this are not drawn, because the lines would cover the chart. The leader's lane shows all. */
@@ -10,15 +10,15 @@ const MAX_CHANGES = 12;
 
 export const ChartMarks = memo(function Marks() {
   const [axis, events, { clusterId }] = [useShownRecording(), useEventSpans(), useContext(ChartSubjectContext)];
+  const shadesIncidents = useContext(IncidentOverlayContext) !== null;
   if (clusterId === null) return null;
   const reigns = leaderTermsIn(axis.rows, clusterId);
   const led = reigns.filter(({ value }) => value.leader !== 0);
   const changes = led.filter(({ value }, at) => at > 0 && led[at - 1]?.value.leader !== value.leader);
-  const outages = availabilityPeriodsIn(axis.rows, clusterId).filter(({ value }) => value === 'stopped');
   return (
     <>
       {events
-        .filter(({ incident }) => !incident)
+        .filter(({ incident, isOutage }) => !incident || (shadesIncidents && !isOutage))
         .map((event) => (
           <span
             key={`${event.fromUnixMs} ${event.text}`}
@@ -26,10 +26,11 @@ export const ChartMarks = memo(function Marks() {
             style={{ ...positionOnAxis(event, axis), color: event.colour }}
           />
         ))}
-      {outages.map((outage) => (
+      {/* The shading is grey, so that red lines stay visible on it. */}
+      {outagesIn(axis.rows, clusterId).map((outage) => (
         <span
           key={outage.fromUnixMs}
-          className="absolute inset-y-0 min-w-0.5 bg-bad/25"
+          className="absolute inset-y-0 min-w-0.5 border-t-2 border-bad bg-text/12"
           style={positionOnAxis(outage, axis)}
         />
       ))}

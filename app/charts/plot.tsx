@@ -1,4 +1,4 @@
-/** The plot of a chart: value axis, marks and curves. Labels stay outside the area that the curves may cover. */
+/** The plot of a chart: value axis, marks and curves. */
 import { memo, useMemo } from 'react';
 import { Curve } from 'recharts';
 import type { ChartRecording } from '../live/recording.ts';
@@ -87,14 +87,16 @@ export const Plot = memo(function Plot({ chart }: { chart: Chart }) {
       {!isMeasured && gaps.length === 0 && (
         <span className="absolute top-1/2 left-1/2 -translate-1/2 bg-panel px-1">idle</span>
       )}
+      <PlotLines chart={chart} />
       {limit && isMeasured && limit.value <= top && (
         <div
           data-testid="limit"
           className="absolute inset-x-0 border-t border-dashed border-warn/60"
           style={at(limit.value)}
-        />
+        >
+          <span className="absolute bottom-px rounded-sm bg-panel/85 px-1 leading-3.5 text-warn">{limit.text}</span>
+        </div>
       )}
-      <PlotLines chart={chart} />
     </div>
   );
 });

@@ -16,6 +16,8 @@ const MIN_LABELLED_RATIO = 0.025;
 /** `colour` and `ink` are CSS colours. */
 export interface StateRibbonStyle {
   readonly text: string;
+  /** Follows the text in the tooltip. */
+  readonly detail?: string;
   readonly colour: string;
   readonly ink?: string;
   /** A problem state is drawn on top and has a minimum width, so that it is visible on an axis of any length. */
@@ -37,7 +39,8 @@ export function StateRibbon<T>(props: {
     const state = periodValueAt(states, axis, atUnixMs);
     const instant = { fromUnixMs: atUnixMs ?? axis.toUnixMs, toUnixMs: atUnixMs ?? axis.toUnixMs };
     const missing = wasMemberDuring(tenure, instant) ? gapText(instant) : 'not a member';
-    return `${about}: ${state === null ? missing : styleFor(state).text}`;
+    const { text = missing, detail = '' } = state === null ? {} : styleFor(state);
+    return `${about}: ${text}${detail}`;
   };
   const starts = [...states.map(({ fromUnixMs }) => fromUnixMs), tenure.leftAtUnixMs ?? axis.toUnixMs];
   const gaps = starts

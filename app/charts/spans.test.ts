@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { axisPercentAt } from './time-axis.ts';
 import { layoutTimelineSpans } from './spans.tsx';
 
 const span = (text: string, at: number, priority = 0) => ({
@@ -8,30 +9,38 @@ const span = (text: string, at: number, priority = 0) => ({
   toUnixMs: at + 1,
   priority,
 });
-const namesOf = (...spans: ReturnType<typeof span>[]) =>
-  layoutTimelineSpans(spans, { fromUnixMs: 0, toUnixMs: 100 }, 1000)
-    .filter(({ room }) => room > 0)
-    .sort((a, b) => a.left - b.left);
-const fault = span('Fault: node-2 is cut off', 54);
-const change = span('Replace node-3 of demo by a new node on its own host host-3', 82);
+const axis = { fromUnixMs: 0, toUnixMs: 101 };
+const others = [
+  span('Fault: node-2 is cut off', 54),
+  span('Fault: node-1 is paused', 57),
+  span('Restart node-1', 60),
+  span('Replace node-3 of demo by a new node on its own host host-3', 82),
+];
 
-it('names an outage in place of the fault before it, and shortens the change after it', () => {
-  const outage = span('demo had no quorum', 59, 2);
-  expect(namesOf(fault, outage, change).map((name) => name.span)).toEqual([outage, change]);
+it('names a fault and the incident that it causes', () => {
+  const placed = layoutTimelineSpans([span('Fault: slow disk', 50), span('Commits were slow', 50, 1)], axis, 1000);
+  expect(placed.map(({ row, nameAt }) => [row, nameAt !== null])).toEqual([
+    [0, true],
+    [1, true],
+  ]);
 });
 
-it('names an outage anywhere on the axis, and lets no names overlap', () => {
+it('names an incident anywhere on the axis, and keeps each name inside the axis and off other spans', () => {
   for (let at = 0; at <= 100; at++) {
-    const outage = span('demo had no quorum', at, 2);
-    const names = namesOf(fault, outage, change);
-    expect(names.map((name) => name.span)).toContain(outage);
-    for (const [index, { left, room }] of names.entries())
-      expect(left + room).toBeLessThanOrEqual(names[index + 1]?.left ?? 100);
+    const incident = span('demo had no quorum', at, 2);
+    const placed = layoutTimelineSpans([...others, incident], axis, 1000);
+    const named = placed.filter(({ nameAt }) => nameAt !== null);
+    expect(placed).toHaveLength(others.length + 1);
+    expect(named.map((one) => one.span)).toContain(incident);
+    for (const one of named) {
+      expect([one.from >= 0, one.to <= 100.001]).toEqual([true, true]);
+      const isBelow = ({ span: { fromUnixMs, toUnixMs }, row }: typeof one) =>
+        row === one.row && axisPercentAt(fromUnixMs, axis) < one.to && one.from < axisPercentAt(toUnixMs, axis);
+      expect(placed.filter(isBelow)).toEqual([one]);
+    }
   }
 });
 
-it("keeps a name off another subject's bar", () => {
-  const silent = (subject: string, at: number) => ({ ...span(`${subject}: no samples`, at), subject });
-  expect(namesOf(silent('a', 80), silent('b, c', 99))).toMatchObject([{ left: 80 }, { isAtEnd: true }]);
-  expect(namesOf(silent('a', 95), silent('b, c', 99))).toEqual([]);
+it('omits a name that is wider than the axis', () => {
+  expect(layoutTimelineSpans([span('node-2, node-3: no samples', 90)], axis, 100)).toMatchObject([{ nameAt: null }]);
 });

@@ -1,4 +1,4 @@
-/** Periods as bars with a name each. They take one row: names are shortened or omitted to fit, and the crosshair shows all. */
+/** Periods as bars with a name each. A name is shown whole or not at all; the crosshair shows every name. */
 import type { Period } from '../../electron/contract/period.ts';
 import { axisPercentAt, positionOnAxis } from './time-axis.ts';
 import { useElementWidth } from './use-width.ts';
@@ -9,64 +9,77 @@ export interface TimelineSpan extends Period {
   readonly colour: string;
   /** Where names compete for room, the higher priority wins. Default: 0. */
   readonly priority?: number;
-  /** Whom the span is about. If set, its name does not lie over the bar of another subject. */
-  readonly subject?: string;
+  /** The page that the name links to. */
+  readonly href?: string | undefined;
 }
 
 const LETTER_PX = 6.4;
-const MIN_LETTERS = 12;
-/** A later name may shorten a name that was placed before it to this length. */
-const RESERVED_LETTERS = 24;
+const ROWS = [0, 1];
+const ROW_PX = 20;
 
-/** Names are placed by priority, then newest first. `left` and `room` position the name, in percent. */
-export function layoutTimelineSpans(spans: readonly TimelineSpan[], axis: Period, widthPx: number) {
-  const widthOf = (letters: number) => (100 * (letters + 1) * LETTER_PX) / widthPx;
-  const taken: { left: number; right: number }[] = [];
-  const freeUpTo = (from: number, barStarts: readonly number[]) =>
-    Math.min(100, ...barStarts, ...taken.filter(({ left }) => left > from).map(({ left }) => left - widthOf(0)));
-  return spans
+/** A span in its row. `from` and `to` enclose its bar and its name, in percent. */
+interface PlacedSpan {
+  readonly span: TimelineSpan;
+  readonly row: number;
+  readonly from: number;
+  readonly to: number;
+  /** Where the name begins. null: there is no room for it. */
+  nameAt: number | null;
+}
+
+/** Spans are placed by priority, then newest first. No name lies over another span. */
+export function layoutTimelineSpans(spans: readonly TimelineSpan[], axis: Period, widthPx: number): PlacedSpan[] {
+  const letter = (100 * LETTER_PX) / widthPx;
+  const placed: PlacedSpan[] = [];
+  const inTheWay = ({ row, from, to }: PlacedSpan) =>
+    placed.filter((other) => other.row === row && other.from < to + letter && from < other.to + letter);
+  const ordered = spans
     .filter(({ fromUnixMs, toUnixMs }) => fromUnixMs <= axis.toUnixMs && toUnixMs >= axis.fromUnixMs)
-    .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0) || b.fromUnixMs - a.fromUnixMs)
-    .map((span) => {
-      const [start, { length }] = [axisPercentAt(span.fromUnixMs, axis), span.text];
-      const others = spans.filter(({ subject }) => span.subject && subject !== span.subject);
-      const ends = others.flatMap(({ toUnixMs: at }) => (at <= span.fromUnixMs ? axisPercentAt(at, axis) : []));
-      const starts = others.flatMap(({ fromUnixMs: at }) => (at >= span.toUnixMs ? axisPercentAt(at, axis) : []));
-      // The last name may begin before its span, so that it ends within the axis.
-      const earliest = Math.max(0, 100 - widthOf(length), ...ends, ...taken.map(({ right }) => right));
-      const left = starts.length > 0 ? start : Math.min(start, earliest);
-      const isAtEnd = left < start;
-      const fits =
-        !taken.some((other) => other.left <= left && left < other.right) &&
-        freeUpTo(left, starts) - left >= widthOf(Math.min(MIN_LETTERS, length - 1));
-      if (fits) taken.push({ left, right: isAtEnd ? 100 : left + widthOf(Math.min(RESERVED_LETTERS, length) + 1) });
-      return { span, left, fits, isAtEnd, starts };
-    })
-    .map(({ fits, starts, ...name }) => ({ ...name, room: fits ? freeUpTo(name.left, starts) - name.left : 0 }));
+    .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0) || b.fromUnixMs - a.fromUnixMs);
+  for (const span of ordered) {
+    const [from, to] = [axisPercentAt(span.fromUnixMs, axis), axisPercentAt(span.toUnixMs, axis)];
+    const width = span.text.length * letter;
+    // A name begins or ends with its bar, and stays within the axis.
+    const starts = [Math.min(from, 100 - width), to - width].filter((start) => start >= 0);
+    const named = ROWS.flatMap((row) =>
+      starts.map((nameAt) => ({ span, row, nameAt, from: Math.min(from, nameAt), to: Math.max(to, nameAt + width) })),
+    );
+    const bare = (row: number) => ({ span, row, nameAt: null, from, to });
+    const place = [...named, ...ROWS.map(bare)].find((one) => inTheWay(one).length === 0) ?? bare(ROWS.length - 1);
+    for (const other of inTheWay(place)) other.nameAt = null;
+    placed.push(place);
+  }
+  return placed;
 }
 
 export function TimelineSpans({ spans, axis }: { spans: readonly TimelineSpan[]; axis: Period }) {
   const [widthPx, measure] = useElementWidth();
+  const placed = layoutTimelineSpans(spans, axis, widthPx);
+  const height = ROW_PX * (placed.some(({ row }) => row > 0) ? ROWS.length : 1);
   return (
-    <div ref={measure} className="name relative h-5 text-2xs/4">
-      {layoutTimelineSpans(spans, axis, widthPx)
-        .toReversed()
-        .map(({ span, left, room, isAtEnd }) => (
-          <div key={`${span.fromUnixMs} ${span.text}`} title={span.subject && span.text}>
-            {room > 0 && (
-              <span
-                className="absolute truncate"
-                style={{ maxWidth: `${room}%`, ...(isAtEnd ? { right: 0 } : { left: `${left}%` }) }}
+    <div ref={measure} className="name relative text-2xs/4 whitespace-nowrap" style={{ height }}>
+      {placed.toReversed().map(({ span, row, from, to, nameAt }) => {
+        const Name = span.href ? 'a' : 'span';
+        const endsWithBar = nameAt !== null && nameAt < axisPercentAt(span.fromUnixMs, axis);
+        return (
+          <div key={`${span.fromUnixMs} ${span.text}`} className="absolute inset-x-0" style={{ top: row * ROW_PX }}>
+            {nameAt !== null && (
+              <Name
+                href={span.href}
+                className="absolute [&[href]]:z-10 [&[href]]:hover:underline"
+                style={endsWithBar ? { right: `${100 - to}%` } : { left: `${Math.max(from, nameAt)}%` }}
               >
                 {span.text}
-              </span>
+              </Name>
             )}
             <span
-              className="absolute bottom-0 h-[3px] min-w-1 rounded-sm"
+              title={span.text}
+              className="absolute top-4 h-[3px] min-w-1 rounded-sm"
               style={{ ...positionOnAxis(span, axis), background: span.colour }}
             />
           </div>
-        ))}
+        );
+      })}
     </div>
   );
 }

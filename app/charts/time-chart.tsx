@@ -14,17 +14,18 @@ import { TimelineSpans } from './spans.tsx';
 import { TimeAxis } from './time-axis-row.tsx';
 import { type Chart, type ChartSpec, isolatedLineGroup, useChart } from './use-chart.ts';
 
-/** `spec` must be the same object on each render. */
-export const TimeChart = memo(function TimeChart({ spec, isLarge = false }: { spec: ChartSpec; isLarge?: boolean }) {
+/** `spec` must be the same object on each render. `isAligned`: the plot lines up with the panel's lanes. */
+export const TimeChart = memo(function TimeChart(props: { spec: ChartSpec; isLarge?: boolean; isAligned?: boolean }) {
+  const { spec, isLarge = false, isAligned = isLarge } = props;
   const { title, unit, lines } = spec;
   const chart = useChart(spec);
   const isLoading = useContext(ChartRecordingContext) === null;
   const notes = chart.annotate?.(chart.recording, chart.lines) ?? [];
-  const margins = isLarge ? timeAxisMargins : 'mr-4 ml-16';
+  const margins = isAligned ? timeAxisMargins : 'mr-4 ml-16';
   return (
     <figure
       aria-label={isLoading ? `${title}, ${unit}. Loading.` : summary(chart)}
-      className="flex min-w-0 flex-col py-1.5"
+      className="@container flex min-w-0 flex-col py-1.5"
     >
       <div className={cn('flex items-center gap-x-1.5 px-4 whitespace-nowrap text-faint', isLarge && 'flex-wrap')}>
         {isLarge ? <ChartLineToggles lines={lines} /> : <Title spec={spec} />}
@@ -39,7 +40,7 @@ export const TimeChart = memo(function TimeChart({ spec, isLarge = false }: { sp
         {!isLoading && <ChartLegend chart={chart} />}
       </div>
       {notes.length > 0 && (
-        <div className={cn(margins, '-mb-2.5')}>
+        <div className={cn(margins, '-mb-1')}>
           <TimelineSpans spans={notes} axis={chart.recording} />
         </div>
       )}

@@ -21,7 +21,7 @@ export default memo(function ClusterCharts(props: {
 }) {
   const { clusterId, name, only } = props;
   const members = useMembersOfPeriod(props.members);
-  const showsLeader = only === 'lanes' || only === 'all';
+  const withDissent = only === 'lanes' || only === 'all';
   const groups = useMemo(
     () => Object.entries<ChartSpec[]>(clusterChartGroups(clusterId, members)[only]),
     [members, clusterId, only],
@@ -29,14 +29,14 @@ export default memo(function ClusterCharts(props: {
   const series = useMemo(
     () => [
       ...seriesOfCharts(groups.flatMap(([, specs]) => specs)),
-      ...(showsLeader ? members.flatMap(({ nodeId }) => leaderSeriesKeys(nodeId)) : []),
+      ...(withDissent ? members.flatMap(({ nodeId }) => leaderSeriesKeys(nodeId)) : []),
     ],
-    [groups, showsLeader, members],
+    [groups, withDissent, members],
   );
   const lanes = (
     <>
       <AvailabilityLane clusterId={clusterId} />
-      {showsLeader && <LeaderLanes clusterId={clusterId} />}
+      {only !== 'clients' && <LeaderLanes clusterId={clusterId} withDissent={withDissent} />}
     </>
   );
   return (

@@ -1,10 +1,9 @@
 /** Whether clients were served, and who led. */
 import { memo, useContext } from 'react';
 import { formatBallot } from '../../../electron/contract/model.ts';
-import { incidentUrl } from '../../live/incidents/incidents.ts';
 import type { ValuePeriod } from '../../live/rows.ts';
 import { nodeColour } from '../../ui/node-colour.ts';
-import { ChartSubjectContext, IncidentOverlayContext, useShownRecording } from '../chart-context.ts';
+import { ChartSubjectContext, useShownRecording } from '../chart-context.ts';
 import { useEventSpans } from '../event-lane.tsx';
 import { availabilityPeriodsIn, type LeaderTerm, leaderTermsIn } from '../leader-terms.ts';
 import { StateRibbon } from '../ribbon.tsx';
@@ -27,9 +26,9 @@ const serviceStyles = {
  */
 const SAMPLING_MS = 3000;
 
-/** Each incident underlines its period, and links to its page. */
+/** An outage links to its incident. */
 export const AvailabilityLane = memo(function AvailabilityLane({ clusterId }: { clusterId: string }) {
-  const [axis, events, overlay] = [useShownRecording(), useEventSpans(), useContext(IncidentOverlayContext)];
+  const [axis, events] = [useShownRecording(), useEventSpans()];
   return (
     <StateRibbon
       name="Availability"
@@ -37,35 +36,36 @@ export const AvailabilityLane = memo(function AvailabilityLane({ clusterId }: { 
       states={availabilityPeriodsIn(axis.rows, clusterId)}
       styleFor={(state) => serviceStyles[state]}
     >
-      <div className="relative -mb-1 h-3">
-        {events.map(
-          ({ incident, text, colour, ...period }) =>
-            incident && (
-              <a
-                key={`${period.fromUnixMs} ${text}`}
-                href={overlay === null ? incidentUrl(incident) : undefined}
-                title={text}
-                className="absolute inset-y-0 min-w-2 bg-clip-content py-[3px] hover:py-px"
-                style={{ ...positionOnAxis(period, axis), backgroundColor: colour }}
-              >
-                <span className="sr-only">{text}</span>
-              </a>
-            ),
-        )}
-      </div>
+      {events
+        .filter(({ isOutage, href }) => isOutage && href)
+        .map(({ text, href, ...period }) => (
+          <a
+            key={`${period.fromUnixMs} ${text}`}
+            href={href}
+            title={text}
+            className="absolute inset-y-0 min-w-1"
+            style={positionOnAxis(period, axis)}
+          >
+            <span className="sr-only">{text}</span>
+          </a>
+        ))}
     </StateRibbon>
   );
 });
 
-/** The majority's leader, and a lane for each node that did not follow it. */
-export const LeaderLanes = memo(function LeaderLanes({ clusterId }: { clusterId: string }) {
+/** The majority's leader. `withDissent`: also a lane for each node that did not follow it. */
+export const LeaderLanes = memo(function LeaderLanes(props: { clusterId: string; withDissent: boolean }) {
   const [{ rows }, { members }] = [useShownRecording(), useContext(ChartSubjectContext)];
   const styleOf = ({ leader, ballot }: LeaderTerm) => {
     if (leader === 0) return { text: 'no leader', colour: 'var(--color-bad)', severity: 2 };
     const name = members.find(({ memberSlot }) => memberSlot === leader)?.name ?? `member ${leader}`;
-    return { text: ballot === null ? name : `${name} · ${formatBallot(ballot)}`, ...tinted(nodeColour(leader)) };
+    return {
+      text: name,
+      detail: ballot === null ? '' : `, ballot ${formatBallot(ballot)}`,
+      ...tinted(nodeColour(leader)),
+    };
   };
-  const agreed = leaderTermsIn(rows, clusterId);
+  const agreed = leaderTermsIn(rows, props.clusterId);
   const differs = (own: ValuePeriod<LeaderTerm>) =>
     agreed.some(
       ({ value, fromUnixMs, toUnixMs }) =>
@@ -75,8 +75,8 @@ export const LeaderLanes = memo(function LeaderLanes({ clusterId }: { clusterId:
     );
   return (
     <>
-      <StateRibbon name="Leader" about="Leader and ballot" states={agreed} styleFor={styleOf} />
-      {members.map(({ nodeId, name, ...tenure }) => {
+      <StateRibbon name="Leader" about="Leader" states={agreed} styleFor={styleOf} />
+      {(props.withDissent ? members : []).map(({ nodeId, name, ...tenure }) => {
         const own = leaderTermsIn(rows, nodeId);
         return (
           own.some(differs) && (

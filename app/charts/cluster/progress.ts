@@ -93,7 +93,7 @@ export function lagSpans(recording: ChartRecording, lines: readonly ChartLine[])
       .filter((period) => period.value && period.toUnixMs - period.fromUnixMs > SKEW_MS)
       .map((period) => {
         const slots = known.filter(({ t }) => t >= period.fromUnixMs && t <= period.toUnixMs).map(lagAt);
-        return { ...period, colour, subject: name, text: `${name}: ${lagText(slots)} behind` };
+        return { ...period, colour, text: `${name}: ${lagText(slots)} behind` };
       });
   });
   const silences = nodes.flatMap((line) =>
@@ -117,6 +117,6 @@ function silenceSpans(silences: readonly (Period & { line: ChartLine })[]): Time
     if (silent[0] === undefined || toUnixMs - fromUnixMs <= SKEW_MS) return [];
     const subject = silent.map(({ line }) => line.name).join(', ');
     const colour = silent.length > 1 ? 'var(--color-dim)' : silent[0].line.colour;
-    return { fromUnixMs, toUnixMs, subject, text: `${subject}: no samples`, colour, priority: silent.length - 1 };
+    return { fromUnixMs, toUnixMs, text: `${subject}: no samples`, colour, priority: silent.length - 1 };
   });
 }

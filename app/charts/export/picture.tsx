@@ -12,7 +12,7 @@ import type { Chart } from '../use-chart.ts';
 const size = { width: 1200, height: 400 };
 /** Pixels per unit. 2 keeps the picture sharp in print. */
 const SCALE = 2;
-const margin = { top: 96, right: 44, bottom: 8, left: 24 };
+const margin = { top: 108, right: 44, bottom: 8, left: 24 };
 
 interface Pictured {
   readonly subject: string;
@@ -80,7 +80,7 @@ function Picture({ subject, chart, spans }: Pictured) {
         [...spans, ...gaps, ...(chart.annotate?.(recording, lines) ?? [])],
         recording,
         plotWidth,
-      ).map(({ span, left, room }) => (
+      ).map(({ span, row, nameAt }) => (
         <g key={`${span.fromUnixMs} ${span.text}`}>
           <ReferenceArea
             x1={Math.max(fromUnixMs, span.fromUnixMs)}
@@ -89,12 +89,16 @@ function Picture({ subject, chart, spans }: Pictured) {
             fill={span.colour}
             fillOpacity={0.16}
           />
-          {/* A nested SVG cuts off a name that is longer than its room. */}
-          <svg aria-hidden x={plotLeft + (plotWidth * left) / 100} y={margin.top - 18} width={(plotWidth * room) / 100}>
-            <text y={12} fontSize={11} fill={span.colour}>
+          {nameAt !== null && (
+            <text
+              x={plotLeft + (plotWidth * nameAt) / 100}
+              y={margin.top - 6 - 14 * row}
+              fontSize={11}
+              fill={span.colour}
+            >
               {span.text}
             </text>
-          </svg>
+          )}
         </g>
       ))}
       {limit && <ReferenceLine y={limit.value} stroke="var(--color-warn)" strokeDasharray="4 4" />}

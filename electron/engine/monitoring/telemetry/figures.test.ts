@@ -8,6 +8,15 @@ import { metricFrameOf } from './figures.ts';
 const electing = { sample: { believedLeader: 0 } };
 const cutOff = { sample: { believedLeader: 0, quorumConnected: false } };
 
+test('records no leader that only a minority still names', () => {
+  const leaderOf = (change: NonNullable<Parameters<typeof observedExample>[0]>['change'] & {}) => {
+    const observedClusters = [observedExample({ voters: 3, change })];
+    const frame = metricFrameOf(NOW, { observedClusters, hosts: new Map(), besides: () => ({}) }, new Set());
+    return clusterStateMetricsIn(frame).leader;
+  };
+  expect([leaderOf({ 3: cutOff }), leaderOf({ 1: cutOff, 2: cutOff })]).toEqual([1, 0]);
+});
+
 test.each([
   ['are sampled on both sides of a new ballot', { 1: { sample: { leaderBallot: ballotOf(8, 1) } } }, 'served'],
   ['are sampled during an election', { 1: electing, 2: electing }, 'served'],

@@ -84,13 +84,16 @@ function putCluster(
   }
   // A cluster that is being created has no outage.
   if (status.isNew && clientServiceStates[clientStateMetric(status) ?? -1] !== 'served') return;
+  // A node keeps naming a leader that has died, so a minority's word does not count.
+  const serves = isServing(status);
+  const leader = serves || (status.leader?.believedBy ?? 0) >= status.quorumSize ? status.leader : null;
   frame.put(status.cluster.clusterId, {
     ...clusterRatesOf(
       status.members.flatMap(({ sample, observation }) => (sample ? [observation?.clientRates ?? null] : [])),
     ),
     writesPerSecond: writesPerSecondOf(status),
-    leader: status.leader?.memberSlot ?? (isServing(status) === null ? null : 0),
-    ballot: status.leader?.ballot ?? null,
+    leader: leader?.memberSlot ?? (serves === null ? null : 0),
+    ballot: leader?.ballot ?? null,
     clientService: clientStateMetric(status, wasJustLed),
   });
 }
