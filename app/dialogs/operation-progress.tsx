@@ -110,11 +110,14 @@ export function OperationProgressBar({ operation }: { operation: Operation }) {
   );
 }
 
-function StepLine({ step, now }: { step: OperationStep; now: number }) {
+export function StepLine({ step, now }: { step: OperationStep; now: number }) {
   const detail = 'block break-words whitespace-pre-line text-faint';
   const took = step.startedAtUnixMs === null ? null : Math.max(0, (step.endedAtUnixMs ?? now) - step.startedAtUnixMs);
   return (
-    <li className={cn('flex items-baseline gap-1.5 text-xs', step.state === 'pending' && 'text-faint')}>
+    <li
+      className={cn('flex items-baseline gap-1.5 text-xs', step.state === 'pending' && 'text-faint')}
+      aria-current={step.state === 'running' ? 'step' : undefined}
+    >
       <StepStateIcon state={step.state} className="size-3 self-center" />
       <span className="min-w-0 flex-1">
         {step.step}{' '}
@@ -173,10 +176,14 @@ export function StepStateIcon({ state, className }: { state: OperationStep['stat
 /** Operations that a dialog shows. The tray does not show them a second time. */
 export const watchedOperations = createStore<ReadonlySet<string>>(new Set());
 
+/** The operation whose result the tray shows, because no dialog does. */
+export const operationToReport = createStore<string | null>(null);
+
 /** Marks an operation as watched while the component is mounted. */
 export function useWatchedOperation(operationId: string): void {
   useEffect(() => {
     watchedOperations.set(new Set([...watchedOperations.get(), operationId]));
+    if (operationToReport.get() === operationId) operationToReport.set(null);
     return () => watchedOperations.set(new Set([...watchedOperations.get()].filter((id) => id !== operationId)));
   }, [operationId]);
 }

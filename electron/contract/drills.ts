@@ -28,6 +28,14 @@ export const drillVerdictLabels: Record<DrillVerdict, string> = {
 export const LATE_WRITES_EXPLANATION =
   'A late write failed at its client, but took effect after a later write to the same key had succeeded. Late writes do not affect the verdict.';
 
+const expectationTitles = new Map([
+  ['write gap', 'write downtime'],
+  ['errors', 'failed requests'],
+]);
+
+/** What reports call the figure of an expectation. `name` is its key in a drill's file. */
+export const expectationTitle = (name: string): string => expectationTitles.get(name) ?? name;
+
 export const expectationLabel = (holds: boolean | null): string => (holds === null ? 'unknown' : holds ? 'yes' : 'NO');
 
 /** A cluster's measured latencies. Together with its timeouts, they convert a limit such as "2 failovers" into a time. */
@@ -309,7 +317,12 @@ export const drillReportSchema = drillRunSchema.extend({
 export type DrillReport = z.infer<typeof drillReportSchema>;
 
 /** `svg` is a whole image that needs no other file. */
-const drillPictureSchema = z.object({ title: z.string(), svg: z.string() });
+const drillPictureSchema = z.object({
+  title: z.string(),
+  svg: z.string(),
+  /** The picture shows writes, failed requests or faults, which the console draws in one chart of its own. */
+  isOfThroughput: z.boolean().optional(),
+});
 export type DrillReportSvg = z.infer<typeof drillPictureSchema>;
 
 /** A report as people read it. */
@@ -337,6 +350,11 @@ const liveDrillSchema = drillMetricsSchema.pick({ writes: true, errors: true, wr
   gapMs: z.number(),
   /** The expectations that can be judged before the end, by the figures so far. */
   expectations: z.array(drillExpectationSchema),
+  // Engines of earlier releases lack the next three fields.
+  seconds: z.array(secondSchema).optional(),
+  faults: drillOutcomeSchema.shape.faults.optional(),
+  /** How long the remaining `wait` steps take. The other steps add to this. */
+  waitsLeftMs: z.number().optional(),
   chart: drillPictureSchema,
   probeCharts: z.array(drillPictureSchema).optional(),
 });

@@ -5,7 +5,7 @@ import { certificateLabel, certificateStateLabels } from './access-words.ts';
 import type { ClusterAdoption } from './adoption.ts';
 import { type AuditEntry, auditResultOf } from './audit.ts';
 import { describeAuthor } from './authors.ts';
-import { type DrillOutcome, type DrillExpectation, expectationLabel } from './drills.ts';
+import { type DrillOutcome, type DrillExpectation, expectationLabel, expectationTitle } from './drills.ts';
 import type { KeySize, KeySizes } from './key-search.ts';
 import type { RecoveredNode } from './recovery.ts';
 
@@ -50,7 +50,7 @@ export const certificateColumns = {
 } satisfies TableColumns<ListedCertificate>;
 
 export const expectationColumns: TableColumns<DrillExpectation> = {
-  expectation: (one) => one.name,
+  expectation: (one) => expectationTitle(one.name),
   expected: (one) => one.wanted,
   observed: (one) => one.seen,
   met: (one) => expectationLabel(one.holds),

@@ -31,13 +31,13 @@ export class DrillPlayer {
   #aborts: readonly AbortCondition[];
   #ballotBefore: number;
 
-  constructor(cluster: SimulatedCluster, { aborts, budgetMs, load }: Drill) {
+  constructor(cluster: SimulatedCluster, { aborts, thinkMs, load }: Drill) {
     this.#valueBytes = load?.valueBytes ?? 0;
     this.#cluster = cluster;
     this.#aborts = aborts;
     this.#ballotBefore = cluster.ballot;
     this.faults = new SimulatedFaults(cluster);
-    this.writers = new SimulatedWriters(cluster, this.faults, budgetMs);
+    this.writers = new SimulatedWriters(cluster, this.faults, thinkMs);
   }
 
   get drilled(): DrilledCluster {

@@ -26,12 +26,12 @@ export class SimulatedWriters {
   /** Each writer yields when it waits for the next step of time. */
   readonly #writers: readonly Generator<void>[];
 
-  constructor(cluster: SimulatedCluster, faults: SimulatedFaults, budgetMs: number) {
+  constructor(cluster: SimulatedCluster, faults: SimulatedFaults, thinkMs: number) {
     this.#faults = faults;
     this.#cluster = cluster;
-    this.log = new ProbeCallStats(() => cluster.world.nowMs, meanCallIntervalMs(budgetMs));
+    this.log = new ProbeCallStats(() => cluster.world.nowMs, meanCallIntervalMs(thinkMs));
     const random = cluster.world.stream(WRITER_STREAM);
-    this.#writers = this.#attempts.all.map((own) => this.#work(own, budgetMs, random.fork()));
+    this.#writers = this.#attempts.all.map((own) => this.#work(own, thinkMs, random.fork()));
   }
 
   get lateWrites(): number {
@@ -48,7 +48,7 @@ export class SimulatedWriters {
     for (const writer of this.#writers) writer.next();
   }
 
-  *#work(own: WriterCursor, budgetMs: number, random: Random): Generator<void> {
+  *#work(own: WriterCursor, thinkMs: number, random: Random): Generator<void> {
     const { world } = this.#cluster;
     const firstAttempt = own.attempt;
     for (let round = 1; ; round++) {
@@ -59,7 +59,7 @@ export class SimulatedWriters {
         (yield* this.#call(attempt, key, kind === 'put')) &&
         (kind !== 'cas' || (yield* this.#call(attempt, key, true)));
       this.#attempts.note(own, { isAnswered: isDone, nodes: this.#cluster.members.length });
-      const nextAtMs = world.nowMs + randomThinkTimeMs(budgetMs, random);
+      const nextAtMs = world.nowMs + randomThinkTimeMs(thinkMs, random);
       while (world.nowMs < nextAtMs) yield;
     }
   }

@@ -7,13 +7,13 @@ import { cn } from '../../ui/class-names.ts';
 import { TextWithInlineCode } from '../../ui/prose.tsx';
 import { RunbookLink } from '../../ui/runbook-link.tsx';
 import { formatClock, formatTimeZone } from '../../words/format.ts';
-import { recommendedActionFor } from './recommended-action.ts';
 import { RemedyButtons } from './remedy-buttons.tsx';
 import { isTrialClusterDown, RestartTrialPrompt } from './restart-trial.tsx';
+import { useRecommendedAction } from './use-recommended-action.ts';
 
 export function OutageBanner({ cluster, outage }: { cluster: ClusterView; outage: Outage }) {
   const { level, headline, detail } = cluster.health;
-  const { cause, nextStep, actions, runbook } = recommendedActionFor(cluster);
+  const { cause, nextStep, actions, runbook } = useRecommendedAction(cluster);
   const isCertain = level === 'bad';
   return (
     <section

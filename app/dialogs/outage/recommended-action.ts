@@ -47,20 +47,8 @@ export function recommendedActionFor(cluster: ClusterView): RecommendedAction {
     !change &&
     cluster.unfinished.length === 0 &&
     actions.length === 0
-  ) {
-    const run = () => goToRoute({ screen: 'host', hostId: overload.hostIds[0] ?? '', tab: 'overview' });
-    const action = {
-      label: overload.hostIds.length === 1 ? 'Go to the host' : 'Go to the first host',
-      run,
-      testId: 'busy-host',
-    };
-    return {
-      cause: overload.text,
-      nextStep: overload.nextStep,
-      actions: [action, ...marked([{ kind: 'showClients' }], cluster)],
-      runbook: undefined,
-    };
-  }
+  )
+    return { ...adviceForOverload(overload, cluster), runbook: undefined };
   // For nodes that were stopped on request, the advice is to start them, which the button already says.
   const isStopped = !isOfChange && diagnoses.length > 0 && diagnoses.every(({ kind }) => kind === 'stopped');
   const isOnlyStart = isStopped && remedies.length > 0 && remedies.every(({ kind }) => kind === 'startNode');
@@ -72,6 +60,18 @@ export function recommendedActionFor(cluster: ClusterView): RecommendedAction {
       ? 'majority-lost'
       : [...remedies, ...(health.remedies ?? [])].find((one) => one.runbook)?.runbook,
   };
+}
+
+export function adviceForOverload(
+  { text, nextStep, hostIds }: NonNullable<ClusterView['health']['overload']>,
+  cluster: ClusterView,
+) {
+  const toHost = {
+    label: hostIds.length === 1 ? 'Go to the host' : 'Go to the first host',
+    run: () => goToRoute({ screen: 'host', hostId: hostIds[0] ?? '', tab: 'overview' }),
+    testId: 'busy-host',
+  };
+  return { cause: text, nextStep, actions: [toHost, ...marked([{ kind: 'showClients' }], cluster)] };
 }
 
 /** "Continue" and "Abandon" for a change that is interrupted or not applied. */

@@ -9,6 +9,7 @@ import {
   periodAroundIncident,
   type Symptom,
 } from '../../../electron/contract/incidents.ts';
+import type { ClusterView } from '../../../electron/contract/model.ts';
 import { formatRoute } from '../../route/route.ts';
 import { engineNow } from '../../state/clock.ts';
 import { engineConnectionStore, engineClient } from '../../state/connection.ts';
@@ -27,6 +28,14 @@ const ENGINE_LOST_AFTER_MS = 5000;
 
 export function countUnreadIncidents(known: readonly Incident[]): number {
   return known.filter(({ isRead }) => !isRead).length;
+}
+
+/** The open incidents that a cluster's headline describes, the most important first. */
+export function incidentsInHeadline({ symptomKeys = [] }: ClusterView, known: readonly Incident[]): Incident[] {
+  const open = known.filter(({ endedAtUnixMs }) => endedAtUnixMs === null);
+  return symptomKeys.flatMap((key) =>
+    open.filter((one) => [one, ...(one.symptoms ?? [])].some((symptom) => symptom.key === key)),
+  );
 }
 
 /** If the engine cannot be reached, the incidents stay unread. */

@@ -2,7 +2,7 @@ import { ArrowRight } from 'lucide-react';
 import { memo, useMemo } from 'react';
 import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
 import { seriesKey } from '../../../electron/contract/series.ts';
-import { unfinishedChangeActions } from '../../dialogs/outage/recommended-action.ts';
+import { recommendedActionFor, unfinishedChangeActions } from '../../dialogs/outage/recommended-action.ts';
 import { OutageBanner } from '../../dialogs/outage/outage-band.tsx';
 import { RemedyButtons } from '../../dialogs/outage/remedy-buttons.tsx';
 import { Sparkline } from '../../charts/sparkline.tsx';
@@ -66,6 +66,7 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
       {outage === null ? (
         <p className="mt-1 text-dim">
           <span className="font-medium text-text">{health.headline}</span>{' '}
+          {health.level === 'warn' && `${recommendedActionFor(cluster).cause ?? ''} `}
           {reached && describeFaultTolerance(cluster.quorum)}
         </p>
       ) : (

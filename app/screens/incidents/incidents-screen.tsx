@@ -208,7 +208,9 @@ function UnsearchedPeriods({ clusterId }: { clusterId: string | undefined }) {
   useQuery(engineCalls.incidents.list.queryOptions());
   const { data = [] } = useQuery(engineCalls.incidents.unsearched.queryOptions({ refetchInterval: REFRESH_MS }));
   const periods = data.filter((period) => clusterId === undefined || period.clusterId === clusterId);
-  if (periods.length === 0) return null;
+  // The remaining nodes have recorded every outage, so a replacement is no reason for a warning.
+  if (periods.every(({ reason }) => reason === 'removed'))
+    return periods[0] && <p className="order-last text-faint">{periods[0].text}</p>;
   return (
     <section aria-label="Periods not fully searched" className="surface px-3.5 py-3" data-testid="unsearched-periods">
       <h2 className="flex items-center gap-2 font-semibold">

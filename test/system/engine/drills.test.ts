@@ -228,7 +228,9 @@ describe('a drill', { timeout: 240_000 }, () => {
     await faultHolds();
     await screen.at('drill-live').waitFor();
     await screen.shown(screen.at('drill-live'), /Longest write downtime\s+\d/);
-    await screen.at('drills').getByRole('button', { name: /^Stop/ }).click();
+    await screen.shown(screen.page.locator('header[data-status]'), /Drill \S+ is running, and has injected/);
+    expect(await screen.at('heal-all').count()).toBe(0);
+    await screen.button('Stop the drill').click();
     await screen.button('Open the report').click();
     await screen.shown(screen.dialog, /Aborted: the drill was stopped\.\n.*A write was acknowledged after healing/s);
     expect(await cluster.heldFaults()).toEqual([]);

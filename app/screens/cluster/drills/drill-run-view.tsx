@@ -1,17 +1,22 @@
-/** A drill while it runs, with what its clients see now, and then its verdict. */
+/** A drill while it runs, with what its clients see now, and then its verdict. The cluster's header has its Stop button. */
 
 import { skipToken, useQuery } from '@tanstack/react-query';
+import type { ReactNode } from 'react';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { OperationProgress, useWatchedOperation } from '../../../dialogs/operation-progress.tsx';
+import { expectationTitle } from '../../../../electron/contract/drills.ts';
+import type { Operation } from '../../../../electron/contract/model.ts';
+import { OperationProgress, StepLine, useWatchedOperation } from '../../../dialogs/operation-progress.tsx';
 import { DrillChart } from '../../../charts/drill-picture.tsx';
 import { isOperationRunning, useOperation } from '../../../live/operations.ts';
 import { engineCalls } from '../../../state/calls.ts';
-import { toEngineTime, useNowInSeconds } from '../../../state/clock.ts';
+import { toEngineTime, useNow, useNowInSeconds } from '../../../state/clock.ts';
+import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
+import { Card } from '../../../ui/card.tsx';
 import { HeadlineMetric, HeadlineMetricRow } from '../../../ui/key-figure.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import { formatCount } from '../../../words/format.ts';
-import { ExpectationsTable, DrillVerdictBadge } from './parts.tsx';
+import { formatCount, formatCountdown } from '../../../words/format.ts';
+import { DrillThroughputChart, ExpectationsTable, DrillVerdictBadge } from './parts.tsx';
 
 /** Figures older than this are shown as last known, not as current. */
 const CURRENT_MS = 3000;
@@ -20,70 +25,112 @@ export function DrillRunView(props: {
   operationId: string;
   onReport: (operationId: string) => void;
   onClose: () => void;
+  children: ReactNode;
 }) {
   const { operationId } = props;
   const operation = useOperation(operationId);
   const hasEnded = operation !== null && !isOperationRunning(operation);
-  const { data: report = null } = useQuery(
+  const { data: report = null, isError } = useQuery(
     engineCalls.drills.report.queryOptions({ input: hasEnded ? { operationId } : skipToken }),
   );
-  // Hide the operation from the tray, which would repeat the verdict.
-  useWatchedOperation(report === null ? '' : operationId);
+  useWatchedOperation(operationId);
+  const buttons = hasEnded && (
+    <span className="flex gap-2">
+      {report !== null && (
+        <Button size="sm" variant="primary" onClick={() => props.onReport(operationId)}>
+          Open the report
+        </Button>
+      )}
+      <Button size="sm" onClick={props.onClose}>
+        Back to the library
+      </Button>
+    </span>
+  );
   return (
-    <div className="grid gap-3">
-      <div className="flex items-center gap-2">
-        <h3 className="mr-auto font-semibold">{operation?.title ?? 'The drill is starting…'}</h3>
-        {report !== null && (
-          <Button size="sm" variant="primary" onClick={() => props.onReport(operationId)}>
-            Open the report
-          </Button>
-        )}
-        {hasEnded && (
-          <Button size="sm" onClick={props.onClose}>
-            Back to the library
-          </Button>
+    <Card title={operation?.title ?? 'The drill is starting…'} aside={buttons}>
+      <div className="grid gap-3">
+        {props.children}
+        {operation &&
+          !report &&
+          (isError ? <OperationProgress operation={operation} /> : <Live operation={operation} />)}
+        {report && (
+          <>
+            <DrillVerdictBadge {...report} className="text-lg" />
+            <DrillThroughputChart {...report.figures} faults={report.faults} />
+            <ExpectationsTable {...report} />
+          </>
         )}
       </div>
-      {!hasEnded && <LiveFigures operationId={operationId} />}
-      {report === null ? (
-        operation !== null && <OperationProgress operation={operation} />
-      ) : (
-        <>
-          <DrillVerdictBadge {...report} />
-          <ExpectationsTable {...report} />
-        </>
-      )}
-    </div>
+    </Card>
   );
 }
 
-function LiveFigures({ operationId }: { operationId: string }) {
+function Live({ operation }: { operation: Operation }) {
+  const { operationId } = operation;
   const second = useNowInSeconds();
   const { data: live, dataUpdatedAt } = useQuery(
     engineCalls.drills.live.queryOptions({ input: { operationId }, refetchInterval: 1000 }),
   );
-  if (!live) return null;
+  if (!live) return <BusyIndicator>Waiting for the drill's figures…</BusyIndicator>;
+  const { seconds = [], faults = [], waitsLeftMs = 0, probeCharts = [] } = live;
   const atUnixMs = toEngineTime(dataUpdatedAt);
-  const exceeded = live.expectations.filter(({ holds }) => holds === false).map(({ name }) => name);
+  const exceeded = live.expectations.filter(({ holds }) => holds === false).map(({ name }) => expectationTitle(name));
+  const stepsLeft = operation.steps.filter(({ endedAtUnixMs }) => endedAtUnixMs === null).length;
   return (
     <div className="grid gap-3" data-testid="drill-live">
-      <HeadlineMetricRow isCurrent={second - atUnixMs < CURRENT_MS} knownAtUnixMs={atUnixMs}>
-        <HeadlineMetric term="Since the last write">{formatDuration(live.gapMs)}</HeadlineMetric>
-        <HeadlineMetric term="Longest write downtime">{formatDuration(live.writeGapMs)}</HeadlineMetric>
-        <HeadlineMetric term="Writes">{formatCount(live.writes)}</HeadlineMetric>
+      <HeadlineMetricRow isCurrent={second - atUnixMs < CURRENT_MS} knownAtUnixMs={atUnixMs} hasNotesBelow>
+        <HeadlineMetric
+          term="Time left"
+          note={`step ${Math.min(operation.steps.length, operation.steps.length - stepsLeft + 1)} of ${operation.steps.length}`}
+        >
+          {waitsLeftMs > 0 ? `at least ${formatCountdown(waitsLeftMs)}` : 'until the last step ends'}
+        </HeadlineMetric>
+        <HeadlineMetric term="Longest write downtime" note={`last write ${formatDuration(live.gapMs)} ago`}>
+          {formatDuration(live.writeGapMs)}
+        </HeadlineMetric>
+        <HeadlineMetric term="Acknowledged writes">{formatCount(live.writes)}</HeadlineMetric>
         <HeadlineMetric term="Failed requests">{formatCount(live.errors)}</HeadlineMetric>
-        <HeadlineMetric term="Verdict so far" note={exceeded.join(', ') || 'lost writes are counted at the end'}>
-          {exceeded.length === 0 ? 'within limits' : <span className="text-bad">over the limit</span>}
+        <HeadlineMetric
+          term="Verdict so far"
+          tone={exceeded.length > 0 ? 'bad' : undefined}
+          note={exceeded.join(', ') || 'lost writes are counted at the end'}
+        >
+          {exceeded.length === 0 ? 'within limits' : 'over the limit'}
         </HeadlineMetric>
       </HeadlineMetricRow>
-      {/* A fixed height keeps the Stop button in place while the next picture loads. */}
-      <ScrollRegion label="Charts of the drill" className="grid max-h-84 gap-3 overflow-y-auto">
-        {[live.chart, ...(live.probeCharts ?? [])].map((chart) => (
-          <div key={chart.title} className="h-36">
-            <DrillChart {...chart} />
-          </div>
-        ))}
-      </ScrollRegion>
+      <div className="grid grid-cols-[minmax(0,1fr)_minmax(17rem,28%)] items-start gap-4">
+        <div className="grid gap-3">
+          <DrillThroughputChart seconds={seconds} faults={faults} leftMs={waitsLeftMs} />
+          {probeCharts.map((chart) => (
+            <DrillChart key={chart.title} {...chart} />
+          ))}
+        </div>
+        <Steps operation={operation} />
+      </div>
     </div>
   );
+}
+
+function Steps({ operation: { steps } }: { operation: Operation }) {
+  const now = useNow();
+  const current = steps.findIndex(({ state }) => state === 'running');
+  return (
+    <ScrollRegion label="Steps" className="max-h-[max(16rem,100vh-26rem)] overflow-y-auto">
+      {/* The key changes with the current step, which is then scrolled into view. */}
+      <ol key={current} ref={showCurrentStep} className="grid *:rounded *:px-1.5 *:py-1 *:aria-[current]:bg-accentwash">
+        {steps.map((step) => (
+          <StepLine
+            key={step.step}
+            step={{ ...step, progressRatio: null, detail: step.state === 'failed' ? step.detail : null }}
+            now={now}
+          />
+        ))}
+      </ol>
+    </ScrollRegion>
+  );
+}
+
+function showCurrentStep(list: HTMLElement | null): void {
+  const [region, step] = [list?.parentElement, list?.querySelector<HTMLElement>('[aria-current]')];
+  if (region && step) region.scrollTop = step.offsetTop - region.clientHeight / 2;
 }

@@ -15,7 +15,6 @@ import { isOperationRunning, useOperations } from '../../../live/operations.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
-import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { useForm } from '../../../ui/use-form.ts';
@@ -66,10 +65,9 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
     <div className="grid gap-3.5" data-testid="drills">
       <FailureNote failure={error} />
       {followedId !== null && (
-        <Card title="Drill">
+        <DrillRunView key={followedId} operationId={followedId} onReport={setReportId} onClose={leaveRun}>
           {series && <SeriesLine clusterId={clusterId} series={series} />}
-          <DrillRunView key={followedId} operationId={followedId} onReport={setReportId} onClose={leaveRun} />
-        </Card>
+        </DrillRunView>
       )}
       {followedId === null && library && (
         <div className="grid grid-cols-[19rem_minmax(0,1fr)] items-start gap-3.5">
@@ -158,7 +156,7 @@ function SeriesLine({ clusterId, series }: { clusterId: string; series: DrillSer
   const { firstSeed, runs, passed, state } = series;
   if (runs === 1) return null;
   return (
-    <div className="mb-3 grid gap-2 border-b border-line pb-3" data-testid="drill-series">
+    <div className="grid gap-2 border-b border-line pb-3" data-testid="drill-series">
       <div className="flex min-h-7 items-center gap-3">
         <output className="font-semibold">
           {passed} of {runs} runs passed

@@ -1,8 +1,19 @@
 /** Components shared by the views of running, finished and simulated drills. */
+import { type ComponentProps, lazy, Suspense } from 'react';
 import { type DrillOutcome, type DrillVerdict, type DrillExpectation } from '../../../../electron/contract/drills.ts';
 import { expectationColumns, drillStepColumns } from '../../../../electron/contract/tables.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { Table } from '../../../ui/table.tsx';
+
+const Throughput = lazy(() => import('../../../charts/drill-throughput.tsx'));
+
+export function DrillThroughputChart(props: ComponentProps<typeof Throughput>) {
+  return (
+    <Suspense fallback={<div className="h-64" />}>
+      <Throughput {...props} />
+    </Suspense>
+  );
+}
 
 export const drillVerdictTones: Record<DrillVerdict, string> = {
   pass: 'text-ok',
@@ -16,9 +27,10 @@ export function DrillVerdictBadge({
   verdict,
   summary,
   testId = 'drill-verdict',
-}: Pick<DrillOutcome, 'verdict' | 'summary'> & { testId?: string }) {
+  className,
+}: Pick<DrillOutcome, 'verdict' | 'summary'> & { testId?: string; className?: string }) {
   return (
-    <p className={cn('font-semibold text-balance', drillVerdictTones[verdict])} data-testid={testId}>
+    <p className={cn('font-semibold text-balance', drillVerdictTones[verdict], className)} data-testid={testId}>
       {summary}
     </p>
   );

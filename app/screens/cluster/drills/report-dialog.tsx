@@ -8,7 +8,7 @@ import { FailureNote } from '../../../ui/failure-note.tsx';
 import { saveFile } from '../../../ui/save-file.ts';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../../words/format.ts';
-import { ExpectationsTable, DrillStepsTable, TextTable, DrillVerdictBadge } from './parts.tsx';
+import { ExpectationsTable, DrillStepsTable, DrillThroughputChart, TextTable, DrillVerdictBadge } from './parts.tsx';
 
 export function DrillReportDialog(props: {
   operationId: string;
@@ -61,7 +61,8 @@ export function DrillReportDialog(props: {
 function Report({ report, page }: { report: DrillReport; page: RenderedDrillReport }) {
   return (
     <ScrollRegion label="Report" className="grid gap-4">
-      <DrillVerdictBadge {...report} />
+      <DrillVerdictBadge {...report} className="text-lg" />
+      <DrillThroughputChart {...report.figures} faults={report.faults} />
       <div className="grid grid-cols-2 items-start gap-6">
         <ExpectationsTable {...report} />
         <TextTable {...page.comparison} />
@@ -71,9 +72,11 @@ function Report({ report, page }: { report: DrillReport; page: RenderedDrillRepo
         <p key={note}>{note}</p>
       ))}
       {page.outages && <TextTable {...page.outages} />}
-      {page.pictures.map((picture) => (
-        <DrillChart key={picture.title} {...picture} />
-      ))}
+      {page.pictures
+        .filter(({ isOfThroughput }) => !isOfThroughput)
+        .map((picture) => (
+          <DrillChart key={picture.title} {...picture} />
+        ))}
       <p className="text-xs text-faint">{page.comparison.notes.join(' ')}</p>
       <DrillStepsTable {...report} />
       <p>

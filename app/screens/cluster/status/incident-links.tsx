@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { concernsCluster, type Incident } from '../../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { incidentUrl, incidentsStore } from '../../../live/incidents/incidents.ts';
+import { incidentsInHeadline, incidentUrl, incidentsStore } from '../../../live/incidents/incidents.ts';
 import { formatRoute } from '../../../route/route.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { useDerivedFromNow } from '../../../state/clock.ts';
@@ -13,11 +13,10 @@ import { TimeAgo } from '../../../ui/figures.tsx';
 const REFRESH_MS = 5000;
 
 /** Links to the incident that the headline describes, if any. Incidents open after a delay, and not for every problem. */
-export function OpenIncidentLink({ cluster: { clusterId, symptomKeys } }: { cluster: ClusterView }) {
-  const open = useStore(incidentsStore).filter(({ endedAtUnixMs }) => endedAtUnixMs === null);
-  const [incident] = (symptomKeys ?? []).flatMap((key) =>
-    open.filter((one) => [one, ...(one.symptoms ?? [])].some((symptom) => symptom.key === key)),
-  );
+export function OpenIncidentLink({ cluster, isOnlyIfOpen }: { cluster: ClusterView; isOnlyIfOpen?: boolean }) {
+  const { clusterId } = cluster;
+  const [incident] = incidentsInHeadline(cluster, useStore(incidentsStore));
+  if (incident === undefined && isOnlyIfOpen) return null;
   return (
     <IncidentLink to={incident ?? `${formatRoute({ screen: 'incidents', clusterId })}?last=5m`}>
       {incident ? 'Open the incident' : 'Explain the last minutes'}
@@ -39,7 +38,7 @@ export function LastIncidentLink({ cluster: { clusterId, nodes } }: { cluster: C
 
 function Unsearched({ clusterId }: { clusterId: string }) {
   const { data = [] } = useQuery(engineCalls.incidents.unsearched.queryOptions({ refetchInterval: REFRESH_MS }));
-  if (!data.some((period) => period.clusterId === clusterId)) return null;
+  if (!data.some((period) => period.clusterId === clusterId && period.reason !== 'removed')) return null;
   return (
     <IncidentLink to={formatRoute({ screen: 'incidents', clusterId })}>Some history has not been searched</IncidentLink>
   );

@@ -1,5 +1,5 @@
 /**
- * The sticky header of a cluster's screen: its health, the cause, and what to do. While the cluster is healthy, it is
+ * The sticky header of a cluster's screen: its health, the cause, and what to do. While no client is affected, it is
  * one line above the tabs.
  */
 import { Zap } from 'lucide-react';
@@ -9,13 +9,10 @@ import { activeClientLimitsIn } from '../../../../cluster-node/shared/contract/c
 import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { type ClusterView, mayBeActiveFault } from '../../../../electron/contract/model.ts';
 import { OutageSince } from '../../../dialogs/outage/outage-band.tsx';
-import {
-  type RecommendedAction,
-  recommendedActionFor,
-  unfinishedChangeActions,
-} from '../../../dialogs/outage/recommended-action.ts';
+import { unfinishedChangeActions } from '../../../dialogs/outage/recommended-action.ts';
 import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';
 import { isTrialClusterDown, RestartTrialPrompt } from '../../../dialogs/outage/restart-trial.tsx';
+import { useRecommendedAction } from '../../../dialogs/outage/use-recommended-action.ts';
 import { useOutage } from '../../../live/outages.ts';
 import { useClusterHealth } from '../../../live/shown-health.ts';
 import { formatRoute } from '../../../route/route.ts';
@@ -31,13 +28,12 @@ import { LastIncidentLink, OpenIncidentLink } from './incident-links.tsx';
 import { ClusterStatusDetails } from './status-details.tsx';
 
 const washes = { ok: 'bg-bg', unknown: 'bg-bg', warn: 'border-warn/60 bg-warnwash', bad: 'border-bad bg-badwash' };
-const NO_RECOMMENDED_ACTION: RecommendedAction = { cause: null, nextStep: null, actions: [], runbook: undefined };
 
 /** `children`: the tabs. */
 export function ClusterStatusHeader({ cluster, children }: { cluster: ClusterView; children: ReactNode }) {
   const health = useClusterHealth(cluster);
   const outage = useOutage(cluster);
-  const recommended = useEngineConnected() ? recommendedActionFor(cluster) : NO_RECOMMENDED_ACTION;
+  const recommended = useRecommendedAction(cluster);
   const { level } = health;
   // An election is brief, so it does not get the colour of an outage.
   const wash =
@@ -49,11 +45,13 @@ export function ClusterStatusHeader({ cluster, children }: { cluster: ClusterVie
         ? 'bad'
         : 'warn';
   const isImpaired = level === 'warn' && cluster.clients?.state === 'impaired';
-  const { cause, nextStep, actions, runbook } = recommended;
+  const { cause, nextStep, actions, runbook, drillId } = recommended;
   // For a healthy cluster, the only entry of `points` is the node count.
   const problem = cause ?? (cluster.health.level === 'ok' && health.points?.length === 1 ? '' : health.detail);
   // A cause replaces the health's detail, which lists the limits.
   const limitNote = cause === null ? '' : describeClientLimits(cluster);
+  const isOneLine = useEngineConnected() && outage === null && drillId === undefined && affectsNoClient(cluster);
+  const details = <ClusterStatusDetails cluster={cluster} offersHealing={!recommended.areFaultsOfDrill} />;
   return (
     <header
       ref={publishHeight}
@@ -83,12 +81,20 @@ export function ClusterStatusHeader({ cluster, children }: { cluster: ClusterVie
             <OutageSince at={outage.sinceUnixMs} />
           </span>
         )}
+        {isOneLine && problem !== '' && (
+          <p className="min-w-0 flex-1 truncate text-dim" data-testid="status-cause">
+            {/* Otherwise the headline names the problem. */}
+            {cluster.health.level === 'ok' && <TextWithInlineCode text={problem} />}
+          </p>
+        )}
         <div className="ml-auto flex shrink-0 items-center gap-4">
           {level === 'ok' && <LastIncidentLink cluster={cluster} />}
+          {isOneLine && level !== 'ok' && <OpenIncidentLink cluster={cluster} isOnlyIfOpen />}
+          {isOneLine && problem !== '' && details}
           <ClusterMenu cluster={cluster} />
         </div>
       </div>
-      {problem !== '' && (
+      {!isOneLine && problem !== '' && (
         <div className="flex items-baseline gap-4">
           <p className="mr-auto max-h-[20vh] overflow-y-auto">
             <span data-testid="status-cause">
@@ -101,19 +107,43 @@ export function ClusterStatusHeader({ cluster, children }: { cluster: ClusterVie
           </p>
           {level !== 'ok' && <OpenIncidentLink cluster={cluster} />}
           {runbook !== undefined && <RunbookLink runbook={runbook} className="shrink-0" isShort />}
-          <ClusterStatusDetails cluster={cluster} />
+          {details}
         </div>
       )}
-      <div className="flex flex-wrap items-center gap-x-2 gap-y-1 empty:hidden">
-        {nextStep !== null && <TextWithInlineCode className="mr-1" text={nextStep} />}
-        {nextStep === null && actions.length === 0 && cluster.unfinished.length > 0 && <Unfinished cluster={cluster} />}
-        {isTrialClusterDown(cluster) && <RestartTrialPrompt cluster={cluster} />}
-        <RemedyButtons actions={actions} />
-        {!cluster.wayOut?.isOfChange && <RemedyButtons actions={unfinishedChangeActions(cluster)} isPlain />}
-        <FaultCountdown cluster={cluster} />
-      </div>
+      {!isOneLine && (
+        <div className="flex flex-wrap items-center gap-x-2 gap-y-1 empty:hidden">
+          {nextStep !== null && <TextWithInlineCode className="mr-1" text={nextStep} />}
+          {nextStep === null && actions.length === 0 && cluster.unfinished.length > 0 && (
+            <Unfinished cluster={cluster} />
+          )}
+          {isTrialClusterDown(cluster) && <RestartTrialPrompt cluster={cluster} />}
+          <RemedyButtons actions={actions} isPlain={drillId !== undefined && actions.length === 1} />
+          {!cluster.wayOut?.isOfChange && <RemedyButtons actions={unfinishedChangeActions(cluster)} isPlain />}
+          {drillId === undefined ? (
+            <FaultCountdown cluster={cluster} />
+          ) : (
+            <a
+              className="ml-auto text-accent underline"
+              href={formatRoute({ screen: 'cluster', clusterId: cluster.clusterId, tab: 'drills' })}
+            >
+              Watch the drill
+            </a>
+          )}
+        </div>
+      )}
       {children}
     </header>
+  );
+}
+
+/** The engine reports that all clients are served by all nodes, and no fault or change waits for the operator. */
+function affectsNoClient({ clients, quorum, faults, change, unfinished }: ClusterView): boolean {
+  return (
+    clients?.state === 'served' &&
+    quorum.working === quorum.voters &&
+    !faults.some(mayBeActiveFault) &&
+    change === undefined &&
+    unfinished.length === 0
   );
 }
 

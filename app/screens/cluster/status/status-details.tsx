@@ -2,25 +2,43 @@
 import { Popover } from '@base-ui/react/popover';
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { adviceForOverload } from '../../../dialogs/outage/recommended-action.ts';
 import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';
-import { remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
+import { type RemedyAction, remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
 import { useClusterHealth } from '../../../live/shown-health.ts';
 import { HostHealthIcon } from '../../../ui/condition.tsx';
 import { RunbookLinks } from '../../../ui/runbook-link.tsx';
 import { TextWithInlineCode } from '../../../ui/prose.tsx';
 
-export function ClusterStatusDetails({ cluster }: { cluster: ClusterView }) {
+/** `offersHealing` false: a drill needs the active faults. */
+export function ClusterStatusDetails({ cluster, offersHealing }: { cluster: ClusterView; offersHealing: boolean }) {
   const [open, setOpen] = useState(false);
-  const { headline, detail, points = [detail], remedies } = useClusterHealth(cluster);
+  const { headline, detail, points = [detail], remedies, overload } = useClusterHealth(cluster);
   const { diagnoses = [] } = cluster;
   const advised = diagnoses.flatMap((one) => one.remedies ?? []);
   const forClients = remedies?.filter(
     ({ kind, client }) => client !== undefined && !advised.some((one) => one.kind === kind && one.client === client),
   );
-  const closing = (run: () => void) => () => {
-    setOpen(false);
-    run();
-  };
+  const problems = [
+    ...diagnoses.map(({ level, cause, nextStep, remedies = [] }) => ({
+      level,
+      cause,
+      nextStep,
+      actions: remedyActionsOf(
+        remedies.filter(({ kind }) => offersHealing || kind !== 'healFaults'),
+        cluster,
+      ),
+    })),
+    ...(overload ? [{ level: 'warn' as const, ...adviceForOverload(overload, cluster) }] : []),
+  ];
+  const closing = (actions: readonly RemedyAction[]) =>
+    actions.map((action) => ({
+      ...action,
+      run: () => {
+        setOpen(false);
+        action.run();
+      },
+    }));
   return (
     <Popover.Root open={open} onOpenChange={setOpen}>
       <Popover.Trigger data-testid="status-details" className="shrink-0 text-accent underline">
@@ -38,23 +56,16 @@ export function ClusterStatusDetails({ cluster }: { cluster: ClusterView }) {
               ))}
             </ul>
             <div className="flex flex-wrap gap-2 empty:hidden">
-              <RemedyButtons
-                actions={remedyActionsOf(forClients, cluster).map(({ label, run }) => ({ label, run: closing(run) }))}
-              />
+              <RemedyButtons actions={closing(remedyActionsOf(forClients, cluster))} />
             </div>
-            {diagnoses.map((one) => (
-              <div key={`${one.kind} ${one.nodeIds.join()} ${one.nextStep}`} className="flex gap-2 border-t pt-2.5">
+            {problems.map((one) => (
+              <div key={`${one.cause} ${one.nextStep}`} className="flex gap-2 border-t pt-2.5">
                 <HostHealthIcon level={one.level} className="mt-0.5" />
                 <div className="grid gap-1.5">
                   <p className="font-medium">{one.cause}</p>
                   <TextWithInlineCode className="text-dim" text={one.nextStep} />
                   <div className="flex flex-wrap gap-2 empty:hidden">
-                    <RemedyButtons
-                      actions={remedyActionsOf(one.remedies, cluster).map(({ label, run }) => ({
-                        label,
-                        run: closing(run),
-                      }))}
-                    />
+                    <RemedyButtons actions={closing(one.actions)} />
                   </div>
                 </div>
               </div>

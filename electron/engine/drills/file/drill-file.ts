@@ -8,7 +8,7 @@ import { type ExpectationRule, readExpectations } from './expectations.ts';
 import { type DrillLoad, readDrillLoad } from './load.ts';
 import type { DrillStep } from './actions.ts';
 import { abridgeCommand, readCustomFaultCommand } from './custom-fault.ts';
-import { DEFAULT_CLUSTER_TIMING, type ClusterTiming } from './pace.ts';
+import { DEFAULT_CLUSTER_TIMING, type ClusterTiming, DEFAULT_THINK_MS, meanThinkTimeMs } from './pace.ts';
 import { drillStepKinds } from './steps.ts';
 
 export interface Drill {
@@ -22,15 +22,28 @@ export interface Drill {
   /** Includes the time budget. */
   readonly aborts: readonly AbortCondition[];
   readonly budgetMs: number;
+  /** A writer's mean pause between two rounds. */
+  readonly thinkMs: number;
   /** Two more clients compete for a lock. */
   readonly usesLock: boolean;
 }
 
-export const drillFileKeys = ['name', 'about', 'steps', 'load', 'probes', 'expect', 'abort', 'budget'] as const;
+export const drillFileKeys = [
+  'name',
+  'about',
+  'steps',
+  'load',
+  'probes',
+  'expect',
+  'abort',
+  'budget',
+  'think time',
+] as const;
 
 const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const MAX_STEPS = 300;
 const DEFAULT_BUDGET_MS = 5 * 60_000;
+const MIN_THINK_MS = 10;
 
 /** `source`: name of the file in error messages. `pace`: the cluster's timing. Throws FailureError `drillInvalid`. */
 export function parseDrill(text: string, source: string, pace: ClusterTiming = DEFAULT_CLUSTER_TIMING): Drill {
@@ -44,6 +57,7 @@ export function parseDrill(text: string, source: string, pace: ClusterTiming = D
     .flat()
     .map((step, at) => Object.assign({}, step, { name: `${at + 1}. ${step.name}` }));
   const budgetMs = file.has('budget') ? file.time('budget', 1000).toMs : DEFAULT_BUDGET_MS;
+  const think = file.has('think time') ? file.time('think time', MIN_THINK_MS, DEFAULT_THINK_MS) : null;
   const usesLock = steps.some(({ verb }) => verb === 'pause client');
   const probes = readAppProbes(file);
   const expect = [...readExpectations(file, { usesLock, pace, budgetMs }), ...probes.map(probeExpectationOf)];
@@ -57,6 +71,7 @@ export function parseDrill(text: string, source: string, pace: ClusterTiming = D
     expect,
     aborts,
     budgetMs,
+    thinkMs: meanThinkTimeMs(budgetMs, think?.toMs),
     usesLock,
   };
 }

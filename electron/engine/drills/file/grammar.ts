@@ -28,6 +28,7 @@ export const drillGrammar: DrillGrammar = {
     expect: ['limits that decide whether the drill passes'],
     abort: ['conditions that stop the drill early'],
     budget: ['time limit for the steps', '5 min'],
+    'think time': ["the test clients' pause between requests", '30 ms'],
   }),
   expect: entries<keyof typeof expectationLimitKinds>({
     'write gap': ['maximum time without a write', '5 s', '2 failovers'],

@@ -5,13 +5,17 @@
 export const builtInDrills = [
   `name: leader-alone
 about: The leader loses all its links. The others elect a new one.
+think time: 30 ms
+budget: 2 min
 steps:
+  - wait: 3 s
   - isolate: leader
     for: 60 s
   - until: new leader
   - until: writes
-  - wait: 1 to 2 s
+  - wait: 4 to 5 s
   - heal: all
+  - wait: 3 s
 expect:
   write gap: 2 failovers
 `,

@@ -21,12 +21,13 @@ export const DEFAULT_CLUSTER_TIMING = {
   roundTripMs: 1,
 } satisfies ClusterTiming;
 
-const THINK_MS = 120;
+export const DEFAULT_THINK_MS = 120;
 /** Drills with a longer budget call less often, because all calls stay in memory until the end. */
 const MAX_ROUNDS = 4000;
 
 /** A writer's mean pause between two rounds. */
-export const meanThinkTimeMs = (budgetMs: number): number => Math.max(THINK_MS, budgetMs / MAX_ROUNDS);
+export const meanThinkTimeMs = (budgetMs: number, wantedMs = DEFAULT_THINK_MS): number =>
+  Math.max(wantedMs, budgetMs / MAX_ROUNDS);
 
 /** The longest write gap that so many failovers explain. */
 export function allowedWriteGapMs(failovers: number, pace: ClusterTiming, budgetMs: number): number {

@@ -6,6 +6,7 @@ import {
   type DrillOutcome,
   type DrillVerdict,
   drillVerdictLabels,
+  expectationTitle,
 } from '../../../contract/drills.ts';
 import { type ExpectationRule, judgeExpectations } from './expectations.ts';
 
@@ -38,9 +39,12 @@ export function drillVerdictOf(
   const deciding = judgeExpectations(ended === null ? expected : expected.filter((one) => one.isGuarantee), figures);
   const broken = deciding.filter(({ holds }) => holds === false);
   if (broken.length > 0)
-    return say('fail', broken.map(({ name, seen, wanted }) => `${name} ${seen}, wanted ${wanted}`).join('; '));
+    return say(
+      'fail',
+      broken.map(({ name, seen, wanted }) => `${expectationTitle(name)} ${seen}, wanted ${wanted}`).join('; '),
+    );
   if (ended !== null) return say(ended.verdict, ended.message);
-  const open = deciding.filter(({ holds }) => holds === null).map(({ name }) => `"${name}"`);
+  const open = deciding.filter(({ holds }) => holds === null).map(({ name }) => `"${expectationTitle(name)}"`);
   if (open.length > 0) return say('unknown', `${open.join(', ')} could not be checked`);
   if (unhealed.length > 0) return say('unknown', 'the recovery is not confirmed');
   return say(

@@ -36,7 +36,7 @@ import { DrillCaveats } from '../run/doubts.ts';
 import { ExternalHealDetector } from '../run/foreign-heals.ts';
 import { CustomFaults } from '../run/custom-faults.ts';
 import { runDrill } from '../run/run-drill.ts';
-import { type DrillDeps, type RunningDrill, waitUntil } from '../run/running.ts';
+import { type DrillDeps, type RunningDrill, waitsLeftMsOf, waitUntil } from '../run/running.ts';
 import { SharedHostLocks } from '../run/shared-hosts.ts';
 import { possibleDrillCommands, drillPreviewOf } from './preview.ts';
 import { defaultClusterModel, clusterModelOf, predictDrills, type SimulatorRequest } from './simulator.ts';
@@ -170,7 +170,9 @@ export class DrillService {
     );
     const run = { figures, faults: [...watch.periods, ...probe.lock.periods] };
     const charts = { chart: writesChart(run), probeCharts: probeCharts(run) };
-    return { writes, errors, writeGapMs, gapMs: probe.log.gapMs, expectations, ...charts };
+    const waitsLeftMs = waitsLeftMsOf(running, this.#options.operations.get(operationId));
+    const course = { seconds: figures.seconds, faults: run.faults, waitsLeftMs };
+    return { writes, errors, writeGapMs, gapMs: probe.log.gapMs, expectations, ...course, ...charts };
   }
 
   #start(operationId: string, order: DrillRequest, nodes: readonly ProbedNode[]): RunningDrill {

@@ -1,6 +1,5 @@
 /** The shape of the probe's load. The simulator's clients follow it too. */
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import { meanThinkTimeMs } from '../file/pace.ts';
 
 export const PROBE_WRITER_COUNT = 4;
 export const PROBE_KEY_COUNT = 4;
@@ -13,9 +12,9 @@ const CALLS_PER_ROUND = 1.25;
 export const probeOperationOfRound = (round: number): (typeof ROUNDS)[number] => ROUNDS[round % ROUNDS.length] ?? 'put';
 
 /** A writer's pause between two rounds. */
-export function randomThinkTimeMs(budgetMs: number, random: Random): number {
-  return meanThinkTimeMs(budgetMs) * random.between(0.5, 1.5);
+export function randomThinkTimeMs(thinkMs: number, random: Random): number {
+  return thinkMs * random.between(0.5, 1.5);
 }
 
 /** The mean time between the calls of a writer that is answered at once. */
-export const meanCallIntervalMs = (budgetMs: number): number => meanThinkTimeMs(budgetMs) / CALLS_PER_ROUND;
+export const meanCallIntervalMs = (thinkMs: number): number => thinkMs / CALLS_PER_ROUND;

@@ -39,7 +39,7 @@ interface DrillProbeOptions extends Pick<Drill, 'load'> {
   readonly prefix: string;
   readonly runId: string;
   readonly seed: number;
-  readonly budgetMs: number;
+  readonly thinkMs: number;
   readonly usesLock: boolean;
 }
 
@@ -71,7 +71,7 @@ export class DrillProbe {
   /** Starts the load. */
   constructor(options: DrillProbeOptions) {
     this.#options = options;
-    this.log = new ProbeCallStats(undefined, options.load ? undefined : meanCallIntervalMs(options.budgetMs));
+    this.log = new ProbeCallStats(undefined, options.load ? undefined : meanCallIntervalMs(options.thinkMs));
     this.#keyPrefix = `${options.prefix}${options.runId}/`;
     this.useNodes(options.nodes);
     this.lock = new LockClients({
@@ -80,7 +80,7 @@ export class DrillProbe {
       nowMs: () => this.log.elapsedMs,
       isStopped: () => this.#isStopped,
     });
-    this.#watch = new WatchClient(this.#keyPrefix, (attempt) => this.#nodeAt(attempt).node, options.budgetMs);
+    this.#watch = new WatchClient(this.#keyPrefix, (attempt) => this.#nodeAt(attempt).node, options.thinkMs);
     this.#leases = new LeaseClients({ clientAt: (attempt) => this.#nodeAt(attempt).writing });
     this.#load = this.#makeLoad();
     const random = new Random(options.seed);
@@ -180,7 +180,7 @@ export class DrillProbe {
       const value = `${writer}.${round}`;
       const first = await ask(kind === 'put' ? { kind, key, value } : { kind: 'get', key });
       if (kind === 'cas' && first.kind === 'get') await ask({ kind, key, value, expected: first.found });
-      await delay(randomThinkTimeMs(this.#options.budgetMs, random));
+      await delay(randomThinkTimeMs(this.#options.thinkMs, random));
     }
   }
 
@@ -188,7 +188,7 @@ export class DrillProbe {
     for (let attempt = 0; !this.#isStopped; attempt++) {
       const { reading, reader } = this.#nodeAt(attempt);
       void this.#ask(reading, reader, { kind: 'get', key: this.#history.drawKey(random) });
-      await delay(randomThinkTimeMs(this.#options.budgetMs, random) / 2);
+      await delay(randomThinkTimeMs(this.#options.thinkMs, random) / 2);
     }
   }
 

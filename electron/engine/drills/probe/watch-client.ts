@@ -6,7 +6,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { GuaranteeResult } from '../../../contract/drills.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { EtcdEndpoint } from '../../hosts/etcd/open-session.ts';
-import { meanThinkTimeMs } from '../file/pace.ts';
 import { receiptKeyOf } from './ask-key.ts';
 import type { FinalProbeRead } from './call-history.ts';
 
@@ -34,8 +33,8 @@ export class WatchClient {
   #nextRevision = 0;
   #isClosed = false;
 
-  constructor(prefix: string, nodeAt: NodeAt, budgetMs: number) {
-    this.#stayMs = STAY_ROUNDS * meanThinkTimeMs(budgetMs);
+  constructor(prefix: string, nodeAt: NodeAt, thinkMs: number) {
+    this.#stayMs = STAY_ROUNDS * thinkMs;
     this.#prefix = prefix;
     this.#nodeAt = nodeAt;
   }

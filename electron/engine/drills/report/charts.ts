@@ -40,17 +40,18 @@ export function writesChart(run: Charted, title = 'Acknowledged writes per secon
       ];
     });
   const place = { left: x(longest.fromMs), right: x(longest.toMs), y: BOTTOM + AXIS_HEIGHT + 12 };
-  const footnote = svgCaption(`longest time without a write: ${formatDuration(longestMs)}`, place);
+  const footnote = svgCaption(`red: write downtime, at most ${formatDuration(longestMs)}`, place);
   return drawBars(run, title, { values, marks, footnote });
 }
 
 export function drillChartsOf(run: Charted): DrillReportSvg[] {
+  const ofThroughput = (picture: DrillReportSvg) => ({ ...picture, isOfThroughput: true });
   return [
-    ...(run.faults.length > 0 ? [faultLanes(run)] : []),
+    ...(run.faults.length > 0 ? [ofThroughput(faultLanes(run))] : []),
     ...probeCharts(run),
-    writesChart(run),
+    ofThroughput(writesChart(run)),
     barChart(run, 'Slowest response in each second, ms', 'slowestMs'),
-    ...(run.figures.errors > 0 ? [barChart(run, 'Failed requests per second', 'errors')] : []),
+    ...(run.figures.errors > 0 ? [ofThroughput(barChart(run, 'Failed requests per second', 'errors'))] : []),
   ];
 }
 
@@ -108,9 +109,9 @@ function drawBars(run: Charted, title: string, { values, isBad, marks = [], foot
     svgElement('text', { x: LEFT - 8, y, 'text-anchor': 'end' }, String(value));
   return svgPicture(title, BOTTOM + AXIS_HEIGHT * (footnote ? 2 : 1), [
     ...timeAxis(run, BOTTOM),
-    ...shades,
     ...bars,
     ...marks,
+    ...shades,
     footnote,
     label(most, TOP + 6),
     label(0, BOTTOM),

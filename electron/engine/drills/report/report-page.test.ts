@@ -64,7 +64,8 @@ it('draws a gap that is shorter than a bar at its place and to scale', () => {
   const chart = pictures.find(({ title }) => title.startsWith('Acknowledged'))?.svg ?? '';
   // A second is 223 wide, and the axis begins at 48.
   expect(chart.match(/<rect [^>]*class="gap"/g)).toEqual(['<rect x="271" width="88.8" class="gap"']);
-  expect(chart).toContain('longest time without a write: 398 ms');
+  expect(chart).toContain('red: write downtime, at most 398 ms');
+  expect(chart.indexOf('class="shade"')).toBeGreaterThan(chart.indexOf('class="gap"'));
 });
 
 it('sets the prediction and the last run beside the figures', () => {

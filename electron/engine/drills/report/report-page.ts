@@ -5,6 +5,7 @@ import {
   type DrillReportSvg,
   type DrillReport,
   expectationLabel,
+  expectationTitle,
   LATE_WRITES_EXPLANATION,
   type CounterexampleCall,
   drillVerdictLabels,
@@ -76,7 +77,7 @@ function htmlOf(
   const title = escapeXml(`${report.drill} on ${report.cluster}`);
   const verdict = drillVerdictLabels[report.verdict];
   const expectations = report.expectations.map(({ name, wanted, seen, holds }) => [
-    name,
+    expectationTitle(name),
     wanted,
     seen,
     expectationLabel(holds),

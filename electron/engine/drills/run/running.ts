@@ -1,6 +1,7 @@
 /** What the parts of a running drill share. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DrillRequest } from '../../../contract/drills.ts';
+import type { Operation } from '../../../contract/model.ts';
 import type { ActionDeps } from '../../changes/actions/action-kind.ts';
 import type { MembershipChangeRequest } from '../../changes/members/members.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
@@ -9,7 +10,7 @@ import type { OperationRun, OperationManager, OperationStepName } from '../../st
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ApplicationProber } from '../application/application.ts';
 import type { Drill } from '../file/drill-file.ts';
-import type { DrilledCluster } from '../file/actions.ts';
+import { DrillActionGenerator, type DrilledCluster } from '../file/actions.ts';
 import type { DrillProbe, ProbedNode } from '../probe/probe.ts';
 import type { DrillClusterMonitor } from './cluster-monitor.ts';
 import type { DurabilityMonitor } from './disk-monitor.ts';
@@ -47,6 +48,21 @@ export interface RunningDrill {
 export function drilledClusterOf({ members, leader, cluster, hosts }: ClusterStatus): DrilledCluster {
   const nodes = members.map((member) => Object.assign({ labels: hosts.get(member.hostId)?.labels }, member));
   return { clusterId: cluster.clusterId, nodes, leader: leader?.memberSlot ?? null };
+}
+
+/** How long the `wait` steps that have not ended will still take. Nobody knows that of the other steps. */
+export function waitsLeftMsOf({ drill, order, watch, port }: RunningDrill, { steps }: Operation): number {
+  const moves = new DrillActionGenerator(drill.steps, order.seed);
+  const [cluster, nowUnixMs] = [drilledClusterOf(watch.status), port.faults.clock()];
+  // After a stop or an abort, the remaining steps are not run.
+  if (steps.some(({ state }) => state === 'failed')) return 0;
+  let leftMs = 0;
+  for (const step of drill.steps.filter(({ verb }) => verb === 'wait')) {
+    const [move, shown] = [moves.of(step, cluster), steps.find((one) => one.step === step.name)];
+    if (typeof move !== 'string' && move.kind === 'wait' && shown?.endedAtUnixMs === null)
+      leftMs += Math.max(0, move.ms - (nowUnixMs - (shown.startedAtUnixMs ?? nowUnixMs)));
+  }
+  return leftMs;
 }
 
 /** Rejects when the signal aborts. */

@@ -11,7 +11,6 @@ import {
 } from '../../../contract/what-if.ts';
 import { type Drill, parseDrill } from '../file/drill-file.ts';
 import { type DrillStep, NO_WRITES_THRESHOLD_MS } from '../file/actions.ts';
-import { meanThinkTimeMs } from '../file/pace.ts';
 import type { ClusterModel, SimulatorRequest } from '../library/simulator.ts';
 
 /** Elections are random, so a single run could make a variant look better by luck. */
@@ -28,7 +27,7 @@ export async function compareWhatIfVariants(
 ): Promise<WhatIfResult> {
   const drill = parseDrill(text, source);
   // The clients of a long drill call less often, and their pauses must not count as stopped writes.
-  const stopMs = Math.max(NO_WRITES_THRESHOLD_MS, STOP_PAUSES * meanThinkTimeMs(drill.budgetMs));
+  const stopMs = Math.max(NO_WRITES_THRESHOLD_MS, STOP_PAUSES * drill.thinkMs);
   const seeds = Array.from({ length: RUNS }, (_, at) => seedOfRepetition(seed, at));
   const asked = new Map([{}, ...(variants ?? defaultVariants(real, drill))].map((one) => [variantTitle(one), one]));
   const rows = [...asked].map(([title, variant]) => ({
