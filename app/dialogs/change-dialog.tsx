@@ -17,7 +17,7 @@ import { FailureNote } from '../ui/failure-note.tsx';
 import { TextField } from '../ui/field.tsx';
 import { type FormFields, useForm } from '../ui/use-form.ts';
 import { type ChangeLabel, useChangeMutation } from './background-failures.ts';
-import { StartedOperationView } from './operation-progress.tsx';
+import { operationToReport, StartedOperationView } from './operation-progress.tsx';
 
 /** What the operator is asked. A preview may override each of these. */
 interface Terms {
@@ -101,7 +101,7 @@ interface Props<Order, Shown, Result> extends Terms {
   /** Text of the button that previews again after the operation has failed. */
   readonly retry?: string;
 
-  /** For an operation whose result is visible on the screen behind the dialog. */
+  /** For an operation whose effect is visible on the screen behind the dialog. The tray then shows its result. */
   readonly closesOnSuccess?: boolean;
   /** false: the dialog stays at its form, with a new preview. */
   readonly isDone?: (result: Result) => boolean;
@@ -138,8 +138,10 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   const operation = useOperation(operationId);
   const isOver = props.closesOnSuccess === true && operation?.state === 'succeeded' && !operation.remedies?.length;
   useLayoutEffect(() => {
-    if (isOver) onClose();
-  }, [isOver, onClose]);
+    if (!isOver) return;
+    operationToReport.set(operationId);
+    onClose();
+  }, [isOver, onClose, operationId]);
   const isFormOnly = preview?.button !== undefined && !hasLeftForm;
   const isOpenToChange = sent === null && !isPending;
 
@@ -187,6 +189,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
     description: terms.description ?? (cluster && `Cluster ${cluster.clusterName}`),
   };
 
+  if (isOver) return null;
   if (sent !== null && (operationId !== null || props.renderResult)) {
     const hasSucceeded = operationId === null || operation?.state === 'succeeded';
     const hasFailed = operation !== null && !isOperationRunning(operation) && !hasSucceeded;

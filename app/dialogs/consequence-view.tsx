@@ -103,7 +103,7 @@ export function ActionConsequenceView(props: {
 /** Used if no leader can be predicted. There will be one if there is a quorum. */
 function describeLeader({ after }: ActionConsequence): string {
   if (after.writable === null) return 'unknown';
-  return after.writable ? 'any node' : 'none';
+  return after.writable ? 'elected by the remaining majority' : 'none';
 }
 
 function describeQuorum({ working, voters, writable, tolerates }: ActionConsequence['before']): string {

@@ -1,5 +1,6 @@
-/** Running operations, one line each, below the screen. Finished ones are in the audit log. */
+/** Running operations, one line each, below the screen, and for a moment the last result. The audit log has all results. */
 import { X } from 'lucide-react';
+import { useEffect } from 'react';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView, Operation } from '../../electron/contract/model.ts';
 import {
@@ -7,14 +8,22 @@ import {
   type BackgroundFailure,
   backgroundFailures,
 } from '../dialogs/background-failures.ts';
-import { OperationProgressBar, StepStateIcon, watchedOperations } from '../dialogs/operation-progress.tsx';
+import {
+  OperationProgressBar,
+  operationToReport,
+  StepStateIcon,
+  watchedOperations,
+} from '../dialogs/operation-progress.tsx';
 import { openDialog } from '../dialogs/requests.ts';
 import { fleetStore } from '../live/fleet.ts';
 import { isOperationRunning, useOperations } from '../live/operations.ts';
-import { useNow } from '../state/clock.ts';
+import { useDerivedFromNow, useNow } from '../state/clock.ts';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
+import { TextWithInlineCode } from '../ui/prose.tsx';
+
+const RESULT_SHOWN_MS = 15_000;
 
 export function OperationTray() {
   const snapshot = useStore(fleetStore);
@@ -31,6 +40,7 @@ export function OperationTray() {
       {late.map((failure) => (
         <LateResult key={failure.id} {...failure} />
       ))}
+      <LastResult />
       {running
         .filter(({ operationId }) => !watched.has(operationId))
         .map((operation) => (
@@ -47,6 +57,7 @@ export function OperationTray() {
 function Progress({ operation, cluster }: { operation: Operation; cluster: ClusterView | null }) {
   const { operationId, title, state, steps } = operation;
   const step = steps.find((one) => one.state === 'running')?.step;
+  useEffect(() => operationToReport.set(operationId), [operationId]);
   return (
     <article className="flex items-center gap-3 border-line bg-panel px-5 py-1.5 not-first:border-t">
       <StepStateIcon state={state} className="size-4" />
@@ -67,6 +78,29 @@ function Progress({ operation, cluster }: { operation: Operation; cluster: Clust
         aria-label={`Steps of ${title}`}
       >
         Steps
+      </Button>
+    </article>
+  );
+}
+
+/** The result of an operation that ended without an open dialog. */
+function LastResult() {
+  const [operationId, watched] = [useStore(operationToReport), useStore(watchedOperations)];
+  const operation = useOperations().find((one) => one.operationId === operationId);
+  const isRecent = useDerivedFromNow((now) => now - (operation?.endedAtUnixMs ?? 0) < RESULT_SHOWN_MS);
+  if (operation === undefined || !isRecent || watched.has(operation.operationId)) return null;
+  const { title, state, outcome, failure } = operation;
+  return (
+    <article
+      data-testid="operation-result"
+      className="flex items-center gap-3 border-line bg-panel px-5 py-1 not-first:border-t"
+    >
+      <StepStateIcon state={state} className="size-4" />
+      <p className="name min-w-0 flex-1 [overflow-wrap:anywhere]">
+        <b className="font-semibold">{title}</b> · <TextWithInlineCode text={outcome ?? failure?.message ?? state} />
+      </p>
+      <Button variant="ghost" size="icon" aria-label={`Dismiss ${title}`} onClick={() => operationToReport.set(null)}>
+        <X aria-hidden className="size-3.5" />
       </Button>
     </article>
   );

@@ -155,7 +155,9 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     const target = follower(before);
     const operation = await run({ kind: 'failover', clusterId, target: target.nodeId });
     expect(operation.outcome).toMatch(
-      new RegExp(`transferred leadership to ${target.name}, ballot \\d+\\.\\d+(;| within)`),
+      new RegExp(
+        `^${target.name} is the leader now\\. It took over from node-\\d(; writes paused for| within) \\d+ ms`,
+      ),
     );
     const after = await whole();
     expect(after.leader).toMatchObject({ nodeId: target.nodeId });
@@ -172,7 +174,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     expect(preview).toMatchObject({ refusals: [], after: { working: 2, writable: true } });
     const operation = await run({ kind: 'nodeKill', clusterId, nodeId: leader.nodeId });
     expect(operation.outcome).toMatch(/was killed and restarted; it caught up with the others after [\d.]+ s\./);
-    expect(operation.outcome).toMatch(/is the leader with ballot \d+\.\d+, after \d+ ms without a leader\./);
+    expect(operation.outcome).toMatch(/is the leader, after \d+ ms without a leader\./);
     const after = await whole();
     expect(after.leader!.ballot).toBeGreaterThan(before.leader!.ballot);
     expect(after.nodes.find((node) => node.nodeId === leader.nodeId)!.sample!.pid).not.toBe(leader.sample!.pid);
@@ -237,7 +239,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
       /is the leader\. Writes stop for about \d+ ms, until node-\d or node-\d becomes the leader\.$/,
     );
     const paused = await run(action);
-    expect(paused.outcome).toMatch(/^node-\d is paused and resumes after 60 s\. node-\d is the leader with ballot /);
+    expect(paused.outcome).toMatch(/^node-\d is paused and resumes after 60 s\. node-\d is the leader/);
     const without = await until('the pause is seen', async () => {
       const view = await cluster();
       return view.nodes.find((node) => node.nodeId === nodeId)?.condition === 'paused' ? view : null;

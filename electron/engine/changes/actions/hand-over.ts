@@ -67,8 +67,8 @@ export async function runFailover(
   // Use the gap only if it ended with the target's ballot. After a failed attempt, the old leader led again in between.
   const gapMs = change?.ballot === ballot ? change.gapMs : null;
   const measured =
-    gapMs !== null ? `; there was no leader for ${gapMs} ms` : tookMs !== null ? ` within ${Math.ceil(tookMs)} ms` : '';
-  return `${leader.name} transferred leadership to ${target.name}, ballot ${formatBallot(ballot)}${measured}.`;
+    gapMs !== null ? `; writes paused for ${gapMs} ms` : tookMs !== null ? ` within ${Math.ceil(tookMs)} ms` : '';
+  return `${target.name} is the leader now. It took over from ${leader.name}${measured}.`;
 }
 
 /** The working node that should take over: the most up-to-date in the preferred site, or else in the cluster. */

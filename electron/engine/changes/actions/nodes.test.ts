@@ -149,7 +149,7 @@ describe('node operations', () => {
     expect(await killing).toMatchObject({
       state: 'succeeded',
       outcome:
-        'node-1 was killed and restarted; it caught up with the others after 2.0 s. node-2 is the leader with ballot 8.2, after 280 ms without a leader.',
+        'node-1 was killed and restarted; it caught up with the others after 2.0 s. node-2 is the leader, after 280 ms without a leader.',
     });
   });
 
@@ -281,7 +281,7 @@ describe('node operations', () => {
     const { state, outcome } = await moving;
     expect([state, outcome?.split(/;| within/)[0]?.replace(/\.$/, '')]).toEqual([
       'succeeded',
-      'node-1 transferred leadership to node-2, ballot 8.2',
+      'node-2 is the leader now. It took over from node-1',
     ]);
   });
 
@@ -332,7 +332,7 @@ describe('node operations', () => {
     });
     const { state, outcome } = await moving;
     expect(state).toBe('succeeded');
-    expect(outcome).toMatch(/ballot 9\.2(?!.*there was no leader for 700 ms)/);
+    expect(outcome).toMatch(/^node-2 is the leader now(?!.*writes paused for 700 ms)/);
   });
 
   it('a hand-over asked of a node that leads no more fails with that', async () => {

@@ -1,5 +1,4 @@
 /** Waits, sample by sample, until a cluster or a node reaches an expected state. */
-import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { NodeReader } from '../../monitoring/live/node-port.ts';
 import { type ClusterStatus, memberById, memberBySlot } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
@@ -89,10 +88,10 @@ export async function leaderChangeAfter(
   return (await port.observations.waitFor(() => (change()?.isByLeader ? change() : null), wait)) ?? change();
 }
 
-/** "node-2 leads under ballot 4.2, after 212 ms without a leader."; "" when nothing changed. */
+/** "node-2 is the leader, after 212 ms without a leader."; "" when nothing changed. */
 export function describeLeaderChange(status: ClusterStatus, change: LeaderChange | null): string {
   const leader = memberBySlot(status, change?.memberSlot);
   if (!change || !leader) return '';
   const gap = change.gapMs === null ? '' : `, after ${change.gapMs} ms without a leader`;
-  return ` ${leader.name} is the leader with ballot ${formatBallot(change.ballot)}${gap}.`;
+  return ` ${leader.name} is the leader${gap}.`;
 }
