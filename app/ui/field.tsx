@@ -76,16 +76,29 @@ export function SelectField({
   options,
   className,
   ...select
-}: ComponentProps<'select'> & FieldFrame & { options: readonly { value: string; label: string }[] }) {
+}: ComponentProps<'select'> & FieldFrame & { options: readonly { value: string; label: string; group?: string }[] }) {
+  const groups = Array.from(
+    Map.groupBy(options, ({ group }) => group),
+    ([group, some]) => {
+      const items = some.map((option) => (
+        <option key={option.value} value={option.value}>
+          {option.label}
+        </option>
+      ));
+      return group === undefined ? (
+        items
+      ) : (
+        <optgroup key={group} label={group}>
+          {items}
+        </optgroup>
+      );
+    },
+  );
   return (
     <Framed {...{ label, hint, problem, className }}>
       {(ties) => (
         <select className={box} {...ties} {...select}>
-          {options.map((option) => (
-            <option key={option.value} value={option.value}>
-              {option.label}
-            </option>
-          ))}
+          {groups}
         </select>
       )}
     </Framed>

@@ -1,7 +1,7 @@
 /** The cells with which every table of nodes begins: the node with its host, and its state. */
 import type { ReactNode } from 'react';
 import { describeAuthor } from '../../../electron/contract/authors.ts';
-import type { NodeView } from '../../../electron/contract/model.ts';
+import { formatBallot, type NodeView } from '../../../electron/contract/model.ts';
 import { fleetStore } from '../../live/fleet.ts';
 import { NodeStateMark } from '../../live/node-state-mark.tsx';
 import type { NodeDisplayState } from '../../live/node-state.ts';
@@ -9,6 +9,7 @@ import { useLinkKeepingPeriod } from '../../route/router.ts';
 import { useStore } from '../../state/store.ts';
 import { cn } from '../../ui/class-names.ts';
 import { NodeColourSwatch } from '../../ui/swatch.tsx';
+import { paxosTermTooltips } from '../../words/etcd-names.ts';
 
 export function NodeName({ node: { memberSlot, name, hostId }, isOneLine }: { node: NodeView; isOneLine?: boolean }) {
   const host = useStore(fleetStore, (value) => value?.hosts.find((one) => one.hostId === hostId)?.name ?? hostId);
@@ -54,6 +55,9 @@ export function NodeStateCell(props: {
     <td className="pr-3">
       <div
         data-testid={`node-condition-${node.name}`}
+        title={
+          node.sample ? `Ballot ${formatBallot(node.sample.leaderBallot)}. ${paxosTermTooltips.ballot}` : undefined
+        }
         className={cn(isOneLine && 'mr-2 inline-flex items-center gap-2 align-middle')}
       >
         <NodeStateMark state={state} />

@@ -55,10 +55,26 @@ const ttls = [
   { value: '3600000', label: '1 hour' },
 ];
 
-const RANKS = { links: 0, node: 1, nodes: 1, cluster: 2, clients: 3 };
-const kinds = faultKinds
-  .toSorted((a, b) => RANKS[faultDescriptionOf(a).on] - RANKS[faultDescriptionOf(b).on])
-  .map((value) => ({ value, label: faultTitle(value) }));
+const GROUPS = ['Network, between nodes', 'Network, to clients', 'Disk', 'Process'] as const;
+/** The titles of these three do not say how they differ. */
+const LOSSES: Partial<Record<FaultKindName, string>> = {
+  lossyLinks: ' (some, inside the node)',
+  losePackets: ' (some, in the kernel)',
+  dropPackets: ' (all, in the kernel)',
+};
+
+function groupOf(kind: FaultKindName): (typeof GROUPS)[number] {
+  const { on, isOfDisk } = faultDescriptionOf(kind);
+  if (on === 'links') return 'Network, between nodes';
+  if (on === 'clients') return 'Network, to clients';
+  return isOfDisk ? 'Disk' : 'Process';
+}
+
+const kinds = GROUPS.flatMap((group) =>
+  faultKinds
+    .filter((kind) => groupOf(kind) === group)
+    .map((value) => ({ value, group, label: `${faultTitle(value)}${LOSSES[value] ?? ''}` })),
+);
 
 const usualSettings = Object.fromEntries(
   Object.entries(faultSettings).map(([name, setting]) => [name, String(inDefaultUnit(setting, setting.usual))]),

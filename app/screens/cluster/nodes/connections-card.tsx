@@ -1,7 +1,7 @@
 import { useMutation } from '@tanstack/react-query';
 import { CONSOLE_MEMBER_SLOT } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import { isProbeFailure, type ProbePathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
-import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
 import { remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
 import { lastKnownNodeState } from '../../../live/last-known.ts';
@@ -18,7 +18,7 @@ import { isNodeDown } from '../topology/links.ts';
 import { NodeMatrix } from '../topology/node-matrix.tsx';
 
 const portWords: Readonly<Record<ProbePathState, string>> = {
-  untried: 'unknown',
+  untried: 'not checked yet',
   notWatched: 'not monitored',
   ok: '✓',
   dropped: '✕ times out',
@@ -37,17 +37,22 @@ export function NodeConnectivityCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId, nodes, clients, health } = cluster;
   const isCurrent = useEngineConnected();
   const unwatch = useMutation(engineCalls.probes.unwatch.mutationOptions());
+  const pathOf = (from: number, to: NodeView) =>
+    isCurrent ? clients?.paths.find((one) => one.from === from && one.to === to.memberSlot) : undefined;
+  const up = nodes.filter((node) => node.standing === 'voter' && node.sample !== null);
+  const isUntried = (from: NodeView, to: NodeView) =>
+    from !== to && (pathOf(from.memberSlot, to)?.state ?? 'untried') === 'untried';
+  const untried = up.filter((to) => clients && up.some((from) => isUntried(from, to))).map(({ name }) => name);
   const clientPort = (from: number, to: NodeView) => {
     if (clients === undefined || to.standing !== 'voter') return null;
     if (isNodeDown(to, isCurrent))
       return from === CONSOLE_MEMBER_SLOT && <p className="text-faint">{`${to.name} ${to.condition}`}</p>;
-    const path = isCurrent ? clients.paths.find((one) => one.from === from && one.to === to.memberSlot) : undefined;
+    const path = pathOf(from, to);
     const state = path?.state ?? 'untried';
-    // A node that has peers does not call itself.
-    if ((state === 'ok' && from !== CONSOLE_MEMBER_SLOT) || (path === undefined && from === to.memberSlot)) return null;
+    if ((state === 'ok' || state === 'untried') && from !== CONSOLE_MEMBER_SLOT) return null;
     return (
       <p className={isProbeFailure(state) ? 'text-bad' : 'text-dim'}>
-        {state !== 'ok' && 'client port '}
+        {state !== 'ok' && state !== 'untried' && 'client port '}
         {portWords[state]}
         {path?.isThroughSsh && ' through SSH'}
       </p>
@@ -73,7 +78,7 @@ export function NodeConnectivityCard({ cluster }: { cluster: ClusterView }) {
   return (
     <Card
       title="Connections"
-      help="Each cell shows the round-trip time to a peer, or the last contact over a broken link (✕). The nodes and this console also send a read to each client port every few seconds. A cell mentions the client port unless it responds."
+      help="Each cell shows the round-trip time to a peer, or the last contact over a broken link (✕). The nodes and this console also send a read to each client port every few seconds. A cell mentions the client port if it fails."
     >
       <NodeMatrix
         nodes={nodes}
@@ -98,6 +103,9 @@ export function NodeConnectivityCard({ cluster }: { cluster: ClusterView }) {
           </tr>
         )}
       </NodeMatrix>
+      {untried.length > 0 && (
+        <p className="mt-1.5 text-dim">Not every node has checked the client port of {formatList(untried)} yet.</p>
+      )}
       {health.remedies?.some(({ kind }) => kind === 'unwatchPorts') && (
         <Button
           needsEngine

@@ -28,8 +28,7 @@ export const nodeTableColumns = [
   'state',
   'process',
   'version',
-  ['leader', '', 'As each node reports it. ≠ marks a difference from the majority.'],
-  ['ballot', '', paxosTermTooltips.ballot],
+  ['leader', '', 'The leader that each node follows'],
   ['last slot', '', paxosTermTooltips.chosen],
 ] as const;
 
@@ -49,15 +48,6 @@ export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterVie
     </td>
   );
   const { leader } = cluster;
-  const compared = (text: string, isSame: boolean) =>
-    isOld || leader === null || isSame ? (
-      text
-    ) : (
-      <span className="font-semibold text-warn">
-        <span aria-label="differs from the majority:">≠ </span>
-        {text}
-      </span>
-    );
   const isFrozen = state.diagnoses.some(({ kind }) => kind === 'frozen');
   return (
     <tr className={cn('border-t border-line', nodeRowBackground(state))} data-testid={`node-row-${node.name}`}>
@@ -77,19 +67,19 @@ export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterVie
       {say(({ version }) => (
         <span className="name">{version}</span>
       ))}
-      {say(({ believedLeader }) => (
-        <span className="name">
-          {compared(nodeNameOf(cluster, believedLeader), believedLeader === leader?.memberSlot)}
-        </span>
-      ))}
-      {say(({ leaderBallot, promised }) => (
-        <>
-          {compared(formatBallot(leaderBallot), leaderBallot === leader?.ballot)}
-          {promised !== leaderBallot && (
-            <Note>{compared(`promised ${formatBallot(promised)}`, promised === leader?.ballot)}</Note>
-          )}
-        </>
-      ))}
+      {say(({ believedLeader, leaderBallot, promised }) => {
+        const dissent =
+          isOld || leader === null ? null : describeDissent({ believedLeader, leaderBallot, promised }, leader);
+        return (
+          <span
+            className={cn('name', dissent && 'font-semibold text-warn')}
+            title={`Follows ballot ${formatBallot(leaderBallot)}, and has promised ballot ${formatBallot(promised)}`}
+          >
+            {nodeNameOf(cluster, believedLeader)}
+            {dissent && <Note>{dissent}</Note>}
+          </span>
+        );
+      })}
       {say(({ decidedUpTo, appliedUpTo }) => (
         <>
           <span
@@ -107,6 +97,16 @@ export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterVie
       </td>
     </tr>
   );
+}
+
+/** How a node's view of the leader differs from the majority's. null: it does not differ. */
+function describeDissent(
+  { believedLeader, leaderBallot, promised }: Pick<NodeSample, 'believedLeader' | 'leaderBallot' | 'promised'>,
+  leader: NonNullable<ClusterView['leader']>,
+): string | null {
+  if (promised > leader.ballot) return 'in a newer election';
+  if (believedLeader === 0) return 'has lost the leader';
+  return believedLeader === leader.memberSlot && leaderBallot === leader.ballot ? null : 'missed the last election';
 }
 
 /** The second line of a cell. It wraps, so that the table need not scroll sideways. */

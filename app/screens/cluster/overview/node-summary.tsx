@@ -1,5 +1,5 @@
 /** One row for each node and its host. A figure is marked only if the engine has diagnosed a problem with it. */
-import { type ClusterView, formatBallot, type NodeView } from '../../../../electron/contract/model.ts';
+import { type ClusterView, type NodeView } from '../../../../electron/contract/model.ts';
 import { useHosts } from '../../../live/fleet.ts';
 import { hostDiskUsedRatio } from '../../../live/host-figures.ts';
 import { useHostHealths } from '../../../live/host-health.ts';
@@ -55,11 +55,6 @@ function Row({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
     <tr className={cn('h-[clamp(28px,3.6vh,40px)] border-t border-line', nodeRowBackground(state))}>
       <NodeName node={node} isOneLine />
       <NodeStateCell node={node} state={state} isOneLine>
-        {state.condition === 'leader' && state.trouble === null && sample !== null && (
-          <span className="text-xs text-dim" title={paxosTermTooltips.ballot}>
-            ballot {formatBallot(sample.leaderBallot)}
-          </span>
-        )}
         <AgeLabelIfStale seen={seen} />
       </NodeStateCell>
       <td className="pr-3" data-testid={`decided-${node.name}`} data-decided={sample?.decidedUpTo}>

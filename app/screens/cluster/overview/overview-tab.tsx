@@ -12,9 +12,6 @@ export function ClusterOverviewTab({ cluster }: { cluster: ClusterView }) {
   return (
     <div className="-my-1.5 flex flex-col gap-2.5">
       <TrialClusterSteps cluster={cluster} />
-      {isUnused && <ClientConnectionCard cluster={cluster} />}
-      <ClusterTips cluster={cluster} />
-      <LazyClusterCharts cluster={cluster} only="overview" />
       <div className="grid gap-2.5 min-[1100px]:grid-cols-[2fr_1fr]">
         <NodeSummary cluster={cluster} />
         <div className="grid grid-rows-[1fr] gap-1.5">
@@ -22,6 +19,9 @@ export function ClusterOverviewTab({ cluster }: { cluster: ClusterView }) {
           <CaKeyBackupTip cluster={cluster} />
         </div>
       </div>
+      <ClusterTips cluster={cluster} />
+      {isUnused && <ClientConnectionCard cluster={cluster} />}
+      <LazyClusterCharts cluster={cluster} only="overview" />
     </div>
   );
 }

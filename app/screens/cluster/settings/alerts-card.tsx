@@ -4,9 +4,12 @@ import { type ReactNode, useState } from 'react';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AlertsView } from '../../../../electron/contract/alert-view.ts';
 import type { AlertTestResult } from '../../../../electron/contract/alerts.ts';
+import { concernsCluster } from '../../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { alertDeliveryAdvice } from '../../../../electron/shared/delivery-advice.ts';
+import { incidentsStore, incidentUrl } from '../../../live/incidents/incidents.ts';
 import { engineCalls } from '../../../state/calls.ts';
+import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { HostHealthIcon } from '../../../ui/condition.tsx';
@@ -53,18 +56,7 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
     >
       {!hasReceivers && <p className="text-dim">Without a receiver, only a running console reports problems.</p>}
       <ul>
-        {alerts?.firing?.map(({ key, level, title, sinceUnixMs, isSilenced }) => (
-          <li key={key} className={row}>
-            <HostHealthIcon level={level} />
-            <p className="name min-w-0">
-              {title}{' '}
-              <span className="text-dim">
-                since {formatDateTime(sinceUnixMs)}
-                {isSilenced && ', silenced'}
-              </span>
-            </p>
-          </li>
-        ))}
+        <Firing cluster={cluster} isSent={hasReceivers} />
         {alerts?.silences.map(({ host, hostId, untilUnixMs }) => (
           <li key={`${hostId}/${untilUnixMs}`} className={row}>
             <p className="name min-w-0 flex-1 text-warn">
@@ -104,6 +96,35 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
       )}
     </Card>
   );
+}
+
+/** The nodes track alerts only for a receiver. Otherwise, or if no node reports, this lists the console's open incidents. */
+function Firing({ cluster: { alerts, clusterId, nodes, health }, isSent }: { cluster: ClusterView; isSent: boolean }) {
+  const open = useStore(incidentsStore).filter(
+    (one) => one.endedAtUnixMs === null && concernsCluster(one, clusterId, nodes),
+  );
+  const firing =
+    isSent && alerts?.firing
+      ? alerts.firing.map((one) => ({ ...one, note: one.isSilenced ? ', silenced' : '', href: undefined }))
+      : open.map((one) => ({ ...one, sinceUnixMs: one.beganAtUnixMs, note: '', href: incidentUrl(one) }));
+  if (firing.length === 0)
+    return (
+      <li className={row}>{health.level === 'unknown' ? 'It is unknown what is firing.' : 'Nothing is firing.'}</li>
+    );
+  return firing.map(({ key, level, title, sinceUnixMs, note, href }) => (
+    <li key={key} className={row} data-testid="firing">
+      <HostHealthIcon level={level} />
+      <p className="name min-w-0">
+        <a href={href} className="[&[href]]:text-accent [&[href]]:underline">
+          {title}
+        </a>{' '}
+        <span className="text-dim">
+          firing since {formatDateTime(sinceUnixMs)}
+          {note}
+        </span>
+      </p>
+    </li>
+  ));
 }
 
 function Rules() {

@@ -172,14 +172,14 @@ function NodeDot(props: { node: NodeView; state: NodeDisplayState; at: TopologyR
   const { condition, trouble, isWaiting } = props.state;
   const alarming = trouble && `var(--color-${trouble.level})`;
   const leads = condition === 'leader';
-  const ballot = node.sample?.leaderBallot;
-  const role = leads ? `leader ${ballot === undefined ? '' : formatBallot(ballot)}` : captions[condition];
+  const ballot = leads && node.sample ? `, ballot ${formatBallot(node.sample.leaderBallot)}` : '';
+  const role = leads ? 'leader' : captions[condition];
   const caption = trouble?.word ?? (isWaiting ? 'waits' : role);
   const dashed = pale.has(condition) && trouble === null && !isWaiting;
   const above = at.y < 90;
   return (
     <g>
-      <title>{`${node.name}: ${condition}`}</title>
+      <title>{`${node.name}: ${condition}${ballot}`}</title>
       {leads && (
         <circle cx={at.x} cy={at.y} r={radius + 6} fill="none" stroke="var(--color-accent)" strokeWidth="1.6" />
       )}

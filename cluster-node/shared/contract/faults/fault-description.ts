@@ -26,6 +26,8 @@ export interface FaultDescription {
   readonly on: 'links' | 'node' | 'nodes' | 'cluster' | 'clients';
   /** Where the fault can act, best first. Default: inside the node. */
   readonly layers?: readonly FaultLayer[];
+  /** The fault affects the node's disk, not its process. */
+  readonly isOfDisk?: true;
   /** For the help and the form. */
   readonly about: string;
   /** `votes`: the node runs, but cannot write its votes. `process`: a supervisor or systemd must start a new process. */

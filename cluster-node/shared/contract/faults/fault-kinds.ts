@@ -73,14 +73,18 @@ export const faultDescriptions = {
     proof: { withinMs: 1000, seen: 'messages are delayed', unseen: 'nothing was sent on these links yet' },
   }),
   lossyLinks: onLinks(['loss'], {
-    about: 'some messages on the links are lost',
+    about: 'the node discards some messages, which TCP does not resend',
     verb: 'Lose messages on',
     figures: ({ lossRatio }) => percent(lossRatio),
     does: 'drops some of the messages it sends on these links',
     impairs: ({ lossRatio }) => ({ delayMs: 0, lossRatio }),
     proof: { withinMs: 1000, seen: 'messages are dropped', unseen: 'no message was dropped yet' },
   }),
-  dropPackets: onPackets([], { ...ALL_LOST, about: 'all packets on the links are lost', verb: 'Drop packets on' }),
+  dropPackets: onPackets([], {
+    ...ALL_LOST,
+    about: 'the kernel drops all packets, so connections hang',
+    verb: 'Drop packets on',
+  }),
   rejectPackets: onPackets([], {
     ...ALL_LOST,
     about: 'connections on the links are reset and refused',
@@ -88,7 +92,7 @@ export const faultDescriptions = {
   }),
   losePackets: onPackets(['loss'], {
     ...SOME_LOST,
-    about: 'some packets on the links are lost',
+    about: 'the kernel drops some packets, which TCP resends late',
     verb: 'Lose packets on',
   }),
   limitBandwidth: onPackets(['bandwidth'], {
@@ -161,6 +165,7 @@ export const faultDescriptions = {
   }),
   slowDisk: onNodes(['delay'], {
     about: 'each write to the log takes longer',
+    isOfDisk: true,
     verb: 'Slow down the disk of',
     figures: ({ delayMs }) => `${delayMs} ms per write`,
     does: 'delays each write to its log',
@@ -176,6 +181,7 @@ export const faultDescriptions = {
   }),
   stalledDisk: onNodes([], {
     about: 'writes to the log hang',
+    isOfDisk: true,
     verb: 'Stall the disk of',
     does: 'blocks all writes to its log',
     disables: 'votes',
@@ -185,6 +191,7 @@ export const faultDescriptions = {
   }),
   fullDisk: onNodes([], {
     about: 'writes to the log fail with ENOSPC',
+    isOfDisk: true,
     verb: 'Simulate a full disk on',
     does: 'fails each write to its log with ENOSPC',
     disables: 'votes',
@@ -193,6 +200,7 @@ export const faultDescriptions = {
   }),
   failingDisk: onNodes([], {
     about: 'a write fails with EIO; the node stays down until the fault ends',
+    isOfDisk: true,
     verb: 'Simulate a failing disk on',
     does: 'fails the next write to its log with EIO',
     disables: 'process',
