@@ -64,6 +64,21 @@ function withMedian(spec: ChartSpec): ChartSpec {
   return { ...spec, unit: 'ms', lines };
 }
 
+/** The one chart that shows what an incident did to clients. */
+export function clientRequestsChart(clusterId: string): ChartSpec {
+  const total = (metric: MetricName, name: string, colour: string) =>
+    themedChartLine(`${clusterId}/${metric}`, name, colour);
+  return {
+    ...chartStyleOf('callsPerSecond'),
+    title: 'Client requests',
+    lines: [
+      { ...total('callsPerSecond', 'all', 'accent'), isFilled: true },
+      total('writesPerSecond', 'acknowledged writes', 'dim'),
+      { ...total('failedCallsPerSecond', 'failed', 'bad'), isFilled: true },
+    ],
+  };
+}
+
 /** For each place that shows charts, its groups by name. */
 export function clusterChartGroups(clusterId: string, members: readonly MembershipPeriod[]) {
   const of = (metric: MetricName) => chartOfMetric(metric, members);

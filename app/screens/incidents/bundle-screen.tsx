@@ -52,22 +52,33 @@ function Opened({ bundle }: { bundle: IncidentBundle }) {
   const happenings = useMemo(() => ({ ...bundle, missing: [] }), [bundle]);
   if (choice.kind !== 'fixed') return null;
   const nearest = nearestExplanation(bundle, explained ?? choice);
+  const charts = <PeriodCharts happenings={happenings} explanation={nearest} bundle={bundle} />;
   return (
     <>
       <About bundle={bundle} />
       {bundle.incidents.length > 0 && <IncidentTable incidents={bundle.incidents} bundle={bundle} />}
-      {nearest && (
+      {nearest ? (
         <PostMortemView
           explanation={nearest}
           failure={null}
           incident={bundle.incidents.find((one) => one.incidentId === incidentId)}
           cluster={bundle.outline.name}
           timeZone="UTC"
+          members={bundle.outline.members}
           isOfBundle
-        />
+        >
+          {charts}
+        </PostMortemView>
+      ) : (
+        charts
       )}
-      <PeriodCharts happenings={happenings} explanation={nearest} bundle={bundle} />
-      <IncidentListings happenings={happenings} period={choice} journal={journal} onNotesChanged={null} />
+      <IncidentListings
+        happenings={happenings}
+        period={choice}
+        journal={journal}
+        beganAtUnixMs={nearest?.effect?.fromUnixMs}
+        onNotesChanged={null}
+      />
     </>
   );
 }

@@ -32,6 +32,8 @@ import { PeriodCharts } from './period-charts.tsx';
 import { PostMortemView } from './post-mortem.tsx';
 
 const REFRESH_MS = 2000;
+/** How often the figures of an open incident are read again. */
+const OPEN_REFRESH_MS = 15_000;
 
 export default function IncidentsScreen(props: { clusterId: string | undefined }) {
   // Selected as a string, so that the page does not render again with each snapshot of the fleet.
@@ -154,6 +156,7 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
   const question = { ...period, ...explained, timeZone: zone };
   const cause = useQuery({
     queryKey: ['postMortem', question, incident?.incidentId, incident?.beganAtUnixMs, incident?.endedAtUnixMs],
+    refetchInterval: incident?.endedAtUnixMs === null && OPEN_REFRESH_MS,
     queryFn:
       asked === skipToken
         ? asked
@@ -180,23 +183,26 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
         incident={incident}
         failure={cause.error && failureOf(cause.error)}
         cluster={name}
+        members={happenings?.outline.members ?? []}
         timeZone={zone}
-      />
-      <FailureNote failure={error} />
-      {happenings !== null && (
-        <>
+      >
+        <FailureNote failure={error} />
+        {happenings && (
           <PeriodCharts happenings={happenings} explanation={explanation} history={history} bundle={null} />
-          <IncidentListings
-            happenings={happenings}
-            period={period}
-            journal={
-              journal.error === null
-                ? (journal.data ?? null)
-                : { entries: [], missing: [failureOf(journal.error).message] }
-            }
-            onNotesChanged={() => void refetch()}
-          />
-        </>
+        )}
+      </PostMortemView>
+      {happenings !== null && (
+        <IncidentListings
+          happenings={happenings}
+          period={period}
+          journal={
+            journal.error === null
+              ? (journal.data ?? null)
+              : { entries: [], missing: [failureOf(journal.error).message] }
+          }
+          beganAtUnixMs={incident?.beganAtUnixMs ?? explanation?.effect?.fromUnixMs}
+          onNotesChanged={() => void refetch()}
+        />
       )}
     </>
   );

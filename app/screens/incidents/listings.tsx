@@ -29,11 +29,14 @@ interface IncidentListingsProps {
   readonly period: Period;
   /** null: the journal is loading. */
   readonly journal: PeriodJournal | null;
+  /** When the problem began, if there was one. The logs open there. */
+  readonly beganAtUnixMs: number | undefined;
   /** null: notes cannot be changed. */
   readonly onNotesChanged: (() => void) | null;
 }
 
-export function IncidentListings({ happenings, period, journal, onNotesChanged }: IncidentListingsProps) {
+export function IncidentListings(props: IncidentListingsProps) {
+  const { happenings, period, journal, beganAtUnixMs, onNotesChanged } = props;
   const { listing, atUnixMs, nodeId } = useIncidentSelection();
   const [text, setText] = useState('');
 
@@ -61,7 +64,7 @@ export function IncidentListings({ happenings, period, journal, onNotesChanged }
   );
   return (
     <section
-      aria-label="What happened"
+      aria-label="Events, logs and actions"
       className={cn(
         'sticky bottom-0 z-20 -mx-5 flex flex-col gap-1.5 border-t border-edge bg-panel px-5 pt-2',
         listing === null ? 'pb-2' : 'h-[30vh] min-h-52',
@@ -100,7 +103,7 @@ export function IncidentListings({ happenings, period, journal, onNotesChanged }
       <MissingBundleData texts={listing === null ? problems : [...problems, ...happenings.missing]} />
       {listing === 'events' && <EventList happenings={happenings} period={period} onRemoveNote={remove} />}
       {listing === 'journal' && (
-        <PeriodJournalCard key={nodeId} journal={journal} outline={outline} period={period} only={nodeId} />
+        <PeriodJournalCard key={nodeId} {...{ journal, outline, period, beganAtUnixMs }} only={nodeId} />
       )}
       {listing === 'actions' && (
         <ScrollRegion label="List of actions" className="relative min-h-0 overflow-y-auto">

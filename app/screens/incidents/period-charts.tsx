@@ -1,4 +1,4 @@
-/** The charts of the evidence, with incidents and events on the same axis. Other charts are shown on request. */
+/** The clients' requests and the charts of the evidence, with incidents and events on the same axis. Other charts are shown on request. */
 import { useContext, useMemo } from 'react';
 import type { IncidentBundle } from '../../../electron/contract/bundle.ts';
 import type { IncidentExplanation, PostMortem } from '../../../electron/contract/causes.ts';
@@ -13,9 +13,9 @@ import {
 } from '../../charts/chart-context.ts';
 import { seriesOfCharts } from '../../charts/chart-line.ts';
 import ClusterCharts from '../../charts/cluster/cluster-charts.tsx';
-import { chartsOfSeries } from '../../charts/cluster/cluster-specs.ts';
+import { chartsOfSeries, clientRequestsChart } from '../../charts/cluster/cluster-specs.ts';
 import { ChartsOfHost } from '../../charts/host-charts.tsx';
-import { ChartGrid } from '../../charts/time-chart.tsx';
+import { ChartGrid, TimeChart } from '../../charts/time-chart.tsx';
 import type { ChartSpec } from '../../charts/use-chart.ts';
 import { periodDistanceMs } from '../../live/bundle.ts';
 import { columnsToSampleRows, sampleRowAt, type SampleRow, seriesValueAt } from '../../live/rows.ts';
@@ -37,6 +37,7 @@ export function PeriodCharts(props: {
   const { comparison, hostId, series: chosen } = useIncidentSelection();
   const series = (chosen.length > 0 ? chosen : explanation ? incidentReportIn(explanation).series : []).join();
   const proof = useMemo(() => chartsOfSeries(series.split(','), members), [series, members]);
+  const requests = useMemo(() => clientRequestsChart(clusterId), [clusterId]);
   const host = members.find((member) => member.hostId === hostId);
   const overlay = useMemo(
     (): IncidentOverlay => ({
@@ -45,18 +46,22 @@ export function PeriodCharts(props: {
       happenings,
       proof: (
         <>
+          <TimeChart spec={requests} isAligned />
           {proof.length > 0 && (
-            <div data-testid="evidence-chart">
+            <div id="evidence-charts" data-testid="evidence-chart">
               <EvidenceCharts specs={proof} history={history} />
             </div>
           )}
           <Choices outline={outline} bundle={bundle} />
         </>
       ),
-      series: [...seriesOfCharts(proof), ...outline.members.map(({ nodeId }) => `${nodeId}/decidedUpTo`)],
+      series: [
+        ...seriesOfCharts([requests, ...proof]),
+        ...outline.members.map(({ nodeId }) => `${nodeId}/decidedUpTo`),
+      ],
       onPick: selectTime,
     }),
-    [bundle, comparison, outline, happenings, proof, history],
+    [bundle, comparison, outline, happenings, requests, proof, history],
   );
   return (
     <div id="period-charts">

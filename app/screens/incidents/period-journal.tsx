@@ -13,11 +13,12 @@ import { Button } from '../../ui/button.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
 import { MissingBundleData } from './bundle-buttons.tsx';
 
-/** The lines of all nodes and hosts, scrolled to the selected time. `only`: the source that is shown at first. */
+/** The lines of all nodes and hosts, scrolled to the selected time. `only`: the source that is shown at first. null: all nodes. */
 export function PeriodJournalCard(props: {
   journal: PeriodJournal | null;
   outline: ClusterOutline;
   period: Period;
+  beganAtUnixMs: number | undefined;
   only: string | null;
 }) {
   const { journal, outline, only } = props;
@@ -26,7 +27,9 @@ export function PeriodJournalCard(props: {
   const [filter, setFilter] = useState<JournalLineFilter>(() => ({
     text: '',
     level: 0,
-    hidden: new Set([...lanes.keys()].filter((sourceId) => only !== null && sourceId !== only)),
+    hidden: new Set(
+      only === null ? outline.members.map(({ hostId }) => hostId) : [...lanes.keys()].filter((id) => id !== only),
+    ),
   }));
   const [selected, setSelected] = useState<string | null>(null);
   const [showsMissing, setShowsMissing] = useState(false);
@@ -72,7 +75,7 @@ export function PeriodJournalCard(props: {
             lines={lines}
             lanes={lanes}
             isFollowing={false}
-            selectedUnixMs={time}
+            selectedUnixMs={time ?? props.beganAtUnixMs ?? null}
             selected={selected}
             onSelect={setSelected}
           />

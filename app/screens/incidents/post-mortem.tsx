@@ -1,10 +1,11 @@
-/** What happened in a period: title, effect in figures, timeline, cause and what to do. */
+/** What happened in a period: title, figures, cause, effect and what to do, then the charts and the timeline. */
+import type { ReactNode } from 'react';
 import type { IncidentExplanation, IncidentReport, IncidentSignalChange } from '../../../electron/contract/causes.ts';
+import type { MembershipPeriod } from '../../../electron/contract/history.ts';
 import type { Incident } from '../../../electron/contract/incidents.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
 import {
   capitalized,
-  clientExperienceColumns,
   describeIncidentDuration,
   describeSignalChange,
   incidentReportIn,
@@ -13,89 +14,97 @@ import {
   summarizeSignalChange,
 } from '../../../electron/shared/post-mortem.ts';
 import { Sparkline } from '../../charts/sparkline.tsx';
+import { useCluster } from '../../live/fleet.ts';
+import { incidentsInHeadline } from '../../live/incidents/incidents.ts';
 import { useDerivedFromNow } from '../../state/clock.ts';
+import { useEngineConnected } from '../../state/connection.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { Card } from '../../ui/card.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { HeadlineMetric, HeadlineMetricRow } from '../../ui/key-figure.tsx';
-import { Table } from '../../ui/table.tsx';
 import { formatClock, formatDay, formatTimestamp, formatTimeZone } from '../../words/format.ts';
 import { selectTime } from './address.ts';
-import { IncidentCauseCard } from './cause-card.tsx';
+import { ExplainedAnswers, OpenIncidentAnswers } from './answers.tsx';
+import { IncidentEvidence } from './evidence.tsx';
 
 /** More figures fit in one row only with their notes below them. */
-const MAX_WIDE_FIGURES = 5;
+const MAX_WIDE_FIGURES = 4;
 
-/** `timeZone`: the zone of the times in the explanation's sentences. */
+/** `timeZone`: the zone of the times in the explanation's sentences. `children`: the charts. */
 export function PostMortemView(props: {
   explanation: IncidentExplanation | null;
   failure: Failure | null;
   cluster: string;
+  members: readonly MembershipPeriod[];
   timeZone: string;
   incident?: Incident | undefined;
   isOfBundle?: boolean;
+  children: ReactNode;
 }) {
-  const { explanation, failure, incident, isOfBundle = false } = props;
+  const { explanation, failure, incident, members, isOfBundle = false } = props;
+  const cluster = useCluster(isOfBundle ? '' : ((incident ?? explanation)?.clusterId ?? ''));
+  const isInHeader = useEngineConnected() && cluster && incident && incidentsInHeadline(cluster, [incident]).length > 0;
   const duration = useDerivedFromNow(
     (now) =>
       incident !== undefined && describeIncidentDuration(incident, isOfBundle ? (explanation?.toUnixMs ?? now) : now),
   );
-  if (failure !== null) return <FailureNote failure={failure} />;
-  if (explanation === null)
-    return <BusyIndicator className="surface h-80 justify-center">Reading the nodes' flight records…</BusyIndicator>;
-  const { title, figures, timeline, changes, clients = [] } = incidentReportIn(explanation);
+  const { title, figures = [], timeline = [], changes } = explanation ? incidentReportIn(explanation) : {};
   return (
     <>
-      <div className="flex items-center justify-between gap-3">
-        <h2 className="text-xl font-semibold [overflow-wrap:anywhere]" data-testid="incident-title">
-          {title}
-        </h2>
-        <CopyButton
-          label="Copy as Markdown"
-          text={`${postMortemMarkdown(explanation, props).join('\n')}\n`}
-          showsLabel
-        />
-      </div>
-      {(incident !== undefined || figures.length > 0) && (
-        <HeadlineMetricRow
-          label="Effect"
-          isCurrent
-          hasNotesBelow={figures.length + (incident ? 1 : 0) > MAX_WIDE_FIGURES}
-        >
-          {incident && (
-            <HeadlineMetric
-              term="Duration"
-              note={`from ${formatClock(incident.beganAtUnixMs)} ${formatTimeZone(incident.beganAtUnixMs)}`}
-            >
-              {duration}
-            </HeadlineMetric>
-          )}
-          {figures.map(({ label, value, note }) => (
-            <HeadlineMetric key={label} term={label} note={note}>
-              {value}
-            </HeadlineMetric>
-          ))}
-        </HeadlineMetricRow>
+      <FailureNote failure={failure} />
+      {!explanation && !isInHeader && !failure && (
+        <BusyIndicator className="surface h-64 justify-center">Reading the nodes' flight records…</BusyIndicator>
       )}
-      <div className={cn('grid gap-2.5', (timeline.length > 0 || changes) && 'grid-cols-2')}>
-        <div className="grid gap-2.5 empty:hidden">
-          <Timeline lines={timeline} />
-          {changes && <ChangesCard changes={changes} />}
-        </div>
-        <IncidentCauseCard explanation={explanation} isOfBundle={isOfBundle} />
+      <div className={cn('grid gap-2.5', !explanation && !isInHeader && 'hidden')} data-testid="cause">
+        {(explanation || isInHeader) && (
+          <div className="flex items-center justify-between gap-3">
+            <h2 className="text-xl font-semibold [overflow-wrap:anywhere]" data-testid="incident-title">
+              {isInHeader ? cluster.health.headline : title}
+            </h2>
+            {explanation && (
+              <CopyButton
+                label="Copy as Markdown"
+                text={`${postMortemMarkdown(explanation, props).join('\n')}\n`}
+                showsLabel
+              />
+            )}
+          </div>
+        )}
+        {(incident !== undefined || figures.length > 0) && (
+          <HeadlineMetricRow
+            label="Effect"
+            isCurrent
+            hasNotesBelow={figures.length + (incident ? 1 : 0) > MAX_WIDE_FIGURES}
+          >
+            {figures.map(({ label, value, note }) => (
+              <HeadlineMetric key={label} term={label} note={note}>
+                {value}
+              </HeadlineMetric>
+            ))}
+            {incident && (
+              <HeadlineMetric
+                term="Duration"
+                note={`from ${formatClock(incident.beganAtUnixMs)} ${formatTimeZone(incident.beganAtUnixMs)}`}
+              >
+                {duration}
+              </HeadlineMetric>
+            )}
+          </HeadlineMetricRow>
+        )}
+        {isInHeader ? (
+          <OpenIncidentAnswers cluster={cluster} explanation={explanation} />
+        ) : (
+          explanation && <ExplainedAnswers explanation={explanation} members={members} cluster={cluster} />
+        )}
+        {explanation && <IncidentEvidence explanation={explanation} />}
       </div>
-      {clients.length > 0 && (
-        <Card title="Clients" aside="whole period" testId="client-experience">
-          <Table
-            rows={clients}
-            columns={{ Client: ({ client }) => client, ...clientExperienceColumns }}
-            classes={{ Client: 'name [overflow-wrap:anywhere]' }}
-            figures={Object.keys(clientExperienceColumns)}
-          />
-        </Card>
-      )}
+      {props.children}
+      <div className="grid auto-cols-fr grid-flow-col items-start gap-2.5 empty:hidden">
+        <Timeline lines={timeline} />
+        {changes && <ChangesCard changes={changes} />}
+      </div>
     </>
   );
 }
@@ -133,7 +142,6 @@ function ChangesCard({ changes }: { changes: readonly IncidentSignalChange[] }) 
     <Card
       title="What changed"
       help="The signals that moved most. They are evidence, not causes. Dashed lines show the other nodes. Point at a chart for its baseline."
-      className="pt-1.5 pb-2"
       testId="changes"
     >
       {changes.length === 0 && <p className="text-dim">{NO_SIGNAL_CHANGE_MESSAGE}</p>}

@@ -316,7 +316,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
   it('gives the six charts of the overview room at 1280 x 800, and previews a partition from there', async () => {
     await page.setViewportSize({ width: 1280, height: 800 });
     await page.goto(`${engine.url}/${cluster}/overview`);
-    await page.getByRole('figure', { name: 'Log progress' }).waitFor(PATIENCE);
+    await page.getByRole('figure', { name: 'Log progress' }).scrollIntoViewIfNeeded(PATIENCE);
     await expect.poll(() => page.getByTestId('plot').count(), PATIENCE).toBe(6);
     for (const plot of await page.getByTestId('plot').all())
       expect((await plot.boundingBox())?.height).toBeGreaterThanOrEqual(120);

@@ -1,0 +1,46 @@
+import { expect, it } from 'vitest';
+import type { IncidentExplanation } from '../../../electron/contract/causes.ts';
+import { mainAdviceIn, mergeAdvice } from './advice.tsx';
+
+it.each([
+  ['continues', 60_000, true],
+  ['has ended', 20_000, false],
+])('the advice for a harmless leak that %s', (_, toUnixMs, isShown) => {
+  const explanation: IncidentExplanation = {
+    clusterId: 'c-00000001',
+    fromUnixMs: 0,
+    toUnixMs: 60_000,
+    verdict: 'explained',
+    sentence: '',
+    effect: null,
+    ruledOut: [],
+    notKnown: [],
+    causes: [
+      {
+        cause: 'clientHoarding',
+        title: '',
+        text: '',
+        fromUnixMs: 0,
+        toUnixMs,
+        nodeIds: [],
+        hostIds: [],
+        evidence: [],
+        explains: false,
+        nextStep: 'Block leaky.',
+        remedies: [{ kind: 'limitClient', client: 'leaky', rate: 0 }],
+      },
+    ],
+  };
+  expect(mainAdviceIn(explanation).map(({ nextStep }) => nextStep)).toEqual(isShown ? ['Block leaky.'] : []);
+});
+
+it('gives the same advice for several hosts once, but keeps the command for each host', () => {
+  const members = [1, 10, 2].map((at) => ({ nodeId: `n${at}`, name: `node-${at}`, hostName: `db${at}` }));
+  const merged = (say: (member: (typeof members)[number]) => string) =>
+    mergeAdvice(
+      members.map((member) => ({ nextStep: say(member), nodeIds: [member.nodeId] })),
+      members,
+    );
+  expect(merged(({ hostName }) => `Check the log on ${hostName}.`)).toEqual(['Check the log on db1, db10 and db2.']);
+  expect(merged(({ hostName }) => `Run \`ssh ${hostName}\`.`)).toHaveLength(3);
+});
