@@ -1,7 +1,7 @@
 /** State that the charts of a panel share: the recording, its period, and the time under the pointer. */
 import { createContext, type ReactNode, useContext } from 'react';
 import type { IncidentBundle } from '../../electron/contract/bundle.ts';
-import type { FaultPeriod, ChartMark, MembershipPeriod } from '../../electron/contract/history.ts';
+import type { ChartMark, MembershipPeriod } from '../../electron/contract/history.ts';
 import type { PeriodActivity, Incident } from '../../electron/contract/incidents.ts';
 import type { Period } from '../../electron/contract/period.ts';
 import type { ChartRecording } from '../live/recording.ts';
@@ -39,7 +39,7 @@ interface About {
   /** Name of the cluster or host, for saved files. */
   readonly subject: string;
   readonly clusterId: string | null;
-  readonly faults: readonly FaultPeriod[];
+  readonly faults: readonly ChartMark[];
   readonly marks: readonly ChartMark[];
   readonly incidents: readonly Incident[];
   /** The nodes of the period, which the panel's legend names. */
@@ -48,7 +48,7 @@ interface About {
   readonly loading: readonly Period[];
 }
 
-export const ChartSubjectContext = createContext<About>({
+export const noSubject: About = {
   subject: '',
   clusterId: null,
   faults: [],
@@ -56,7 +56,9 @@ export const ChartSubjectContext = createContext<About>({
   incidents: [],
   members: [],
   loading: [],
-});
+};
+
+export const ChartSubjectContext = createContext(noSubject);
 
 /** The panel's controls and lanes. A chart that is opened large shows them too. */
 export const ChartControlsContext = createContext<ReactNode>(null);

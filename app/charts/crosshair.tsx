@@ -69,7 +69,7 @@ export function Crosshair({
         hoveredTime.set(selectedTimeInQuery(currentRouteQuery()));
       }}
       onPointerDown={(event) => {
-        if (event.button !== 0) return;
+        if (event.button !== 0 || axis.isWhole) return;
         event.currentTarget.setPointerCapture(event.pointerId);
         anchor.set(timeAt(event));
       }}

@@ -11,8 +11,7 @@ const MAX_CHANGES = 12;
 export const ChartMarks = memo(function Marks() {
   const [axis, events, { clusterId }] = [useShownRecording(), useEventSpans(), useContext(ChartSubjectContext)];
   const shadesIncidents = useContext(IncidentOverlayContext) !== null;
-  if (clusterId === null) return null;
-  const reigns = leaderTermsIn(axis.rows, clusterId);
+  const reigns = clusterId === null ? [] : leaderTermsIn(axis.rows, clusterId);
   const led = reigns.filter(({ value }) => value.leader !== 0);
   const changes = led.filter(({ value }, at) => at > 0 && led[at - 1]?.value.leader !== value.leader);
   return (

@@ -24,6 +24,8 @@ export interface ChartRecording extends Period {
   readonly resolutionMs?: number;
   /** The data belongs to the previous period, because the requested period is still loading. */
   readonly isOutdated?: boolean;
+  /** The period is fixed, so it cannot be zoomed. */
+  readonly isWhole?: true;
 }
 
 /** The longest period that the subscription covers. */

@@ -1,11 +1,12 @@
 import { expect, it } from 'vitest';
 import {
+  faultKinds,
   faultSettings,
   faultTtlSetting,
   type FaultSettingName,
 } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { actionSchema } from '../contract/actions.ts';
-import { faultFields, parseFaultSetting } from './fault-forms.ts';
+import { faultChoices, faultFields, parseFaultSetting } from './fault-forms.ts';
 
 it.each<[FaultSettingName, string, number | string]>([
   ['delay', '80', 80],
@@ -23,6 +24,13 @@ it.each<[FaultSettingName, string, number | string]>([
 ])('reads the %s "%s" as %s', (name, text, expected) => {
   const value = parseFaultSetting(faultSettings[name], text);
   expect(typeof value === 'number' ? value : value.kind).toBe(expected);
+});
+
+it('lists every fault once, grouped by what it affects', () => {
+  const groups = Map.groupBy(faultChoices, ({ group }) => group);
+  expect(faultChoices.map(({ value }) => value).sort()).toEqual(faultKinds.toSorted());
+  expect([...groups.keys()]).toEqual(['Network, between nodes', 'Network, to clients', 'Disk', 'Process']);
+  expect(groups.get('Disk')?.map(({ value }) => value)).toEqual(['slowDisk', 'stalledDisk', 'fullDisk', 'failingDisk']);
 });
 
 it('reads a bare lifetime as seconds where it is told to', () => {

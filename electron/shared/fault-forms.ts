@@ -1,8 +1,10 @@
 /** Reads a fault's settings as people type them into the console's forms and the command line's options. */
+import { faultTitle } from '../../cluster-node/shared/contract/faults/fault.ts';
 import type { FaultSetting } from '../../cluster-node/shared/contract/faults/fault-description.ts';
 import {
   faultDescriptionOf,
   type FaultKindName,
+  faultKinds,
   faultSettings,
   type FaultSettingName,
 } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
@@ -22,6 +24,28 @@ const units: Record<FaultSetting['unit'], { bare: string; worth: number; quantit
   bytes: { bare: 'bytes', worth: 1, quantity: 'size' },
   bytesPerSecond: { bare: 'KiB/s', worth: 1024, quantity: 'rate' },
 };
+
+const GROUPS = ['Network, between nodes', 'Network, to clients', 'Disk', 'Process'] as const;
+/** The titles of these three do not say how they differ. */
+const LOSSES: Partial<Record<FaultKindName, string>> = {
+  lossyLinks: ' (some, inside the node)',
+  losePackets: ' (some, in the kernel)',
+  dropPackets: ' (all, in the kernel)',
+};
+
+function groupOf(kind: FaultKindName): (typeof GROUPS)[number] {
+  const { on, isOfDisk } = faultDescriptionOf(kind);
+  if (on === 'links') return 'Network, between nodes';
+  if (on === 'clients') return 'Network, to clients';
+  return isOfDisk ? 'Disk' : 'Process';
+}
+
+/** The kinds of fault as a form lists them. */
+export const faultChoices = GROUPS.flatMap((group) =>
+  faultKinds
+    .filter((kind) => groupOf(kind) === group)
+    .map((value) => ({ value, group, label: `${faultTitle(value)}${LOSSES[value] ?? ''}` })),
+);
 
 /** What the help calls a value of the setting. */
 export function faultSettingPlaceholder({ unit }: FaultSetting): string {

@@ -8,6 +8,7 @@ import type {
   IncidentReport,
 } from '../contract/causes.ts';
 import { durationQualifier, type Symptom } from '../contract/incidents.ts';
+import { type AdvisedMember, mergeAdvice } from './incident-advice.ts';
 import { formatTime, formatZonedTime } from './times.ts';
 
 /** Names, such as "node-1", "ops@desk" and "shop at 10.0.0.7", keep their case. */
@@ -69,6 +70,12 @@ export function incidentFindingsByRole({
       ).values(),
     ],
   };
+}
+
+/** Without a main cause, all next steps: a leak that has done no harm yet is not a cause, but it has a next step. */
+export function mainAdviceIn(explanation: IncidentExplanation): CauseFinding[] {
+  const { reasons, todo } = incidentFindingsByRole(explanation);
+  return todo.filter(({ cause }) => cause === (reasons[0]?.cause ?? cause));
 }
 
 /** How long an incident has lasted. Its row in a list and its post-mortem both show this. */
@@ -158,8 +165,9 @@ function escaped(text: string): string {
 /** `timeZone` must match the time zone of the explanation's sentences. */
 export function postMortemMarkdown(
   explanation: IncidentExplanation,
-  { cluster, timeZone, incident }: { cluster: string; timeZone: string; incident?: Symptom | undefined },
+  about: { cluster: string; timeZone: string; incident?: Symptom | undefined; members?: readonly AdvisedMember[] },
 ): string[] {
+  const { cluster, timeZone, incident, members = [] } = about;
   const { title, figures, timeline } = incidentReportIn(explanation);
   const { reasons, consequences, others, todo } = incidentFindingsByRole(explanation);
   const time = (unixMs: number) => `${formatTime(unixMs, timeZone)} (${timeZone})`;
@@ -174,7 +182,7 @@ export function postMortemMarkdown(
     Timeline: timeline.map(({ atUnixMs, text }) => item(`${formatZonedTime(atUnixMs, timeZone)} ${text}`)),
     Cause: reasons.flatMap(proven),
     'What the fault did': consequences.flatMap(proven),
-    'What to do': todo.map(({ nextStep }) => item(nextStep)),
+    'What to do': mergeAdvice(todo, members).map((text) => item(text)),
     'What changed': signalChangeLines(incidentReportIn(explanation)).map((text) => item(text)),
     'Also in this period': others.map(({ text }) => item(text)),
     'Not known': explanation.notKnown.map((text) => item(text)),

@@ -64,10 +64,12 @@ function withMedian(spec: ChartSpec): ChartSpec {
   return { ...spec, unit: 'ms', lines };
 }
 
+const totalOf = (clusterId: string) => (metric: MetricName, name: string, colour: string) =>
+  themedChartLine(`${clusterId}/${metric}`, name, colour);
+
 /** The one chart that shows what an incident did to clients. */
 export function clientRequestsChart(clusterId: string): ChartSpec {
-  const total = (metric: MetricName, name: string, colour: string) =>
-    themedChartLine(`${clusterId}/${metric}`, name, colour);
+  const total = totalOf(clusterId);
   return {
     ...chartStyleOf('callsPerSecond'),
     title: 'Client requests',
@@ -83,8 +85,7 @@ export function clientRequestsChart(clusterId: string): ChartSpec {
 export function clusterChartGroups(clusterId: string, members: readonly MembershipPeriod[]) {
   const of = (metric: MetricName) => chartOfMetric(metric, members);
   const each = (...names: MetricName[]) => names.map(of);
-  const total = (metric: MetricName, name: string, colour: string) =>
-    themedChartLine(`${clusterId}/${metric}`, name, colour);
+  const total = totalOf(clusterId);
   const requests: ChartSpec = {
     ...chartStyleOf('callsPerSecond'),
     lines: [{ ...total('callsPerSecond', 'all', 'accent'), isFilled: true }, total('writesPerSecond', 'writes', 'dim')],

@@ -9,6 +9,7 @@ import {
   clientExperienceLines,
   incidentFindingsByRole,
   incidentReportIn,
+  mainAdviceIn,
 } from '../../../electron/shared/post-mortem.ts';
 import { RemedyButtons } from '../../dialogs/outage/remedy-buttons.tsx';
 import { useRecommendedAction } from '../../dialogs/outage/use-recommended-action.ts';
@@ -17,7 +18,7 @@ import { Card } from '../../ui/card.tsx';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import { TextWithInlineCode } from '../../ui/prose.tsx';
 import { RunbookLink } from '../../ui/runbook-link.tsx';
-import { Advice, mainAdviceIn } from './advice.tsx';
+import { Advice } from './advice.tsx';
 
 const MAX_CLIENTS = 3;
 const reading = <BusyIndicator>Reading the nodes' flight records…</BusyIndicator>;

@@ -1,13 +1,12 @@
 /** The evidence for a period's causes, and what is missing from it. Each takes one line until it is expanded. */
 import { ChartLine, Hand, ScrollText } from 'lucide-react';
 import type { CauseEvidence, IncidentExplanation } from '../../../electron/contract/causes.ts';
-import { incidentFindingsByRole } from '../../../electron/shared/post-mortem.ts';
+import { incidentFindingsByRole, mainAdviceIn } from '../../../electron/shared/post-mortem.ts';
 import { periodQueryParams, fixedPeriodChoice, type PeriodChoice } from '../../live/period-choice.ts';
 import { urlWithQuery } from '../../route/router.ts';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import { TextWithInlineCode } from '../../ui/prose.tsx';
 import { useIncidentSelection } from './address.ts';
-import { mainAdviceIn } from './advice.tsx';
 
 const icons = { chart: ChartLine, journal: ScrollText, audit: Hand };
 
@@ -15,10 +14,9 @@ export function IncidentEvidence({ explanation }: { explanation: IncidentExplana
   const { sentence, causes, ruledOut, notKnown } = explanation;
   const { reasons, todo } = incidentFindingsByRole(explanation);
   // Each next step appears once: those of the main cause at the top, the others with their evidence.
-  const told = mainAdviceIn(explanation).map(({ nextStep }) => nextStep);
-  const advised = causes
-    .filter(({ isConsequence, nextStep }) => !isConsequence && !told.includes(nextStep))
-    .filter((one, at, all) => all.findIndex(({ nextStep }) => nextStep === one.nextStep) === at);
+  const told = new Set(mainAdviceIn(explanation).map(({ nextStep }) => nextStep));
+  const untold = causes.filter(({ isConsequence, nextStep }) => !isConsequence && !told.has(nextStep));
+  const advised = new Set(new Map(untold.map((one) => [one.nextStep, one])).values());
   return (
     <div className="name -my-1 flex flex-wrap gap-x-4 [overflow-wrap:anywhere] *:has-[[aria-expanded=true]]:w-full">
       <Collapsible title="Evidence">
@@ -34,7 +32,7 @@ export function IncidentEvidence({ explanation }: { explanation: IncidentExplana
                   : ' (occurred in this period, but was not the cause)')}
             </p>
             <EvidenceLinks evidence={cause.evidence} />
-            {advised.includes(cause) && cause.nextStep && <TextWithInlineCode text={cause.nextStep} />}
+            {advised.has(cause) && cause.nextStep && <TextWithInlineCode text={cause.nextStep} />}
           </div>
         ))}
         {ruledOut.length > 0 && <h3 className="mt-2 font-semibold">Ruled out</h3>}

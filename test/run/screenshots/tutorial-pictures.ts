@@ -48,7 +48,7 @@ try {
   await synod('drill', 'run', 'leader-alone');
   await openTab(page, 'Drills');
   await page.getByTestId('drill-reports').getByRole('button').first().click();
-  await dialog.getByTestId('drill-verdict').waitFor();
+  await dialog.getByTestId('plot').waitFor();
   await picture('tutorial-drill');
   await page.keyboard.press('Escape');
 
@@ -66,7 +66,11 @@ try {
   await page.waitForTimeout(25_000);
   await openTab(page, 'Incidents');
   await page.getByTestId('incident-list').getByRole('link').first().click();
-  await page.getByTestId('evidence-chart').getByTestId('plot').nth(2).waitFor();
+  await page.getByTestId('cause-sentence').waitFor();
+  await page
+    .getByRole('figure', { name: /^Client requests.*Latest/ })
+    .getByTestId('plot')
+    .waitFor();
   await picture('incident');
 } finally {
   await writes?.stop();

@@ -56,7 +56,7 @@ export function DrillRunView(props: {
         {report && (
           <>
             <DrillVerdictBadge {...report} className="text-lg" />
-            <DrillThroughputChart {...report.figures} faults={report.faults} />
+            <DrillThroughputChart {...report} {...report.figures} />
             <ExpectationsTable {...report} />
           </>
         )}
@@ -100,7 +100,11 @@ function Live({ operation }: { operation: Operation }) {
       </HeadlineMetricRow>
       <div className="grid grid-cols-[minmax(0,1fr)_minmax(17rem,28%)] items-start gap-4">
         <div className="grid gap-3">
-          <DrillThroughputChart seconds={seconds} faults={faults} leftMs={waitsLeftMs} />
+          <DrillThroughputChart
+            seconds={seconds}
+            faults={faults}
+            startedAtUnixMs={operation.steps[0]?.startedAtUnixMs ?? operation.startedAtUnixMs}
+          />
           {probeCharts.map((chart) => (
             <DrillChart key={chart.title} {...chart} />
           ))}

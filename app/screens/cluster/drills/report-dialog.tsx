@@ -62,7 +62,7 @@ function Report({ report, page }: { report: DrillReport; page: RenderedDrillRepo
   return (
     <ScrollRegion label="Report" className="grid gap-4">
       <DrillVerdictBadge {...report} className="text-lg" />
-      <DrillThroughputChart {...report.figures} faults={report.faults} />
+      <DrillThroughputChart {...report} {...report.figures} />
       <div className="grid grid-cols-2 items-start gap-6">
         <ExpectationsTable {...report} />
         <TextTable {...page.comparison} />

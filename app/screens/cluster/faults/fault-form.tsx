@@ -6,7 +6,6 @@ import {
   faultHelpText,
   faultDescriptionOf,
   type FaultKindName,
-  faultKinds,
   faultSettings,
   faultTtlSetting,
   faultLayersOf,
@@ -19,6 +18,7 @@ import {
   inDefaultUnit,
   formatSettingRange,
   defaultUnitOf,
+  faultChoices,
   faultFields,
   parseClientAddresses,
   parseFaultSetting,
@@ -54,27 +54,6 @@ const ttls = [
   { value: '900000', label: '15 minutes' },
   { value: '3600000', label: '1 hour' },
 ];
-
-const GROUPS = ['Network, between nodes', 'Network, to clients', 'Disk', 'Process'] as const;
-/** The titles of these three do not say how they differ. */
-const LOSSES: Partial<Record<FaultKindName, string>> = {
-  lossyLinks: ' (some, inside the node)',
-  losePackets: ' (some, in the kernel)',
-  dropPackets: ' (all, in the kernel)',
-};
-
-function groupOf(kind: FaultKindName): (typeof GROUPS)[number] {
-  const { on, isOfDisk } = faultDescriptionOf(kind);
-  if (on === 'links') return 'Network, between nodes';
-  if (on === 'clients') return 'Network, to clients';
-  return isOfDisk ? 'Disk' : 'Process';
-}
-
-const kinds = GROUPS.flatMap((group) =>
-  faultKinds
-    .filter((kind) => groupOf(kind) === group)
-    .map((value) => ({ value, group, label: `${faultTitle(value)}${LOSSES[value] ?? ''}` })),
-);
 
 const usualSettings = Object.fromEntries(
   Object.entries(faultSettings).map(([name, setting]) => [name, String(inDefaultUnit(setting, setting.usual))]),
@@ -133,7 +112,7 @@ export function FaultForm({ cluster, form }: FormProps) {
   return (
     <div className="grid grid-cols-[minmax(0,1fr)] gap-3">
       <div className="grid grid-cols-2 gap-3">
-        <SelectField label="Fault" hint={faultHelpText(kind)} options={kinds} {...form.field('kind')} />
+        <SelectField label="Fault" hint={faultHelpText(kind)} options={faultChoices} {...form.field('kind')} />
         <SelectField label={faultTtlSetting.label} options={ttls} {...form.field('ttl')} value={form.ttlMs} />
         {settings.map((name) => (
           <TextField

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import type { IncidentExplanation } from '../../../electron/contract/causes.ts';
-import { mainAdviceIn, mergeAdvice } from './advice.tsx';
+import type { IncidentExplanation } from '../contract/causes.ts';
+import { mergeAdvice } from './incident-advice.ts';
+import { mainAdviceIn } from './post-mortem.ts';
 
 it.each([
   ['continues', 60_000, true],
