@@ -44,7 +44,7 @@ export default function DrillThroughput({ seconds, faults, writeGaps, startedAtU
   return (
     <ChartRecordingContext value={{ rows, fromUnixMs: start, toUnixMs, notice: null, isWhole: true }}>
       <ChartSubjectContext value={subject}>
-        <div className="min-w-0 rounded-lg border border-line pt-2" data-testid="drill-throughput">
+        <div className="min-w-0 rounded-lg border border-line pt-2 [--plot-height:26vh]" data-testid="drill-throughput">
           <EventLane omitsOutages />
           <TimeChart spec={spec} isAligned />
         </div>

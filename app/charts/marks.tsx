@@ -29,7 +29,7 @@ export const ChartMarks = memo(function Marks() {
       {outagesIn(axis.rows, clusterId).map((outage) => (
         <span
           key={outage.fromUnixMs}
-          className="absolute inset-y-0 min-w-0.5 border-t-2 border-bad bg-text/12"
+          className="absolute inset-y-0 min-w-0.5 bg-text/12"
           style={positionOnAxis(outage, axis)}
         />
       ))}

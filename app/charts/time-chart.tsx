@@ -45,7 +45,11 @@ export const TimeChart = memo(function TimeChart(props: { spec: ChartSpec; isLar
         </div>
       )}
       <InSight
-        className={cn('relative mt-3 mb-5', margins, isLarge ? 'h-[45vh]' : 'h-[clamp(124px,40vh-196px,200px)]')}
+        className={cn(
+          'relative mt-3 mb-5',
+          margins,
+          isLarge ? 'h-[45vh]' : 'h-[var(--plot-height,clamp(124px,40vh-196px,200px))]',
+        )}
       >
         {isLoading ? (
           <div className="absolute inset-0 grid place-items-center rounded bg-raise text-dim">Loading…</div>

@@ -112,7 +112,7 @@ describe.skipIf(!runs)('a window of 1280 by 800', { timeout: 90_000 }, () => {
   it('shows a running drill with its current step, and offers to stop it instead of healing its fault', async () => {
     const page = await open('drill', 'drills');
     const chart = page.getByTestId('drill-throughput');
-    await chart.getByText(/^Fault: node-\d cut off/).waitFor(PATIENCE);
+    await chart.getByText('Fault: 4 links (partition)').waitFor(PATIENCE);
     await expect.poll(() => chart.locator('path.recharts-curve').count(), PATIENCE).toBeGreaterThan(1);
     const current = page.locator('[aria-current=step]');
     expect(await current.innerText()).toContain('wait 4 to 5 s');

@@ -2,7 +2,7 @@
 
 import { skipToken, useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { expectationTitle } from '../../../../electron/contract/drills.ts';
 import type { Operation } from '../../../../electron/contract/model.ts';
 import { OperationProgress, StepLine, useWatchedOperation } from '../../../dialogs/operation-progress.tsx';
@@ -79,11 +79,8 @@ function Live({ operation }: { operation: Operation }) {
   return (
     <div className="grid gap-3" data-testid="drill-live">
       <HeadlineMetricRow isCurrent={second - atUnixMs < CURRENT_MS} knownAtUnixMs={atUnixMs} hasNotesBelow>
-        <HeadlineMetric
-          term="Time left"
-          note={`step ${Math.min(operation.steps.length, operation.steps.length - stepsLeft + 1)} of ${operation.steps.length}`}
-        >
-          {waitsLeftMs > 0 ? `at least ${formatCountdown(waitsLeftMs)}` : 'until the last step ends'}
+        <HeadlineMetric term="Time left" note={`${pluralizeWithCommas(stepsLeft, 'step')} to go`}>
+          {waitsLeftMs > 0 ? `at least ${formatCountdown(waitsLeftMs)}` : 'no more waits'}
         </HeadlineMetric>
         <HeadlineMetric term="Longest write downtime" note={`last write ${formatDuration(live.gapMs)} ago`}>
           {formatDuration(live.writeGapMs)}

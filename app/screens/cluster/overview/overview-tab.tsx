@@ -1,5 +1,6 @@
 /** A cluster's current and recent health at a glance. */
 import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { cn } from '../../../ui/class-names.ts';
 import { ClientConnectionCard } from '../access/connect-card.tsx';
 import { LazyClusterCharts } from '../lazy-charts.tsx';
 import { ClusterHeadlineMetrics } from './key-figures.tsx';
@@ -14,7 +15,7 @@ export function ClusterOverviewTab({ cluster }: { cluster: ClusterView }) {
       <TrialClusterSteps cluster={cluster} />
       <div className="grid gap-2.5 min-[1100px]:grid-cols-[2fr_1fr]">
         <NodeSummary cluster={cluster} />
-        <div className="grid grid-rows-[1fr] gap-1.5">
+        <div className={cn('grid grid-rows-[1fr] gap-1.5', cluster.nodes.length > 3 && '[&_dl]:flex-col')}>
           <ClusterHeadlineMetrics cluster={cluster} />
           <CaKeyBackupTip cluster={cluster} />
         </div>
