@@ -29,7 +29,7 @@ export const nodeCauses = {
   },
   hostRestarted: {
     title: 'Host restarted',
-    brief: (nodes) => `host of ${nodes} restarted`,
+    brief: (nodes) => `${nodes.includes(' ') ? 'hosts' : 'host'} of ${nodes} restarted`,
     advice: afterStart(({ hosts }) => [
       `If nobody planned the restart, check the end of the previous boot's log on ${hosts} (journalctl -b -1 -e).`,
       ['checkHosts'],
