@@ -48,7 +48,7 @@ it.each(['all, delay: 200 ms', 'follower, delay: 400 ms'])(
 
 it('counts a stall of 10 s in 27 as a third of the calls, without a load', () => {
   const steps = ['wait: 5 s', 'stalled disk: all, for: 10 s', 'wait: 22 s'];
-  expect(simulate(steps, { rest: 'expect: {errors: 10 %}' }).summary).toMatch(/^Failed: errors 3\d\b/);
+  expect(simulate(steps, { rest: 'expect: {errors: 10 %}' }).summary).toMatch(/^Failed: failed requests 3\d\b/);
 });
 
 it('counts the writes that a slow link delivers after their clients have moved on, and passes all the same', () => {
@@ -126,7 +126,7 @@ it.each([
 
 it('lets the fault of the last step last', () => {
   const rest = 'expect: {write gap: 5 s}';
-  expect(simulate(['stalled disk: all, for: 10 s'], { rest }).summary).toMatch(/^Failed: write gap/);
+  expect(simulate(['stalled disk: all, for: 10 s'], { rest }).summary).toMatch(/^Failed: write downtime/);
 });
 
 it('names the nodes that are down from the start', () => {

@@ -35,7 +35,7 @@ describe('a drill', { timeout: 240_000 }, () => {
   it('fails if a limit is exceeded, and if a paused lock holder writes without fencing', async () => {
     const steps = ['pause client: lock holder, for: 2 min, fencing: false', 'until: new lock holder'];
     const { summary, figures } = await cluster.run(drillOf(steps, 'expect: {write gap: 1 ms}'));
-    expect(summary).toMatch(/^Failed: stale lock writes 1, wanted 0; write gap .* wanted 1 ms/);
+    expect(summary).toMatch(/^Failed: stale lock writes 1, wanted 0; write downtime .* wanted 1 ms/);
     expect(figures.counterexample.map(({ text }) => text.split(' ')[0])).toEqual(['take', 'take', 'write']);
   });
 
