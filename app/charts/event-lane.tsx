@@ -32,7 +32,9 @@ export function useEventSpans(): EventSpan[] {
     ...symptoms.flatMap(({ crashes = [], hostId }) =>
       crashes.map((crash) => {
         const node = members.find((member) => member.hostId === hostId && wasMemberDuring(member, crash));
-        return span({ ...crash, title: `${node?.name ?? 'A node'} ${crash.isKill ? 'was killed' : 'crashed'}` }, 'bad');
+        const title = `${node?.name ?? 'A node'} ${crash.isKill ? 'was killed' : 'crashed'}`;
+        // Only its moment is marked, because its duration would draw the outage a second time.
+        return span({ title, fromUnixMs: crash.fromUnixMs, toUnixMs: crash.fromUnixMs }, 'bad');
       }),
     ),
     ...incidents.flatMap((incident): EventSpan[] => {

@@ -16,6 +16,7 @@ export interface TimelineSpan extends Period {
 const LETTER_PX = 6.4;
 const ROWS = [0, 1];
 const ROW_PX = 20;
+const BAR_PX = 5;
 
 /** A span in its row. `from` and `to` enclose its bar and its name, in percent. */
 interface PlacedSpan {
@@ -23,16 +24,16 @@ interface PlacedSpan {
   readonly row: number;
   readonly from: number;
   readonly to: number;
-  /** Where the name begins. null: there is no room for it. */
-  nameAt: number | null;
+  /** Where the name begins. null: there is no room for it, and the bar lies below all rows. */
+  readonly nameAt: number | null;
 }
 
 /** Spans are placed by priority, then newest first. No name lies over another span. */
 export function layoutTimelineSpans(spans: readonly TimelineSpan[], axis: Period, widthPx: number): PlacedSpan[] {
   const letter = (100 * LETTER_PX) / widthPx;
   const placed: PlacedSpan[] = [];
-  const inTheWay = ({ row, from, to }: PlacedSpan) =>
-    placed.filter((other) => other.row === row && other.from < to + letter && from < other.to + letter);
+  const isFree = ({ row, from, to }: PlacedSpan) =>
+    !placed.some((other) => other.row === row && other.from < to + letter && from < other.to + letter);
   const ordered = spans
     .filter(({ fromUnixMs, toUnixMs }) => fromUnixMs <= axis.toUnixMs && toUnixMs >= axis.fromUnixMs)
     .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0) || b.fromUnixMs - a.fromUnixMs);
@@ -44,10 +45,7 @@ export function layoutTimelineSpans(spans: readonly TimelineSpan[], axis: Period
     const named = ROWS.flatMap((row) =>
       starts.map((nameAt) => ({ span, row, nameAt, from: Math.min(from, nameAt), to: Math.max(to, nameAt + width) })),
     );
-    const bare = (row: number) => ({ span, row, nameAt: null, from, to });
-    const place = [...named, ...ROWS.map(bare)].find((one) => inTheWay(one).length === 0) ?? bare(ROWS.length - 1);
-    for (const other of inTheWay(place)) other.nameAt = null;
-    placed.push(place);
+    placed.push(named.find(isFree) ?? { span, row: -1, nameAt: null, from, to });
   }
   return placed;
 }
@@ -55,14 +53,16 @@ export function layoutTimelineSpans(spans: readonly TimelineSpan[], axis: Period
 export function TimelineSpans({ spans, axis }: { spans: readonly TimelineSpan[]; axis: Period }) {
   const [widthPx, measure] = useElementWidth();
   const placed = layoutTimelineSpans(spans, axis, widthPx);
-  const height = ROW_PX * (placed.some(({ row }) => row > 0) ? ROWS.length : 1);
+  const rows = 1 + Math.max(0, ...placed.map(({ row }) => row));
+  const height = rows * ROW_PX + (placed.some(({ row }) => row < 0) ? BAR_PX : 0);
   return (
     <div ref={measure} className="name relative text-2xs/4 whitespace-nowrap" style={{ height }}>
       {placed.toReversed().map(({ span, row, from, to, nameAt }) => {
         const Name = span.href ? 'a' : 'span';
         const endsWithBar = nameAt !== null && nameAt < axisPercentAt(span.fromUnixMs, axis);
+        const top = row < 0 ? height - ROW_PX : row * ROW_PX;
         return (
-          <div key={`${span.fromUnixMs} ${span.text}`} className="absolute inset-x-0" style={{ top: row * ROW_PX }}>
+          <div key={`${span.fromUnixMs} ${span.text}`} className="absolute inset-x-0" style={{ top }}>
             {nameAt !== null && (
               <Name
                 href={span.href}

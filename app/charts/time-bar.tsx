@@ -133,11 +133,13 @@ function PausedPeriod({
           <Play aria-hidden className="size-3.5" /> Resume
         </Button>
       )}
-      <span className={cn('text-xs text-dim', !note && 'min-w-28 flex-1 truncate')} data-testid="charts-behind">
-        {isToday ? '' : `${dayOf(fromUnixMs)} `}
-        {formatClock(fromUnixMs)} to {dayOf(toUnixMs) === dayOf(fromUnixMs) ? '' : `${dayOf(toUnixMs)} `}
-        {formatClock(toUnixMs)}
-        {note && <span className="font-medium text-text"> · {note}</span>}
+      <span className={cn('text-xs text-dim', !note && 'whole-or-hidden h-4 flex-1')} data-testid="charts-behind">
+        <span>
+          {isToday ? '' : `${dayOf(fromUnixMs)} `}
+          {formatClock(fromUnixMs)} to {dayOf(toUnixMs) === dayOf(fromUnixMs) ? '' : `${dayOf(toUnixMs)} `}
+          {formatClock(toUnixMs)}
+          {note && <span className="font-medium text-text"> · {note}</span>}
+        </span>
       </span>
     </>
   );

@@ -18,7 +18,7 @@ export function HeadlineMetricRow(props: {
       className={cn(
         'flex flex-wrap gap-px overflow-hidden rounded-lg border border-line bg-line',
         !isCurrent && 'text-faint',
-        props.hasNotesBelow && '[&_dd]:flex-col',
+        props.hasNotesBelow && 'flex-nowrap [&_dd]:flex-col [&_dd>span]:whitespace-normal',
       )}
     >
       {children}
@@ -76,7 +76,7 @@ export function HeadlineMetric(props: {
             >
               {children}
             </strong>
-            <span className="text-xs whitespace-nowrap text-faint">{note}</span>
+            <span className="name text-xs whitespace-nowrap text-faint">{note}</span>
           </>
         )}
       </dd>

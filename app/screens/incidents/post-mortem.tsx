@@ -29,9 +29,6 @@ import { selectTime } from './address.ts';
 import { ExplainedAnswers, OpenIncidentAnswers } from './answers.tsx';
 import { IncidentEvidence } from './evidence.tsx';
 
-/** More figures fit in one row only with their notes below them. */
-const MAX_WIDE_FIGURES = 4;
-
 /** `timeZone`: the zone of the times in the explanation's sentences. `children`: the charts. */
 export function PostMortemView(props: {
   explanation: IncidentExplanation | null;
@@ -73,11 +70,7 @@ export function PostMortemView(props: {
           </div>
         )}
         {(incident !== undefined || figures.length > 0) && (
-          <HeadlineMetricRow
-            label="Effect"
-            isCurrent
-            hasNotesBelow={figures.length + (incident ? 1 : 0) > MAX_WIDE_FIGURES}
-          >
+          <HeadlineMetricRow label="Effect" isCurrent hasNotesBelow>
             {figures.map(({ label, value, note }) => (
               <HeadlineMetric key={label} term={label} note={note}>
                 {value}

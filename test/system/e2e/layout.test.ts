@@ -115,7 +115,7 @@ describe.skipIf(!runs)('a window of 1280 by 800', { timeout: 90_000 }, () => {
     await chart.getByText('Fault: 4 links (partition)').waitFor(PATIENCE);
     await expect.poll(() => chart.locator('path.recharts-curve').count(), PATIENCE).toBeGreaterThan(1);
     const current = page.locator('[aria-current=step]');
-    expect(await current.innerText()).toContain('wait 4 to 5 s');
+    expect(await current.innerText()).toContain('wait 2 to 3 s');
     expect(await page.getByTestId('drill-live').innerText()).toMatch(/Time left\s+at least 00:05/);
     for (const element of [chart, current, page.getByRole('button', { name: 'Stop the drill' })])
       await expectInWindow(element);

@@ -8,14 +8,14 @@ about: The leader loses all its links. The others elect a new one.
 think time: 30 ms
 budget: 2 min
 steps:
-  - wait: 3 s
+  - wait: 4 s
   - isolate: leader
     for: 60 s
   - until: new leader
   - until: writes
-  - wait: 4 to 5 s
+  - wait: 2 to 3 s
   - heal: all
-  - wait: 3 s
+  - wait: 4 s
 expect:
   write gap: 2 failovers
 `,
