@@ -56,7 +56,7 @@ export function TimelineSpans({ spans, axis }: { spans: readonly TimelineSpan[];
   const rows = 1 + Math.max(0, ...placed.map(({ row }) => row));
   const height = rows * ROW_PX + (placed.some(({ row }) => row < 0) ? BAR_PX : 0);
   return (
-    <div ref={measure} className="name relative text-2xs/4 whitespace-nowrap" style={{ height }}>
+    <div ref={measure} className="name relative overflow-x-clip text-2xs/4 whitespace-nowrap" style={{ height }}>
       {placed.toReversed().map(({ span, row, from, to, nameAt }) => {
         const Name = span.href ? 'a' : 'span';
         const endsWithBar = nameAt !== null && nameAt < axisPercentAt(span.fromUnixMs, axis);
