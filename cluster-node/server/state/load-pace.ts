@@ -59,7 +59,8 @@ export class SnapshotThrottle {
     );
     this.#last = { appliedUpTo, appliedBytes, atMs: nowMs };
     if (totalBytes >= MIN_PACED_BYTES && this.#isUnderLoad(nowMs) && !isUrgent()) {
-      this.#turnAtMs = nowMs + turnAfterMs;
+      // The nodes before this one have written at least as much.
+      this.#turnAtMs = nowMs + turnAfterMs * Math.max(0, 1 - writtenBytes / totalBytes);
       return writtenBytes > this.#allowedBytes;
     }
     this.#allowedBytes = writtenBytes;
