@@ -32,7 +32,9 @@ function ActionDialog({ action, onClose }: { action: Action; onClose: () => void
   // The name from when the dialog was opened, because a destroyed cluster is no longer in the fleet.
   const [name] = useState(() => cluster?.name ?? 'cluster');
   const destroys = action.kind === 'clusterDestroy';
-  const [hasArchive] = useState(() => destroys && cluster?.backups?.settings.store !== undefined);
+  const [hasArchive] = useState(
+    () => destroys && cluster?.backups?.settings.store !== undefined && cluster.settings?.recordChanges === true,
+  );
   const [acceptLoss, setAcceptLoss] = useState(false);
   return (
     <ChangeDialog

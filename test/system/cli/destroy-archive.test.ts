@@ -73,6 +73,16 @@ it('knows the last revision of a stopped cluster, and leaves it stopped', async 
   expect(await restorableRevision(store)).toBe(last);
 });
 
+it('does not check a cluster that has backups but archives no log', async () => {
+  const store = join(folder, 'plain');
+  mkdirSync(store);
+  await synod('cluster create plain --hosts host-1 --record-changes off');
+  await synod(`backup configure plain --to ${store}`);
+  rmSync(store, { recursive: true });
+  await put('last');
+  expect(await synod('cluster destroy plain --confirm plain')).not.toContain('Check the archive');
+});
+
 it('destroys a cluster whose share is gone if the loss is accepted, and says what is lost', async () => {
   rmSync(await createWithArchive('lost', 'host-1'), { recursive: true });
   const last = await put('last');

@@ -5,6 +5,7 @@
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { formatBackupDestination } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import { generationOfBackup } from '../../../../../cluster-node/shared/contract/services/histories.ts';
+import { describeLocalDiskRisk } from '../../../../../cluster-node/shared/contract/services/verification.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../../state/failures/limits.ts';
 import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
@@ -36,7 +37,8 @@ interface ArchiveEnd {
 export function archiveLocationOf(cluster: StoredCluster): string | null {
   const store = cluster.duties?.backups?.store;
   const { settings } = cluster.lastApplied ?? cluster;
-  return store === undefined || settings?.backupEveryMs === undefined ? null : formatBackupDestination(store);
+  const isArchiving = settings?.backupEveryMs !== undefined && settings.recordChanges === true;
+  return store !== undefined && isArchiving ? formatBackupDestination(store) : null;
 }
 
 export class LastWrites {
@@ -44,12 +46,16 @@ export class LastWrites {
   readonly #members: readonly StoredMember[];
   /** The highest revision that each node has reported, by node ID. */
   readonly #revisions = new Map<string, number>();
+  /** The nodes that have stopped, and have recorded the revision at which they did. */
+  readonly #ended = new Set<StoredMember>();
   /** The nodes that run, or ran until the destruction stopped them. */
   readonly #active = new Set<StoredMember>();
   /** The nodes that did not stop when asked to, and may accept more writes. */
   #unstopped: readonly StoredMember[] = [];
   #archive: ArchiveEnd = { revision: 0 };
   #isStopped = false;
+  /** The last backup went to a host's own disk, for example to an empty mount point. */
+  #isOnOwnDisk = false;
 
   /** `isResumed`: an interrupted destruction may have stopped the nodes. */
   constructor(work: Work, { isResumed }: { isResumed: boolean }) {
@@ -61,11 +67,17 @@ export class LastWrites {
 
   /** The last revision. null: too few nodes have reported to tell. */
   get revision(): number | null {
-    const { voters, quorumSize } = this.#work.deps.nodes.status(this.#work.cluster.clusterId);
-    const heard = this.#members.filter(
-      (one) => voters.includes(one.memberSlot) && this.#revisions.has(one.nodeId) && !this.#unstopped.includes(one),
-    );
-    return heard.length > voters.length - quorumSize ? Math.max(...this.#revisions.values()) : null;
+    const heard = this.#members.filter((one) => this.#revisions.has(one.nodeId) && !this.#unstopped.includes(one));
+    return this.#meetsEveryQuorum(heard) ? Math.max(...this.#revisions.values()) : null;
+  }
+
+  /** For an archive that lacks no reported write. */
+  describeArchive(): string {
+    const location = archiveLocationOf(this.#work.cluster) ?? '';
+    const extent = this.#meetsEveryQuorum([...this.#ended])
+      ? `The archive in ${location} has every write, up to revision ${this.revision}.`
+      : `The archive in ${location} has the writes up to revision ${this.revision}. Warning: The nodes did not record their last revision, so writes that they accepted while they stopped may not be archived.`;
+    return this.#isOnOwnDisk ? `${extent} Warning: ${describeLocalDiskRisk(location)}` : extent;
   }
 
   /** The nodes were stopped, and have not all been started again. */
@@ -86,6 +98,11 @@ export class LastWrites {
 
   /** Returns with the nodes stopped. Otherwise starts them again, and throws FailureError `lossNotAccepted`. */
   async archive(): Promise<void> {
+    if (this.revision === null) {
+      // An interrupted destruction may have stopped nodes of an earlier release, which record no revision.
+      await this.#start().catch(() => this.#work.run.signal.throwIfAborted());
+      await this.askNodes();
+    }
     if (this.revision === null) throw this.#refusal('Start the nodes');
     // A stop would only interrupt the clients if its result cannot be read back.
     await this.#read();
@@ -113,9 +130,17 @@ export class LastWrites {
       const now = this.#work.deps.clock();
       const request = { nodeId, fromUnixMs: now, toUnixMs: now, withoutSamples: true };
       const revision = (running ?? (await agents.call(hostId, 'recording', request)).lastRun)?.revision;
-      if (revision !== undefined) this.#revisions.set(nodeId, Math.max(revision, this.#revisions.get(nodeId) ?? 0));
+      if (revision === undefined) return;
+      this.#revisions.set(nodeId, Math.max(revision, this.#revisions.get(nodeId) ?? 0));
+      if (running === null) this.#ended.add(member);
     };
+    this.#ended.clear();
     await Promise.allSettled(this.#members.map(ask));
+  }
+
+  #meetsEveryQuorum(members: readonly StoredMember[]): boolean {
+    const { voters, quorumSize } = this.#work.deps.nodes.status(this.#work.cluster.clusterId);
+    return members.filter(({ memberSlot }) => voters.includes(memberSlot)).length > voters.length - quorumSize;
   }
 
   async #read(): Promise<void> {
@@ -160,7 +185,9 @@ export class LastWrites {
 
   async #backUp(): Promise<void> {
     const { deps, cluster, run } = this.#work;
-    await requestBackup(deps, chooseBackupTester(deps.nodes.status(cluster.clusterId)), { run, cluster: cluster.name });
+    const tester = chooseBackupTester(deps.nodes.status(cluster.clusterId));
+    const { isOnOwnDisk = false } = await requestBackup(deps, tester, { run, cluster: cluster.name });
+    this.#isOnOwnDisk = isOnOwnDisk;
   }
 
   async #start(): Promise<void> {

@@ -107,14 +107,12 @@ function archiveStep(before: StoredCluster, acceptLoss: boolean) {
     const { deps, cluster } = work;
     lastWrites = new LastWrites(work, { isResumed: before.beforeDestroy === 'incomplete' });
     await lastWrites.askNodes();
-    if (lastWrites.revision === null && !(await hasNodesOnHosts(work)))
-      return { state: 'skipped', detail: 'no host that answers has a node' } as const;
+    if (lastWrites.revision === null && !(await mayHaveNodesOnHosts(work)))
+      return { state: 'skipped', detail: 'no host has a node' } as const;
     // If the destruction is interrupted and abandoned, an apply must start the nodes.
     deps.store.putCluster({ ...cluster, beforeDestroy: 'incomplete' });
     const gap = acceptLoss ? await lastWrites.stopAndCompare() : await lastWrites.archive();
-    findings.push(
-      gap ? `Warning: ${gap}` : `The archive in ${location} has every write, up to revision ${lastWrites.revision}.`,
-    );
+    findings.push(gap ? `Warning: ${gap}` : lastWrites.describeArchive());
     return { state: 'succeeded', detail: gap ? 'the loss of the last writes was accepted' : 'complete' } as const;
   };
   const step: ClusterStep = {
@@ -128,14 +126,14 @@ function archiveStep(before: StoredCluster, acceptLoss: boolean) {
 }
 
 /** false: nothing would be deleted, for example because another console has destroyed the cluster. */
-async function hasNodesOnHosts({ deps, cluster, run }: ClusterStepContext): Promise<boolean> {
+async function mayHaveNodesOnHosts({ deps, cluster, run }: ClusterStepContext): Promise<boolean> {
   const inspections = await Promise.allSettled(
     deps.store
       .listMembers(cluster.clusterId)
       .map((member) => inspectHost(deps, desiredHostAfterRemoval(deps, cluster, member), { signal: run.signal })),
   );
   return inspections.some(
-    (one) => one.status === 'fulfilled' && one.value.steps.some(({ resource }) => resource.kind === 'noTree'),
+    (one) => one.status === 'rejected' || one.value.steps.some(({ resource }) => resource.kind === 'noTree'),
   );
 }
 
