@@ -11,7 +11,7 @@ import pixelmatch from 'pixelmatch';
 import type { Browser, Page } from 'playwright-core';
 import { PNG } from 'pngjs';
 import { build } from 'vite';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { clusterTabs, hostTabs } from '../../../app/route/route.ts';
 import { root } from '../../fixtures/cli/synod.ts';
 import { serveFakeEngine } from '../../fixtures/fake-engine/serve.ts';
@@ -67,12 +67,14 @@ describe.skipIf(!hasChromium || !existsSync(join(app, 'index.html')))('each scre
   beforeAll(async () => {
     engine = await serveFakeEngine({ app, port: 0, scenario: 'partition', stillAtUnixMs: AT });
     const outDir = join(root, '.cache/gallery');
+    // The console's JSX runtime exists only for production builds.
+    vi.stubEnv('NODE_ENV', 'production');
     await build({
       configFile: join(root, 'app/vite.config.ts'),
       root: join(root, 'test/fixtures/gallery'),
       build: { outDir },
       logLevel: 'error',
-    });
+    }).finally(() => vi.unstubAllEnvs());
     gallery = await serveFakeEngine({ app: outDir, port: 0, scenario: 'empty', stillAtUnixMs: AT });
     browser = await launchBrowser();
     if (!isRewritten) return;
