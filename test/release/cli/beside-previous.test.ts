@@ -59,7 +59,7 @@ describe.skipIf(!hasReleased())('the previous release (skipped: where this copy 
   test('follows an upgrade by this one, and does not undo it unasked', { timeout: 300_000 }, async () => {
     await today('alert silence orders --end');
     await today('cluster apply orders --yes');
-    expect(await previous('cluster apply orders --yes', { code: 2 })).toContain('--allow-downgrade');
+    expect(await previous('cluster apply orders --yes', { code: 64 })).toContain('--allow-downgrade');
     expect(await previous('--json alert list orders')).not.toContain('untilUnixMs');
     await previous('status orders --exit-code');
   });
