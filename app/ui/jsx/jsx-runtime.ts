@@ -3,7 +3,7 @@
  * overrides, which would reorder the text after them. They are shown as escapes, as in the terminal. The data stays as it is.
  */
 import * as react from 'react/jsx-runtime';
-import { escapeDirectionOverrides } from '../../../cluster-node/shared/basics/printable.ts';
+import { escapeDirectionOverrides } from '../../../electron/shared/direction-overrides.ts';
 
 export const { Fragment } = react;
 

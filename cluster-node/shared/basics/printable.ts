@@ -10,11 +10,6 @@ export function escapeUnprintable(text: string): string {
   return text.replace(CONTROLS, (one) => NAMES[one] ?? (one < '\x80' ? `\\x${hex(one, 2)}` : `\\u${hex(one, 4)}`));
 }
 
-/** For pages, where line breaks are harmless. The marks that right-to-left text needs stay, because they affect only their neighbours. */
-export function escapeDirectionOverrides(text: string): string {
-  return text.replace(/[\u202a-\u202e\u2066-\u2069]/g, escapeUnprintable);
-}
-
 /** Escapes control characters without changing the JSON value. JSON.stringify escapes only the first 32. */
 export function printableJson(json: string): string {
   return json.replace(CONTROLS, (one) => `\\u${hex(one, 4)}`);

@@ -1,5 +1,5 @@
 /** Markup helpers shared by the report page and its charts. */
-import { escapeDirectionOverrides } from '../../../../cluster-node/shared/basics/printable.ts';
+import { escapeDirectionOverrides } from '../../../shared/direction-overrides.ts';
 import type { DrillReportSvg } from '../../../contract/drills.ts';
 
 export const DRILL_CHART_WIDTH = 960;
