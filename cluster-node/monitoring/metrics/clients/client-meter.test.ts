@@ -152,3 +152,36 @@ test('a denied lock and a granted lease do not hide that a client has lost its p
   }
   expect(meter.lockouts.read(nowMs)).toEqual([{ client: 'api at 10.0.0.1', failure: 'denied' }]);
 });
+
+const put = new GrpcMethodMeter('/etcdserverpb.KV/Put', { type: 'unary', isTimed: true });
+
+/** Each round has `good` successful puts, and then one put for each error. Returns the failure reported after each. */
+function reportedInRounds(rounds: number, { everyMs = 1000, good = 0, errors = [etcdErrors.leaseNotFound] }) {
+  const client = { address: '10.0.0.1', certificate: 'api', user: null };
+  const begin = () => new MeteredCall(meter, put, { key: clientKey(client), client });
+  return Array.from({ length: rounds }, () => {
+    nowMs += everyMs;
+    for (let count = 0; count < good; count++) begin().succeeded();
+    for (const error of errors) begin().failed(error);
+    return meter.lockouts.report(nowMs).failing?.[0]?.failure;
+  });
+}
+
+test.each([
+  ['a rare rejection among many writes', 30, { everyMs: 15_000, good: 1000 }],
+  ['one rejection after every 20 writes', 30, { good: 20 }],
+  ["an administrator's typos", 7, { everyMs: 5000 }],
+])('a client is not failing because of %s', (_, rounds, how) => {
+  expect(reportedInRounds(rounds, how).filter(Boolean)).toEqual([]);
+});
+
+test('a client fails while its saves are rejected, although its heartbeats succeed', () => {
+  reportedInRounds(30, { good: 1000 });
+  expect(reportedInRounds(10, { good: 19 }).indexOf('rejected')).toBe(7);
+  expect(reportedInRounds(1, { good: 1000 })).toEqual([undefined]);
+});
+
+test('rare rejections do not hide saves that are too large', () => {
+  const errors = [etcdErrors.requestTooLarge, etcdErrors.leaseNotFound];
+  expect(reportedInRounds(10, { good: 100, errors }).indexOf('tooLarge')).toBe(8);
+});

@@ -83,14 +83,11 @@ function failingAt(seconds: readonly number[], kind: ClientFailureKind, isServed
   }).join('');
 }
 
-it.each(['tooLarge', 'denied', 'rejected'] as const)(
-  'finds lasting errors (%s) among successes, but not a typo',
-  (kind) => {
-    expect(failingAt([0, 2, 4, 6, 8, 10], kind)).toBe('........########....');
-    expect(failingAt([0, 3, 6, 9], kind)).not.toContain('#');
-    expect(failingAt([0, 1, 2, 3, 4, 5], kind)).not.toContain('#');
-  },
-);
+it.each(['tooLarge', 'denied'] as const)('finds lasting errors (%s) among successes, but not a typo', (kind) => {
+  expect(failingAt([0, 2, 4, 6, 8, 10], kind)).toBe('........########....');
+  expect(failingAt([0, 3, 6, 9], kind)).not.toContain('#');
+  expect(failingAt([0, 1, 2, 3, 4, 5], kind)).not.toContain('#');
+});
 
 it('finds a client that gets no responses, unless it is served in between', () => {
   expect(failingAt([0, 2, 4], 'timedOut', false)).toBe('....###########.....');

@@ -6,7 +6,11 @@ import {
   isUnanswered,
   type ClientServiceReport,
 } from '../../../shared/contract/clients/serving.ts';
-import { FailureStreak, MAX_CLIENT_BACKOFF_MS } from '../../../shared/judgement/detectors/lasting-failures.ts';
+import {
+  FailureStreak,
+  MAX_CLIENT_BACKOFF_MS,
+  PERSISTENT_REJECTIONS,
+} from '../../../shared/judgement/detectors/lasting-failures.ts';
 import type { MeteredCall, KeyedClient } from './counted-call.ts';
 import type { ClientFailureKind } from './failure-series.ts';
 
@@ -24,6 +28,7 @@ interface Known {
   servedAtMs: number;
   wroteAtMs: number | null;
   calls: number;
+  writesSinceRejection: number;
 }
 
 interface Failing {
@@ -63,6 +68,7 @@ export class ClientLockoutTracker {
     known.servedAtMs = nowMs;
     known.calls += 1;
     if (isWrite) known.wroteAtMs = nowMs;
+    if (isWrite) known.writesSinceRejection += 1;
     if (this.#failing.size > 0 && (isWrite || !this.#failing.get(who.key)?.isOfWrites)) this.#failing.delete(who.key);
     if (this.#troubled.size > 0 && isUnanswered(this.#troubled.get(who.key)?.failure)) this.#troubled.delete(who.key);
   }
@@ -85,7 +91,9 @@ export class ClientLockoutTracker {
     const failing: ClientLockout[] = [];
     for (const [key, { client, streak, failure, isPartial }] of this.#troubled) {
       if (streak.isStale(nowMs)) this.#troubled.delete(key);
-      else if (isUnanswered(failure) ? streak.goesOn(nowMs) : isPartial && streak.persists(nowMs))
+      else if (
+        isUnanswered(failure) ? streak.goesOn(nowMs) : isPartial && streak.persists(nowMs, failure === 'rejected')
+      )
         failing.push({ client: clientName(client), failure });
     }
     failing.sort((a, b) => Number(isUnanswered(a.failure)) - Number(isUnanswered(b.failure)));
@@ -119,11 +127,18 @@ export class ClientLockoutTracker {
   }
 
   #trouble({ key, client }: KeyedClient, failure: Failing['failure'], nowMs: number): void {
-    const [known, calls] = [this.#troubled.get(key), this.#known.get(key)?.calls];
-    if (known === undefined && this.#troubled.size >= MAX_FAILING) return;
-    if (calls === undefined && !isUnanswered(failure)) return;
-    const goesOn = known && !known.streak.isStale(nowMs) && isUnanswered(known.failure) === isUnanswered(failure);
-    const troubled = goesOn ? known : { client, failure, calls, isPartial: false, streak: new FailureStreak(nowMs) };
+    const [last, known] = [this.#troubled.get(key), this.#known.get(key)];
+    if (last === undefined && this.#troubled.size >= MAX_FAILING) return;
+    if (known === undefined && !isUnanswered(failure)) return;
+    const { calls, writesSinceRejection = 0 } = known ?? {};
+    let goesOn = last && !last.streak.isStale(nowMs) && isUnanswered(last.failure) === isUnanswered(failure);
+    if (known && failure === 'rejected') {
+      known.writesSinceRejection = 0;
+      if (goesOn && last?.failure !== failure) return;
+      goesOn &&= writesSinceRejection <= PERSISTENT_REJECTIONS.writes;
+    } else goesOn &&= last?.failure !== 'rejected';
+    const troubled: Troubled =
+      goesOn && last ? last : { client, failure, calls, isPartial: false, streak: new FailureStreak(nowMs) };
     troubled.failure = failure;
     troubled.isPartial = calls !== troubled.calls;
     troubled.streak.add(nowMs);
@@ -136,7 +151,7 @@ export class ClientLockoutTracker {
       for (const [forgotten] of oldest.slice(0, MAX_KNOWN / 4)) this.#known.delete(forgotten);
       this.#marks = new Set([...this.#known.values()].flatMap((one) => [one.client.certificate, one.client.address]));
     }
-    const known = { client, servedAtMs: 0, wroteAtMs: null, calls: 0 };
+    const known = { client, servedAtMs: 0, wroteAtMs: null, calls: 0, writesSinceRejection: 0 };
     this.#known.set(key, known);
     this.#marks.add(client.certificate).add(client.address);
     return known;

@@ -18,7 +18,7 @@ export const FAIL_FAST_HEADER = 'synod-impatient';
 /** How a call can end. `isFailure`: the client was not served. `text` follows a number: "3 timed out". */
 export const callOutcomes = {
   ok: { isFailure: false, text: 'ok' },
-  /** The regular answer to a request that cannot be met: a compacted revision, an expired lease, a bad argument. */
+  /** A regular answer: an expired lease, a bad argument. Only writes can impair a client: see `PERSISTENT_REJECTIONS`. */
   rejected: { isFailure: false, text: 'rejected' },
   /** The client left before its deadline, or a stream such as a watch was closed. */
   cancelled: { isFailure: false, text: 'cancelled' },
