@@ -107,7 +107,11 @@ it.each([
 it.each([
   [{ revision: 44 }, '--revision 44'],
   [{ prefix: 'cfg/', sinceUnixMs: 0 }, '--to 1970-01-01T00:00:00.000Z --deletions cfg/'],
-  [{ prefix: '', sinceUnixMs: 0 }, "--to 1970-01-01T00:00:00.000Z --deletions ''"],
+  [
+    { prefix: 'cfg/', sinceUnixMs: 0, untilRevision: 50, client: 'api' },
+    '--to 1970-01-01T00:00:00.000Z --seen 50 --by api --deletions cfg/',
+  ],
+  [{ prefix: '', sinceUnixMs: 0 }, '--to 1970-01-01T00:00:00.000Z --deletions PREFIX'],
 ])('offers to undo the deletion %j with options that go together', (which, options) => {
   expect(remedyHintsFor({ remedies: [{ kind: 'undoDeletion', cluster: 'c', ...which }] })).toEqual([
     `To undo it: synod kv undo --cluster c ${options}`,

@@ -112,9 +112,10 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     `To restore revision ${revision}`,
     { '--at': null, '--revision': String(revision) },
   ],
-  undoDeletion: ({ cluster, revision, prefix = '', sinceUnixMs = 0 }) => {
-    const since = ['--to', new Date(sinceUnixMs).toISOString(), '--deletions'];
-    const keys = prefix.startsWith('-') ? ['--', prefix] : [prefix];
+  undoDeletion: ({ cluster, revision, prefix, client, sinceUnixMs = 0, untilRevision }) => {
+    const bounds = [...optionToArgv('--seen', untilRevision?.toString()), ...optionToArgv('--by', client)];
+    const since = ['--to', new Date(sinceUnixMs).toISOString(), ...bounds, '--deletions'];
+    const keys = prefix?.startsWith('-') ? ['--', prefix] : [prefix || 'PREFIX'];
     const target = revision === undefined ? [...since, ...keys] : ['--revision', String(revision)];
     return ['To undo it', ['kv', 'undo', '--cluster', cluster, ...target]];
   },

@@ -95,9 +95,10 @@ export const remedySchema = z.object({
   generation: z.number().int().optional(),
   /** A revision that can be restored or undone. */
   revision: z.number().int().optional(),
-  /** The deletions to undo, if they span several revisions. */
+  /** The deletions to undo, if they span several revisions. `client` is their author. */
   prefix: z.string().optional(),
   sinceUnixMs: z.number().optional(),
+  untilRevision: z.number().int().optional(),
   /** The advised limit, in requests per second. */
   rate: z.number().int().optional(),
   /** The setting to raise, and its advised value. */

@@ -1,5 +1,6 @@
 /** Finds the mass deletions of a period. Every node records each deletion, so duplicates are dropped. */
 import type { MassDeletion } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { clientIdentityOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { authorName } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { causeCatalog } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { CauseFinding } from '../../../contract/causes.ts';
@@ -44,13 +45,21 @@ export function describeDeletion(deletion: MassDeletion): string {
   return `${describeDeletedKeyCount(deletion)}${prefix === '' ? '' : ` under ${prefix}`} were deleted in ${revisions}${by}.`;
 }
 
-export const adviceOnDeletion = (which: Pick<Remedy, 'revision' | 'prefix' | 'sinceUnixMs'>) =>
+export const adviceOnDeletion = (
+  which: Pick<Remedy, 'revision' | 'prefix' | 'client' | 'sinceUnixMs' | 'untilRevision'>,
+) =>
   advice('If the deletion was a mistake, undo it before the history is compacted.', { kind: 'undoDeletion', ...which });
 
-/** undefined: the keys expired with their leases, so their clients must write them again. */
+/**
+ * undefined: the keys expired with their leases, so their clients must write them again. Or they have no common prefix,
+ * so an undo of several revisions would restore unrelated keys too.
+ */
 export function adviceOnMassDeletion({ prefix, stamp, fromRevision, toRevision: revision, atUnixMs }: Dated) {
   if (stamp?.author.kind === 'expiry') return undefined;
-  return adviceOnDeletion(fromRevision === revision ? { revision } : { prefix, sinceUnixMs: atUnixMs - 1 });
+  if (fromRevision === revision) return adviceOnDeletion({ revision });
+  if (prefix === '') return undefined;
+  const by = stamp?.author.kind === 'client' && { client: clientIdentityOf(stamp.author) };
+  return adviceOnDeletion({ prefix, sinceUnixMs: atUnixMs - 1, untilRevision: revision, ...by });
 }
 
 /** The deletions that can be undone, unless a cause in `found` already offers that. */

@@ -239,13 +239,24 @@ it.each([
   ).toContain(`- ${written}`);
 });
 
-function deleteKeys(keys: number, revision: number): void {
+function deleteKeys(keys: number, revision: number, { toRevision = revision, prefix = 'config/' } = {}): void {
   const author = { kind: 'client', address: '10.0.0.7', certificate: 'api', user: null } as const;
-  const revisions = { fromRevision: revision, toRevision: revision };
-  const deletion = { keys, isAtLeast: false, prefix: 'config/', ...revisions, stamp: { atUnixMs: at(22), author } };
+  const revisions = { fromRevision: revision, toRevision };
+  const deletion = { keys, isAtLeast: false, prefix, ...revisions, stamp: { atUnixMs: at(22), author } };
   for (const slot of slots)
     node(slot).events.push({ atUnixMs: at(25 + slot), kind: 'massDeletion', text: '', deletion });
 }
+
+it.each([
+  [
+    'config/',
+    [{ kind: 'undoDeletion', prefix: 'config/', client: 'api', sinceUnixMs: at(22) - 1, untilRevision: 900 }],
+  ],
+  ['', []],
+])('offers only a bounded undo for a deletion under "%s" in several revisions', (prefix, remedies) => {
+  deleteKeys(3000, 812, { toRevision: 900, prefix });
+  expect(explainIncident(facts).causes.flatMap((cause) => cause.remedies ?? [])).toMatchObject(remedies);
+});
 
 it('names a mass deletion once, at its own time, although the nodes were healthy', () => {
   deleteKeys(3000, 812);

@@ -231,7 +231,7 @@ test('a deletion that readers notice can be undone', () => {
   count('emptyReads', 'shop', 3);
   count('deletedKeys', 'jobs', 1);
   expect(explainIncident(facts).causes[0]?.remedies).toMatchObject([
-    { kind: 'undoDeletion', prefix: 'billing/', sinceUnixMs: at(20) },
+    { kind: 'undoDeletion', prefix: 'billing/', client: 'jobs', sinceUnixMs: at(20) },
   ]);
 });
 

@@ -218,9 +218,12 @@ export const clientCauseRules = {
         return { text: `${describeDeletion(mass).slice(0, -1)}, and ${missed}`, advice: adviceOnMassDeletion(mass) };
       const [first] = deleted.toSorted((a, b) => a.fromUnixMs - b.fromUnixMs);
       if (first === undefined) return null;
+      const { prefix, fromUnixMs: sinceUnixMs } = first;
+      const client = clientIdentityOf(first);
+      const isOnlyAuthor = client !== '' && deleted.every((row) => clientIdentityOf(row) === client);
       return {
         text: `${dominantClient(deleted).who} deleted keys${rise.under}, and ${missed}`,
-        advice: first.prefix ? adviceOnDeletion({ prefix: first.prefix, sinceUnixMs: first.fromUnixMs }) : undefined,
+        advice: prefix && isOnlyAuthor ? adviceOnDeletion({ prefix, client, sinceUnixMs }) : undefined,
       };
     },
     symptomOf: ['leasesRevoked', 'leasesExpired'],
