@@ -16,3 +16,21 @@ test('a recurrence does not reach back over a long pause', () => {
   });
   expect(seen.at(-1)).toMatchObject([{ beganMsAgo: 40_000 }]);
 });
+
+test.each([
+  ['d?d?d?', [['slowDisk', 6]]],
+  ['???ddd', [['slowDisk', 6]]],
+  ['ddd???', [['slowDisk', 6]]],
+  ['d?????', [[undefined, 5]]],
+  ['dldldl', []],
+])('episodes without a cause count towards one, unless they recur by themselves: %s', (episodes, expected) => {
+  const node = { id: 'n', name: 'node-1', clusterId: 'c', hostId: 'h' };
+  const trouble = healthProblemOf('nodeSilent', node, tenselessOccurrence('Silent.'));
+  const recurrences = new RecurrenceTracker();
+  const seen = Array.from({ length: 60 }, (_, second) => {
+    const letter = episodes[Math.floor(second / 10)];
+    const cause = letter !== '?' && ({ causeName: letter === 'd' ? 'slowDisk' : 'linkCut' } as const);
+    return recurrences.take(second % 10 >= 6 ? [{ ...trouble, ...cause }] : [], second * 1000, 10_000);
+  });
+  expect(seen.at(-1)?.map((one) => [one.trouble.causeName, one.spells.length])).toEqual(expected);
+});

@@ -1,6 +1,6 @@
 /**
  * Finds recurring problems: each episode (`Spell`) is too short to be reported, but together they fill a share of a
- * window. Only episodes with the same cause add up, or those without a known cause. Times are in units of the alert delay, which is 10 s unless an operator changes it.
+ * window. Different causes do not add up. Times are in units of the alert delay, which is 10 s by default.
  */
 import { isOutage } from '../contract/common/conditions.ts';
 import { formatDuration, roundDuration } from '../contract/common/wording.ts';
@@ -66,7 +66,7 @@ export class RecurrenceTracker<T extends HealthProblem> {
     this.#checkedAtMs = nowMs;
     return [...this.#spells].flatMap(([key, all]) => {
       if (nowMs - (all.at(-1)?.toMs ?? -Infinity) > WINDOW_UNITS * unitMs) this.#spells.delete(key);
-      return [...Map.groupBy(all, ({ trouble }) => trouble.causeName).values()]
+      return groupedByCause(all, unitMs)
         .flatMap((same) => recurrenceOf(addingUp(same, unitMs), nowMs, unitMs) ?? [])
         .sort((a, b) => b.seenMsAgo - a.seenMsAgo);
     });
@@ -85,6 +85,16 @@ export class RecurrenceTracker<T extends HealthProblem> {
   }
 }
 
+/** Episodes without a cause count towards the next cause, or else the last, unless they recur by themselves. */
+function groupedByCause<One extends Spell>(all: readonly One[], unitMs: number): One[][] {
+  const causes = all.map(({ trouble }) => trouble.causeName);
+  for (let from = 0, to = 0; from < all.length; from = ++to) {
+    while (to < all.length && causes[to] === undefined) to += 1;
+    if (addingUp(all.slice(from, to), unitMs).length === 0) causes.fill(causes[to] ?? causes[from - 1], from, to);
+  }
+  return [...Map.groupBy(all, (_, at) => causes[at]).values()];
+}
+
 /** null: there are no episodes, or the next one is overdue. */
 function recurrenceOf<T extends HealthProblem>(
   spells: readonly Spell<T>[],
@@ -98,12 +108,9 @@ function recurrenceOf<T extends HealthProblem>(
   if (seenMsAgo > Math.min(2 * Math.max(...pauses), MAX_PAUSE_UNITS * unitMs)) return null;
   const totalMs = spells.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
   const [total, span] = [totalMs, beganMsAgo - seenMsAgo].map((ms) => formatDuration(roundDuration(ms)));
-  return {
-    trouble: reworded(last.trouble, `${spells.length} times, for ${total} of ${span}`),
-    beganMsAgo,
-    spells,
-    seenMsAgo,
-  };
+  const { trouble } = spells.findLast((one) => one.trouble.causeName) ?? last;
+  const howOften = `${spells.length} times, for ${total} of ${span}`;
+  return { trouble: reworded(trouble, howOften), beganMsAgo, spells, seenMsAgo };
 }
 
 /** The longest run of recent episodes that counts as a recurrence and has no long pause. Empty: there is none. */
