@@ -18,7 +18,7 @@ import {
   conditionOccurrence,
   type ClusterSituation,
 } from './condition.ts';
-import { isDueToDisks } from './stalls.ts';
+import { isDueToDisks, slowSyncCauseOf } from './stalls.ts';
 
 const PHASES = {
   installing: 'Being set up',
@@ -398,7 +398,7 @@ function clientsFailing(now: ClusterSituation): ConditionOccurrence {
 function isExplained({ kind, client, memberSlots }: ClientFinding, now: ClusterSituation): boolean {
   if (kind === 'expired' || kind === 'handshake')
     return client === undefined && (now.certificatesExpireAtUnixMs ?? Infinity) <= now.atUnixMs;
-  const waitsForDisk = now.nodes.some(({ isDiskHanging, slowSyncMs }) => isDiskHanging || slowSyncMs !== undefined);
+  const waitsForDisk = now.nodes.some((node) => node.isDiskHanging || slowSyncCauseOf(node) !== null);
   const isAtWorkingNode = memberSlots.some((slot) => now.quorum.working.includes(slot));
   if (kind === 'timedOut') return waitsForDisk || now.quorum.hasQuorum === false || !isAtWorkingNode;
   return kind === 'dropped' || kind === 'rejected' || kind === 'putsRefused' || kind === 'stalled';

@@ -367,3 +367,12 @@ it('names a client whose requests keep failing although others of them succeed',
   expect(healthHeadlineOf(verdict, 'Fine')).toBe('Some clients are refused: requests of billing keep failing.');
   expect(healthProblemsOf(verdict)).toMatchObject([{ kind: 'clientsImpaired', causeName: 'requestRefused' }]);
 });
+
+it.each([
+  ['diskSlow', { pauseMs: 0 }],
+  ['nodeStarved', { pauseMs: 2500, shortage: 'cpu' }],
+  ['clientsFail', { pauseMs: 2500 }],
+] as const)('timeouts during slow syncs have exactly one explanation: %s', (condition, pauses) => {
+  const node = { ...serving({ writesTimeOutForMs: 6000, wroteMsAgo: 9000 }), slowSyncMs: 2500, ...pauses };
+  expect(conditionsOf([node]).filter((one) => one !== 'clientsNotServed')).toEqual([condition]);
+});

@@ -18,7 +18,6 @@ import {
   conditionOccurrence,
   type ClusterSituation,
 } from './condition.ts';
-import { isDiskToBlame } from './detectors/slow-disk.ts';
 import type { AbsenceReason, NodeEvidence, NodeHealthReport } from './evidence.ts';
 import {
   networkSymptomDefaults,
@@ -35,7 +34,7 @@ import {
   causeSignOfAlarm,
   causeSignOfCutLink,
 } from './signs.ts';
-import { pausesExplainSyncs } from './stalls.ts';
+import { slowSyncCauseOf } from './stalls.ts';
 
 const down = { health: 'warn', incident: ['nodeDown', 'warn'], ifPlanned: 'expected' } as const;
 const alarmed = { health: 'warn', incident: ['alarm', 'bad'] } as const;
@@ -266,7 +265,7 @@ export const nodeConditions = {
           ({ kind, memberSlots }) => kind === 'unanswered' && memberSlots.includes(node.memberSlot),
         );
       const delaysClients = isNoticed && pauseMs >= LONG_EVENT_LOOP_PAUSE_MS;
-      if (!shortage || !(delaysClients || isSlowFromShortage(node))) return null;
+      if (!shortage || !(delaysClients || slowSyncCauseOf(node) === 'shortage')) return null;
       const pause = formatDuration(Number(pauseMs.toPrecision(2)));
       const text = `It is short of ${shortage === 'cpu' ? 'CPU' : 'memory'} and pauses for up to ${pause}.`;
       return { ...tenselessOccurrence(text), sign: { name: causeOfShortage[shortage] } };
@@ -281,9 +280,8 @@ export const nodeConditions = {
     rule: nodeHealthRule(
       (node) =>
         node.slowSyncMs !== undefined &&
-        isDiskToBlame(node.slowSyncMs, node.pauseMs ?? 0) &&
+        slowSyncCauseOf(node) === 'disk' &&
         !node.isDiskHanging &&
-        !isSlowFromShortage(node) &&
         tenselessOccurrence(`A sync takes ${formatDuration(Number(node.slowSyncMs.toPrecision(2)))}.`),
     ),
     health: 'warn',
@@ -417,8 +415,4 @@ function isCutOff({ report, memberSlot }: NodeEvidence, { quorum, nodes }: Clust
 function sentenceOf(text: string): string {
   // Capitalize only a plain first word, so that a node's name keeps its case.
   return `${text.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())}${/[.?]$/.test(text) ? '' : '.'}`;
-}
-
-function isSlowFromShortage({ shortage, slowSyncMs = Infinity, pauseMs = 0 }: NodeEvidence): boolean {
-  return shortage !== undefined && pausesExplainSyncs(slowSyncMs, pauseMs);
 }

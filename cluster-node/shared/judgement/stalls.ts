@@ -8,6 +8,7 @@ import {
   MAX_CPU_WAITS_PER_SYNC,
   SLOW_SYNC_MS,
 } from '../contract/common/conditions.ts';
+import { isDiskToBlame } from './detectors/slow-disk.ts';
 import type { HealthEvidence, NodeEvidence } from './evidence.ts';
 
 /** A process is starved if it cannot run for this share of the time. */
@@ -21,13 +22,20 @@ export const BACKLOG_AFTER_STALL_MS = 1000;
  */
 export function isDueToDisks({ kind, memberSlots }: ClientFinding, { nodes }: HealthEvidence): boolean {
   if (kind !== 'unanswered' && kind !== 'overloaded') return false;
-  const waits = ({ isDiskHanging, slowSyncMs = 0 }: NodeEvidence) =>
-    isDiskHanging || (kind === 'unanswered' && slowSyncMs >= LONG_SYNC_MS);
+  const waits = (node: NodeEvidence) =>
+    node.isDiskHanging || (kind === 'unanswered' && (node.slowSyncMs ?? 0) >= LONG_SYNC_MS && slowSyncCauseOf(node));
   return memberSlots.every((slot) => nodes.some((node) => node.memberSlot === slot && waits(node)));
 }
 
 /** A node times its own syncs, so they appear slow while its process cannot run. */
 export const pausesExplainSyncs = (medianMs: number, pauseMs: number) => medianMs <= pauseMs * MAX_CPU_WAITS_PER_SYNC;
+
+/** null: the syncs are not slow, or only pauses of an unknown cause make them so. */
+export function slowSyncCauseOf({ shortage, slowSyncMs, pauseMs = 0 }: NodeEvidence): 'shortage' | 'disk' | null {
+  if (slowSyncMs === undefined) return null;
+  if (shortage !== undefined && pausesExplainSyncs(slowSyncMs, pauseMs)) return 'shortage';
+  return isDiskToBlame(slowSyncMs, pauseMs) ? 'disk' : null;
+}
 
 /** A node detects a busy host by the time that its own thread waits. */
 export const waitsForCpu = ({ cpuWaitMs, spanMs }: Pick<RecordedSample, 'cpuWaitMs' | 'spanMs'>) =>
