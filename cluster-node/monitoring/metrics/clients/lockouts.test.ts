@@ -93,3 +93,17 @@ it('finds a client that gets no responses, unless it is served in between', () =
   expect(failingAt([0, 2, 4], 'timedOut', false)).toBe('....###########.....');
   expect(failingAt([0, 2, 4, 6, 8, 10], 'timedOut')).not.toContain('#');
 });
+
+it.each([
+  ['writes', true, [{ client: 'shop at 10.0.0.9', failure: 'timedOut' }]],
+  ['reads', false, undefined],
+])('lets a successful read end only timeouts of reads: %s time out', (_, isWrite, failing) => {
+  const lockouts = new ClientLockoutTracker();
+  for (const atMs of [1000, 3000, 5000]) {
+    lockouts.failed({ ...who('shop'), isWrite }, 'timedOut', atMs);
+    lockouts.served(who('shop'), atMs);
+  }
+  expect(lockouts.report(5000).failing).toEqual(failing);
+  lockouts.served({ ...who('shop'), isWrite: true }, 6000);
+  expect(lockouts.report(6000)).toEqual({});
+});

@@ -47,6 +47,8 @@ interface Troubled extends Pick<Failing, 'client' | 'streak' | 'failure'> {
   /** The client's number of successes at its first failure. Until that changes, it may be locked out instead. */
   readonly calls: number | undefined;
   isPartial: boolean;
+  /** A write has failed. A node without a leader still serves serializable reads, so only a write ends the streak. */
+  hasWrite?: boolean;
 }
 
 /** The errors that can concern only some of a client's requests. */
@@ -70,13 +72,14 @@ export class ClientLockoutTracker {
     if (isWrite) known.wroteAtMs = nowMs;
     if (isWrite) known.writesSinceRejection += 1;
     if (this.#failing.size > 0 && (isWrite || !this.#failing.get(who.key)?.isOfWrites)) this.#failing.delete(who.key);
-    if (this.#troubled.size > 0 && isUnanswered(this.#troubled.get(who.key)?.failure)) this.#troubled.delete(who.key);
+    const troubled = this.#troubled.size > 0 ? this.#troubled.get(who.key) : undefined;
+    if (isUnanswered(troubled?.failure) && (isWrite || !troubled?.hasWrite)) this.#troubled.delete(who.key);
   }
 
   failed({ who, isWrite }: Call, kind: ClientFailureKind, nowMs: number): void {
     const failure = clientLockoutFailures.find((one) => one === kind);
     if (failure === undefined) return;
-    if (isUnanswered(failure) || OF_REQUESTS.has(failure)) this.#trouble(who, failure, nowMs);
+    if (isUnanswered(failure) || OF_REQUESTS.has(failure)) this.#trouble({ who, isWrite }, failure, nowMs);
     if (isUnanswered(failure) || failure === 'rejected') return;
     const failing = this.#failing.get(who.key) ?? this.#begin(who, failure, nowMs);
     if (failing === null) return;
@@ -126,7 +129,7 @@ export class ClientLockoutTracker {
     return this.#calls > 0 && this.#failing.size > 0 && [...this.#failing.values()].every(isStranger);
   }
 
-  #trouble({ key, client }: KeyedClient, failure: Failing['failure'], nowMs: number): void {
+  #trouble({ who: { key, client }, isWrite }: Call, failure: Failing['failure'], nowMs: number): void {
     const [last, known] = [this.#troubled.get(key), this.#known.get(key)];
     if (last === undefined && this.#troubled.size >= MAX_FAILING) return;
     if (known === undefined && !isUnanswered(failure)) return;
@@ -140,6 +143,7 @@ export class ClientLockoutTracker {
     const troubled: Troubled =
       goesOn && last ? last : { client, failure, calls, isPartial: false, streak: new FailureStreak(nowMs) };
     troubled.failure = failure;
+    troubled.hasWrite ||= isWrite;
     troubled.isPartial = calls !== troubled.calls;
     troubled.streak.add(nowMs);
     this.#troubled.set(key, troubled);
