@@ -6,11 +6,7 @@ import {
   isUnanswered,
   type ClientServiceReport,
 } from '../../../shared/contract/clients/serving.ts';
-import {
-  FailureStreak,
-  MAX_CLIENT_BACKOFF_MS,
-  PERSISTENT_REJECTIONS,
-} from '../../../shared/judgement/detectors/lasting-failures.ts';
+import { FailureStreak, MAX_CLIENT_BACKOFF_MS } from '../../../shared/judgement/detectors/lasting-failures.ts';
 import type { MeteredCall, KeyedClient } from './counted-call.ts';
 import type { ClientFailureKind } from './failure-series.ts';
 
@@ -22,6 +18,8 @@ const OVERLAP_MS = 2000;
 /** An anonymous refusal is attributed to a regular client at the same address that went silent at most this long ago. */
 const JUST_BEFORE_MS = 10_000;
 const REGULAR_CALLS = 3;
+/** Rejected writes are regular answers: it takes `count` of them, each within `writes` writes of the one before. */
+const PERSISTENT_REJECTIONS = { count: 8, writes: 20 };
 
 interface Known {
   readonly client: Client;
@@ -46,9 +44,9 @@ interface Failing {
 interface Troubled extends Pick<Failing, 'client' | 'streak' | 'failure'> {
   /** The client's number of successes at its first failure. Until that changes, it may be locked out instead. */
   readonly calls: number | undefined;
-  isPartial: boolean;
+  readonly isPartial: boolean;
   /** A write has failed. A node without a leader still serves serializable reads, so only a write ends the streak. */
-  hasWrite?: boolean;
+  readonly hasWrite: boolean;
 }
 
 /** The errors that can concern only some of a client's requests. */
@@ -93,10 +91,9 @@ export class ClientLockoutTracker {
     const lockedOut = this.read(nowMs);
     const failing: ClientLockout[] = [];
     for (const [key, { client, streak, failure, isPartial }] of this.#troubled) {
+      const areEnough = failure !== 'rejected' || streak.read(nowMs).failures >= PERSISTENT_REJECTIONS.count;
       if (streak.isStale(nowMs)) this.#troubled.delete(key);
-      else if (
-        isUnanswered(failure) ? streak.goesOn(nowMs) : isPartial && streak.persists(nowMs, failure === 'rejected')
-      )
+      else if (isUnanswered(failure) ? streak.goesOn(nowMs) : isPartial && areEnough && streak.persists(nowMs))
         failing.push({ client: clientName(client), failure });
     }
     failing.sort((a, b) => Number(isUnanswered(a.failure)) - Number(isUnanswered(b.failure)));
@@ -133,20 +130,17 @@ export class ClientLockoutTracker {
     const [last, known] = [this.#troubled.get(key), this.#known.get(key)];
     if (last === undefined && this.#troubled.size >= MAX_FAILING) return;
     if (known === undefined && !isUnanswered(failure)) return;
-    const { calls, writesSinceRejection = 0 } = known ?? {};
+    const calls = known?.calls;
     let goesOn = last && !last.streak.isStale(nowMs) && isUnanswered(last.failure) === isUnanswered(failure);
     if (known && failure === 'rejected') {
-      known.writesSinceRejection = 0;
       if (goesOn && last?.failure !== failure) return;
-      goesOn &&= writesSinceRejection <= PERSISTENT_REJECTIONS.writes;
+      goesOn &&= known.writesSinceRejection <= PERSISTENT_REJECTIONS.writes;
+      known.writesSinceRejection = 0;
     } else goesOn &&= last?.failure !== 'rejected';
-    const troubled: Troubled =
-      goesOn && last ? last : { client, failure, calls, isPartial: false, streak: new FailureStreak(nowMs) };
-    troubled.failure = failure;
-    troubled.hasWrite ||= isWrite;
-    troubled.isPartial = calls !== troubled.calls;
+    const troubled = (goesOn && last) || { client, calls, hasWrite: false, streak: new FailureStreak(nowMs) };
+    const hasWrite = isWrite || troubled.hasWrite;
     troubled.streak.add(nowMs);
-    this.#troubled.set(key, troubled);
+    this.#troubled.set(key, { ...troubled, failure, hasWrite, isPartial: calls !== troubled.calls });
   }
 
   #learn({ key, client }: KeyedClient): Known {

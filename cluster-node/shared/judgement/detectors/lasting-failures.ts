@@ -13,8 +13,6 @@ export const MIN_REPEATED_FAILURES = 3;
 const UNBROKEN_MS = 3000;
 /** Failures among successes also happen in a healthy cluster, such as when a client restarts. They last from here on. */
 export const PERSISTENT_FAILURES = { count: 5, ms: 8000 };
-/** Rejected writes are regular answers: it takes `count` of them, each within `writes` writes of the one before. */
-export const PERSISTENT_REJECTIONS = { count: 8, writes: 20 };
 /** A client that backs off waits at most this many times as long as before. */
 const BACK_OFF_FACTOR = 2.5;
 
@@ -71,9 +69,8 @@ export class FailureStreak {
   }
 
   /** Whether they last despite successes. No success proves that they have ended, so they end when one is overdue. */
-  persists(nowMs: number, areRejections: boolean): boolean {
+  persists(nowMs: number): boolean {
     const { failures, lastedMs, failedMsAgo, longestPauseMs } = this.read(nowMs);
-    if (areRejections && failures < PERSISTENT_REJECTIONS.count) return false;
     return arePersistent(failures, lastedMs) && failedMsAgo <= Math.max(UNBROKEN_MS, BACK_OFF_FACTOR * longestPauseMs);
   }
 
