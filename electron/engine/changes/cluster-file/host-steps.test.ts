@@ -45,6 +45,7 @@ async function move(generation: number) {
     calls: { hosts: { previewChange: () => ({ consents: [{ ...currentConsent(nodes.status()), generation }] }) } },
     hostChanges: pLimit(1),
     privileges: { forget() {} },
+    agents: { expectLoss() {} },
     keysOf: () => ({ authorityHere: () => ({ pair: {} }), issuer: () => null }),
     hosts: {
       get: () => stored,
