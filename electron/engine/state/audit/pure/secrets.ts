@@ -4,8 +4,8 @@ export const REDACTED = '[removed]';
 
 export const SECRET_NAME_PATTERN =
   /(?:password|passwd|passphrase|secret|token|authorization|(?:private|api|access)[_-]?key)/i;
-/** "expired token: INC-4711" gives a reason. A ticket's number is too short and too regular for a secret. */
-const TICKET = String.raw`(?<=:\s)(?:(?:see|per|ticket)\s)*(?:(?-i:[A-Z]{2,10})-?|#|(?<=ticket\s))\d{1,8}[.,;)]?(?!\S)`;
+/** "expired token: INC-4711" gives a reason. Tokens and keys never look like a ticket, but a password can. */
+const TICKET = String.raw`(?<=:\s)(?<!pass\w{2,26}\s?:\s)(?:(?:see|per|ticket)\s)*(?-i:[A-Z]{2,10})-\d{1,8}[.,;)]?(?!\S)`;
 const secretForms: readonly (readonly [RegExp, string])[] = [
   [/-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g, REDACTED],
   [
