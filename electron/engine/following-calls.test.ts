@@ -54,7 +54,7 @@ it('refuses each call about a cluster while the console is behind, unless it is 
     }
   }
   expect([...refused].toSorted().join(' ')).toBe(
-    'access.certificates alerts.test backups.test cas.ofCluster clients.sizes clients.traffic clusterFiles.write clusters.access drills.check drills.run drills.simulate drills.whatIf restores.preview restores.run restores.setAside slots.get slots.window',
+    'alerts.test backups.test cas.ofCluster clusterFiles.write clusters.access drills.check drills.run drills.simulate drills.whatIf restores.run',
   );
 });
 

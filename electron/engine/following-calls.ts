@@ -20,13 +20,13 @@ export const INDEPENDENT_CALLS = calls(
   'cas.request cas.add cas.remove drills.delete',
 );
 
-/** These refuse in their own way, or must work nevertheless. Their previews get a warning. */
+/** These refuse in their own way, must work nevertheless, or only ask the known nodes. Previews get a warning. */
 export const SELF_GUARDED_CALLS = calls(
   'actions maintenance plans recoveries hosts backups.take backups.configure alerts.change cas.preview cas.change',
   'clusters.plan clusters.apply clusters.resume clusters.restart clusters.rotateCertificates clusters.configure',
   'clusters.previewMembers clusters.changeMembers clusters.shared clusters.lookToAdopt clusters.adopt',
   'clusters.create clusters.exportKeys clusters.noteKeysSaved backups.restore backups.scheduled',
-  'restores.deleteSetAside',
+  'restores.preview restores.setAside restores.deleteSetAside clients.traffic clients.sizes slots access.certificates',
 );
 
 /** These read the hosts first. For the others, a record as recent as the last samples is enough. */

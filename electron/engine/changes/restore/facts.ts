@@ -8,7 +8,7 @@ import {
   unfinishedReseed,
   nodesAwaitingDataRollback,
 } from '../../monitoring/status/unfinished-order.ts';
-import type { FailureError } from '../../state/failures/failure.ts';
+import { FailureError } from '../../state/failures/failure.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
@@ -111,7 +111,11 @@ async function sourceOf(
     deps,
     deps.store.cluster(cluster.clusterId),
     source.generation ?? pendingUndoGeneration(cluster),
-  );
+  ).catch((error: unknown) => {
+    // The data may be on hosts that an outdated console does not know.
+    const { behind } = deps.nodes.status(cluster.clusterId);
+    throw behind?.kind === 'behind' ? new FailureError(behind) : error;
+  });
 }
 
 /** A newly started engine must wait for samples first, because the nodes may have served while it was down. */

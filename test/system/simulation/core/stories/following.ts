@@ -288,7 +288,6 @@ describe('a console stays behind, and changes nothing', () => {
       file: () => calls.clusterFiles.write({ clusterId }),
       cas: () => calls.cas.ofCluster({ clusterId }),
       backups: () => calls.backups.scheduled({ clusterId }),
-      setAside: () => calls.restores.setAside({ clusterId }),
       plan: () => bob.plan(),
       apply: () => bob.ended(bob.apply()),
       resume: () => bob.ended(calls.clusters.resume({ clusterId })),
