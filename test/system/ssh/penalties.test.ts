@@ -84,7 +84,7 @@ describe.runIf(hasRecentSshd)('a jump host with PerSourcePenalties', () => {
   });
 
   it('shares a refusal among the hosts of a ProxyCommand', async () => {
-    home.write(hostsBehind(`ProxyCommand ssh -F ${join(folder, 'ssh_config')} -W %h:%p wrong@gate # %r`));
+    home.write(hostsBehind(`ProxyCommand ssh -F ${join(folder, 'ssh_config')} -W %h:%p wrong@gate`));
     for (const name of NAMES)
       expect(await failureOf(name)).toMatchObject({
         kind: 'authFailed',

@@ -17,7 +17,7 @@ export function jumpHostKey(hop: SshTarget): string {
 
 export class SshProxies {
   readonly #connectionTo: (hop: SshTarget) => HostConnection;
-  /** By jump host or command. */
+  /** Keyed by jump host or command. */
   readonly #failures = new Map<string, SharedFailure>();
 
   /** `connectionTo` returns the pool's connection to a jump host, which all hosts behind it share. */
@@ -31,8 +31,8 @@ export class SshProxies {
     if (via === undefined) throw new TypeError(`${hostLabel(target)} is reached directly`);
     try {
       if (via.kind === 'jump') return endingAsOne(await this.#forward(target, via.hop, signal));
-      this.#throwSharedFailure(via.withTokens, target);
-      return endingAsOne(commandStream(target, via.command, (error) => this.#share(via.withTokens, target, error)));
+      this.#throwSharedFailure(via.gateway, target);
+      return endingAsOne(commandStream(target, via.command, (error) => this.#share(via.gateway, target, error)));
     } catch (error) {
       throw error instanceof SshError ? jumpHostError(target, error) : error;
     }

@@ -45,8 +45,8 @@ export interface OpenSshLogin {
   secrets: LoginSecrets;
 }
 
-/** How to reach a host indirectly. `withTokens`: the command as configured, which is the same for many hosts. */
-export type SshProxy = { kind: 'jump'; hop: SshTarget } | { kind: 'command'; command: string; withTokens: string };
+/** How to reach a host indirectly. `gateway`: the same for all hosts whose commands make the same login. */
+export type SshProxy = { kind: 'jump'; hop: SshTarget } | { kind: 'command'; command: string; gateway: string };
 
 export type AlgorithmSetting = 'KexAlgorithms' | 'Ciphers' | 'MACs' | 'HostKeyAlgorithms' | 'PubkeyAcceptedAlgorithms';
 /** In the syntax of ssh_config (`algorithm-list.ts`). */

@@ -100,8 +100,8 @@ function openSshLogin(request: SshTargetRequest, { world, secrets }: Deps): Open
 
 /** Like ssh: connects through the last jump host, which is reached through the others. */
 async function proxyOf(settings: SshSettings, deps: Deps): Promise<SshProxy | undefined> {
-  const { proxyJump, proxyCommand, proxyCommandWithTokens: withTokens } = settings;
-  if (proxyCommand !== null) return { kind: 'command', command: proxyCommand, withTokens };
+  const { proxyJump, proxyCommand, proxyGateway: gateway } = settings;
+  if (proxyCommand !== null) return { kind: 'command', command: proxyCommand, gateway };
   const last = proxyJump.at(-1);
   if (last === undefined) return undefined;
   if (deps.hops >= MAX_HOPS) throw new ConfigError(`ProxyJump: more than ${MAX_HOPS} jump hosts, or a loop`);

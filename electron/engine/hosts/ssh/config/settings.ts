@@ -41,7 +41,8 @@ export interface SshSettings {
   proxyJump: readonly JumpHost[];
   /** Shell command with expanded tokens. null: connect directly, or through `proxyJump`. */
   proxyCommand: string | null;
-  proxyCommandWithTokens: string;
+  /** `proxyCommand` without the destination to which it forwards. */
+  proxyGateway: string;
   /** null: not configured, or unlimited. */
   connectTimeoutS: number | null;
   /** null: not configured. */
@@ -182,7 +183,7 @@ function settingsFrom(
     globalKnownHostsFiles: globalFiles(raw, world),
     proxyJump,
     proxyCommand: proxyCommand(first('proxycommand'), tokens, world),
-    proxyCommandWithTokens: first('proxycommand') ?? '',
+    proxyGateway: expandSshTokens(first('proxycommand')?.replace(FORWARDED_TO, '') ?? '', tokens, world),
     // 0 means no limit, which is also ssh's default.
     connectTimeoutS: time('connecttimeout') || null,
     serverAliveIntervalS: time('serveraliveinterval'),
@@ -217,6 +218,9 @@ function globalFiles(raw: RawSshSettings, world: SshConfigEnvironment): string[]
   const files = raw.get('globalknownhostsfile') ?? usual;
   return files.filter((file) => file.toLowerCase() !== 'none').map((file) => expandTilde(file, world));
 }
+
+/** As in `ssh -W %h:%p gate` and `ssh gate nc %h %p`. */
+const FORWARDED_TO = /(?<=[\s'"W])\[?%h\]?[: ]%p/;
 
 function proxyCommand(value: string | null, tokens: SshTokenValues, world: SshConfigEnvironment): string | null {
   if (value === null || value.toLowerCase() === 'none') return null;
