@@ -65,6 +65,9 @@ export type AuditEntry = z.infer<typeof auditEntrySchema>;
 export const auditResultOf = ({ result, isCancelled }: Pick<AuditEntry, 'result' | 'isCancelled'>) =>
   isCancelled ? 'cancelled' : result;
 
+export const describeUnreadAudit = (cluster: string) =>
+  `No host of ${cluster} has answered, so newer entries of other consoles may be missing.`;
+
 export const auditQuerySchema = z.object({
   limit: z.number().int().min(1).max(10_000),
   /** Finds entries that contain all these words, also in their commands. Ignores case. */

@@ -1,6 +1,6 @@
 /** What was recorded: the audit log, and samples as CSV, JSON or OpenMetrics text. */
 import { formatBytes, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { AuditEntry } from '../../contract/audit.ts';
+import { type AuditEntry, describeUnreadAudit } from '../../contract/audit.ts';
 import {
   type HistoryBatch,
   type HistoryCatalogue,
@@ -38,6 +38,11 @@ export const historyCommands = [
       const entries = await client.audit.list({ limit, search });
       printResult(given, { entries }, () => reportAudit(entries));
       for (const { gap } of entries) if (gap) printNote(gap);
+      if (entries.length > 0) return;
+      // An empty list has no entry that could mark the gap.
+      const { clusters, fromMemory } = await client.fleet.get({ follow: null });
+      for (const { clusterId, name } of clusters)
+        if (fromMemory?.includes(clusterId)) printNote(describeUnreadAudit(name));
     },
   }),
   defineCommandGroup('history', 'show recorded metrics for hosts, disks, nodes and clusters'),

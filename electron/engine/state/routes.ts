@@ -1,6 +1,6 @@
 /** Routes the calls about operations, events and the audit log. */
 import { implement } from '@orpc/server';
-import { auditCalls } from '../../contract/audit.ts';
+import { auditCalls, describeUnreadAudit } from '../../contract/audit.ts';
 import { eventCalls } from '../../contract/events.ts';
 import { operationCalls } from '../../contract/operations.ts';
 import type { AuditLog } from './audit/audit.ts';
@@ -37,9 +37,7 @@ export function auditHandlers(audit: AuditLog, readHosts: () => Promise<string[]
       const unread = input.isFromCopy ? [] : (await readHosts()).filter((name) => name === (input.cluster ?? name));
       const [newest, ...older] = audit.list(input);
       if (newest === undefined) return [];
-      const gaps = unread.map(
-        (name) => `No host of ${name} has answered, so newer entries of other consoles may be missing.`,
-      );
+      const gaps = unread.map(describeUnreadAudit);
       return [gaps.length > 0 ? { ...newest, gap: gaps.concat(newest.gap ?? []).join(' ') } : newest, ...older];
     }),
   });

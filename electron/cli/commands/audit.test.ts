@@ -1,0 +1,19 @@
+import { tmpdir } from 'node:os';
+import { expect, it, vi } from 'vitest';
+import { printNote } from '../context.ts';
+import { createCliProgram } from '../program.ts';
+
+const clusters = ['orders', 'users'].map((name, at) => ({ clusterId: `c-${at}`, name }));
+
+vi.mock('../context.ts', async (real) => ({
+  ...(await real<object>()),
+  printResult: () => {},
+  printNote: vi.fn(),
+  withReadOnlyEngine: (_: unknown, work: (client: object) => unknown) =>
+    work({ audit: { list: () => [] }, fleet: { get: () => ({ clusters, fromMemory: ['c-1'] }) } }),
+}));
+
+it('names the clusters whose hosts have not answered, also if no entry matches', async () => {
+  await createCliProgram('0', {}).parseAsync(['--state', tmpdir(), 'audit', '--search', 'x'], { from: 'user' });
+  expect(vi.mocked(printNote).mock.calls).toEqual([[expect.stringContaining('No host of users has answered')]]);
+});
