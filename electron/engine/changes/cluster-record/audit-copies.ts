@@ -80,8 +80,8 @@ export class AuditLogReplicator {
   readonly #deps: ApplyContext;
   /** Nodes whose hosts have not yet answered an abandoned request. They get no new request until they do. */
   readonly #overdue = new Set<string>();
-  /** Clusters of which no host has answered since `readAll` last began. */
-  readonly #unread = new Set<string>();
+  /** How often a host has answered. Keyed by cluster id. */
+  readonly #answers = new Map<string, number>();
   readonly #sending = new Set<Promise<void>>();
   /** Keyed by node id. */
   readonly #sampled = new Map<string, Sampled>();
@@ -153,9 +153,11 @@ export class AuditLogReplicator {
   /** Returns the names of the clusters of which no host has answered. */
   async readAll(): Promise<string[]> {
     const clusters = this.#deps.store.listClusters();
-    for (const { clusterId } of clusters) this.#unread.add(clusterId);
+    const before = new Map(this.#answers);
     await Promise.all(clusters.map(({ clusterId }) => this.read(clusterId, { isForced: true })));
-    return clusters.flatMap(({ clusterId, name }) => (this.#unread.has(clusterId) ? name : []));
+    return clusters.flatMap(({ clusterId, name }) =>
+      this.#answers.get(clusterId) === before.get(clusterId) ? name : [],
+    );
   }
 
   async #exchange(clusterId: string, how: 'read' | 'write', isAsked: (member: StoredMember) => boolean): Promise<void> {
@@ -217,7 +219,7 @@ export class AuditLogReplicator {
           : port.read(readAuditLog, at, call));
         if (answer === null) return;
         await this.#take(target, { copy, change, answer });
-        this.#unread.delete(cluster.clusterId);
+        this.#answers.set(cluster.clusterId, (this.#answers.get(cluster.clusterId) ?? 0) + 1);
         if (how === 'read' || answer.kind === 'written') return;
       }
     } catch (error) {
