@@ -46,6 +46,11 @@ test('a call is recent for five seconds, listed for a minute, and in the total f
   expect(meter.sample(0)).toMatchObject({ top: [], total: { calls: { ok: 1 } }, servedMsAgo: 65_000 });
 });
 
+test('a write that reads too much counts as too large, and deep nesting as rejected', () => {
+  for (const error of [etcdErrors.writeReadsTooMuch, etcdErrors.txnTooDeep]) call('api', { error });
+  expect(meter.totals().calls).toEqual({ tooLarge: 1, rejected: 1 });
+});
+
 test('a client fails from its first failure until it is served, or until a quiet minute has passed', () => {
   const failingForMs = () => meter.sample(0).top.find(({ certificate }) => certificate === 'bad')?.failingForMs;
   const fail = () => call('bad', { error: etcdErrors.noSpace });

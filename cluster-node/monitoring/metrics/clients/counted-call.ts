@@ -12,6 +12,7 @@ const DEADLINE_SHARE = 0.8;
 /** etcd gives these errors the gRPC code of another outcome. Like its clients, this table goes by the message. */
 const byError = new Map<string, CallOutcome>([
   [etcdErrors.requestTooLarge.message, 'tooLarge'],
+  [etcdErrors.writeReadsTooMuch.message, 'tooLarge'],
   [etcdErrors.noSpace.message, 'noSpace'],
   [etcdErrors.tooManyRequests.message, 'overloaded'],
   [etcdErrors.noRoom.message, 'overloaded'],
