@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { AlarmRegistry } from '../server/events/alarms.ts';
-import { openMaintenanceLockFile } from './start-maintenance-lock.ts';
+import { openMaintenanceLockFile, seemsWritable } from './start-maintenance-lock.ts';
 
 test('a node has an alarm with the cause for as long as it cannot store the maintenance lock', async () => {
   const root = mkdtempSync(join(tmpdir(), 'synod-lock-'));
@@ -16,7 +16,9 @@ test('a node has an alarm with the cause for as long as it cannot store the main
   expect(alarms.list()).toMatchObject([
     { kind: 'lockUnstorable', text: expect.stringContaining(`ENOENT: ${nodeDir}`) },
   ]);
+  expect(await seemsWritable(nodeDir, { hasOwnDisk: false })).toBe(false);
   mkdirSync(nodeDir);
+  expect(await seemsWritable(nodeDir, { hasOwnDisk: false })).toBe(true);
   expect(await note.write()).toBe(true);
   expect([alarms.list(), note.writeFailure]).toEqual([[], null]);
 });

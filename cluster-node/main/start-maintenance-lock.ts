@@ -37,11 +37,10 @@ export function startMaintenanceLock(
     alarms,
     isMember: (nodeId) => membership.members.some((member) => member.nodeId === nodeId),
   });
-  // A full data disk has alarms of its own. A write raises or clears this one, before an operator needs the lock.
   const hasOwnDisk = statSync(nodeDir).dev !== statSync(loaded.dataDir).dev;
   periodic.add({
     checkLockFile: async () => {
-      if (note.writeFailure !== null || (hasOwnDisk && !(await seemsWritable(nodeDir)))) await note.write();
+      if (note.writeFailure !== null || !(await seemsWritable(nodeDir, { hasOwnDisk }))) await note.write();
     },
   });
   return new MaintenanceLockManager({
@@ -84,12 +83,12 @@ export function openMaintenanceLockFile(
   });
 }
 
-/** Writes nothing, so that an idle node leaves its disks alone. */
-async function seemsWritable(directory: string): Promise<boolean> {
+/** Writes nothing, so that an idle node leaves its disks alone. A full data disk has alarms of its own. */
+export async function seemsWritable(directory: string, { hasOwnDisk }: { hasOwnDisk: boolean }): Promise<boolean> {
   const [space] = await Promise.all([statfs(directory), access(directory, constants.W_OK)]).catch(() => []);
   // Root may use the reserved blocks. A file system that allocates inodes on demand reports none.
   const freeBlocks = process.getuid?.() === 0 ? space?.bfree : space?.bavail;
-  return space !== undefined && freeBlocks !== 0 && (space.files === 0 || space.ffree > 0);
+  return space !== undefined && (!hasOwnDisk || (freeBlocks !== 0 && (space.files === 0 || space.ffree > 0)));
 }
 
 /** A linearizable read proves that the node has a leader with a quorum, and has executed all that was decided. */

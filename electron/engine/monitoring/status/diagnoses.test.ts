@@ -63,6 +63,10 @@ it('says once what all nodes say', () => {
   expect(diagnosed(everywhere(under('snapshotFailed')))[0]?.cause).toBe('All 3 nodes report: it hurts.');
 });
 
+it('names the host of a node that cannot store the maintenance lock', () => {
+  expect(diagnosed({ change: { 2: under('lockUnstorable') } })[0]?.cause).toBe('node-2 on host-2 reports: it hurts.');
+});
+
 it('names a blocked client port, unless nobody finds it blocked', () => {
   const probes = (state: 'ok' | 'dropped') => ({
     consoleProbes: [1, 2, 3].map((memberSlot) => ({ memberSlot, state: memberSlot === 2 ? state : ('ok' as const) })),
