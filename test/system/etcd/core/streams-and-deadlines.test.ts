@@ -111,7 +111,7 @@ describe.skipIf(!hasEtcd).each(['grpc', 'json'] as const)(
       ['lock/lock', 'lock'],
       ['election/campaign', 'election'],
     ] as const)('%s gives up at its deadline, and leaves no key', async ([path, name]) => {
-      // By gRPC, etcd resets the stream instead of sending a status.
+      // Over gRPC, etcd resets the stream instead of sending a status.
       for (const client of clients.slice(way === 'grpc' ? 1 : 0)) {
         await client.must(path, { name: base64(name), lease: 1 });
         for (const lease of [2, 0]) {

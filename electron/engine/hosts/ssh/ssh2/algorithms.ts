@@ -9,7 +9,7 @@ import { type AlgorithmSetting, hostLabel, type SshTarget } from '../basics/targ
 import { hostKeyAlgorithms } from '../keys/key-algorithms.ts';
 import { needsOpenSshAdvice } from '../keys/key-file.ts';
 
-/** By ssh2's word for the kind of algorithm. */
+/** Keyed by ssh2's word for the kind of algorithm. */
 const SETTING_OF: Readonly<Record<string, AlgorithmSetting>> = {
   'key exchange': 'KexAlgorithms',
   cipher: 'Ciphers',
