@@ -238,6 +238,8 @@ export const faultViewSchema = z.object({
   shutsOutClients: z.boolean().optional(),
   /** Such as "node-3 cut off from node-1 and node-2", or the list of links. */
   title: z.string(),
+  /** The operation that injected the fault. Missing for a command, and for a fault from another console. */
+  operationId: operationIdSchema.optional(),
   injectedAtUnixMs: z.number(),
   /** When the nodes end the fault by themselves. */
   healsAtUnixMs: z.number(),

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { Remedy } from '../../../electron/contract/remedies.ts';
-import { recommendedActionFor } from './recommended-action.ts';
+import { recommendedActionFor, recommendedActionInDrill } from './recommended-action.ts';
 
 function buttonsFor(remedies: readonly Remedy[], also: object = {}): string[] {
   const nodes = [1, 2, 3].map((slot) => ({ nodeId: `n-${slot}`, name: `node-${slot}` }));
@@ -29,4 +29,47 @@ it('offers to heal once, however many faults there are', () => {
 it.each(['applyPlan', 'addNode', 'destroyCluster'] as const)('offers to continue by %s, and to abandon', (kind) => {
   const change = { state: 'interrupted', remedies: [{ kind }, { kind: 'abandonChange' }] };
   expect(buttonsFor([], { change, wayOut: { isOfChange: true } })).toEqual(['Continue…', 'Abandon…']);
+});
+
+const drill = { operationId: 'o-drill001', title: 'Drill alone', startedAtUnixMs: 1000 };
+const isolation = {
+  state: 'active',
+  title: 'node-1 cut off',
+  operationId: drill.operationId,
+  injectedAtUnixMs: 2000,
+  nodes: [{ nodeId: 'n-1' }, { nodeId: 'n-2' }],
+};
+const cutOff = { kind: 'injectedFault', nodeIds: ['n-1'], cause: 'node-1 is cut off.' };
+const failed = {
+  kind: 'failed',
+  nodeIds: ['n-2'],
+  cause: 'node-2 has failed.',
+  nextStep: 'Start it.',
+  remedies: [{ kind: 'startNode', node: 'node-2' }],
+};
+
+function inDrill(faults: readonly object[], diagnoses: readonly object[]) {
+  const nodes = [1, 2, 3].map((slot) => ({ nodeId: `n-${slot}`, name: `node-${slot}` }));
+  const wayOut = { nextStep: 'Heal.', remedies: [{ kind: 'healFaults' }] };
+  const cluster = { nodes, faults, diagnoses, health: {}, wayOut } as unknown as ClusterView;
+  const { cause, nextStep, actions } = recommendedActionInDrill(cluster, drill);
+  return { cause, nextStep, buttons: actions.map(({ label }) => label) };
+}
+
+it('blames only the drill for what its faults explain', () => {
+  const only = { cause: 'Drill alone is running, and has injected: node-1 cut off.', buttons: [] };
+  expect(inDrill([isolation], [cutOff])).toMatchObject(only);
+  expect(inDrill([{ ...isolation, disables: 'process' }], [failed])).toMatchObject(only);
+});
+
+it('puts a real failure during a drill first, with its advice and its button', () => {
+  expect(inDrill([isolation], [failed, cutOff])).toEqual({
+    cause: 'node-2 has failed. Drill alone is running, and has injected: node-1 cut off.',
+    nextStep: 'Start it.',
+    buttons: ['Start node-2…'],
+  });
+});
+
+it.each([undefined, 'o-another1'])('offers to heal a fault that the drill did not inject: %s', (operationId) => {
+  expect(inDrill([isolation, { ...isolation, operationId }], [cutOff]).buttons).toEqual(['Heal everything…']);
 });

@@ -1,7 +1,7 @@
 /** The engine's recommended step as a line and buttons, for a cluster's status band and its card. */
 import type { Runbook } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import { formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { type ClusterView, mayBeActiveFault } from '../../../electron/contract/model.ts';
+import { type ClusterView, mayBeActiveFault, type Operation } from '../../../electron/contract/model.ts';
 import type { Remedy } from '../../../electron/contract/remedies.ts';
 import { goToRoute } from '../../route/router.ts';
 import { type RemedyAction, remedyActionsOf } from '../remedy-actions.ts';
@@ -60,6 +60,35 @@ export function recommendedActionFor(cluster: ClusterView): RecommendedAction {
       ? 'majority-lost'
       : [...remedies, ...(health.remedies ?? [])].find((one) => one.runbook)?.runbook,
   };
+}
+
+/** A problem that the drill did not inject comes first, and keeps its advice. */
+export function recommendedActionInDrill(
+  cluster: ClusterView,
+  drill: Pick<Operation, 'operationId' | 'title' | 'startedAtUnixMs'>,
+): RecommendedAction & { areFaultsOfDrill?: boolean } {
+  const faults = cluster.faults.filter(mayBeActiveFault);
+  const isOwn = faults.every(({ command, operationId, injectedAtUnixMs }) =>
+    command
+      ? command.isOwn && !command.failure && injectedAtUnixMs >= drill.startedAtUnixMs
+      : operationId === drill.operationId,
+  );
+  const areFaultsOfDrill = isOwn && faults.length > 0;
+  if (!isOwn || (!areFaultsOfDrill && cluster.wayOut)) return recommendedActionFor(cluster);
+  const injected = areFaultsOfDrill ? `, and has injected: ${faults.map((one) => one.title).join('; ')}` : '';
+  const cause = `${drill.title} is running${injected}.`;
+  const held = faults.flatMap(({ disables, pausesNodes, nodes }) => (disables || pausesNodes ? nodes : []));
+  const diagnoses = (cluster.diagnoses ?? []).filter(
+    ({ kind, nodeIds, remedies }) =>
+      kind !== 'injectedFault' &&
+      !remedies?.some((one) => one.kind === 'healFaults') &&
+      (nodeIds.length === 0 || nodeIds.some((id) => !held.some(({ nodeId }) => nodeId === id))),
+  );
+  const first = diagnoses.find(({ level }) => level === 'bad') ?? diagnoses[0];
+  const nextStep = 'The drill heals its faults when it ends or is stopped.';
+  if (first === undefined) return { areFaultsOfDrill, cause, nextStep, actions: [], runbook: undefined };
+  const other = recommendedActionFor({ ...cluster, diagnoses, faults: [], wayOut: { ...first, isOfChange: false } });
+  return { ...other, areFaultsOfDrill, cause: `${other.cause} ${cause}` };
 }
 
 export function adviceForOverload(

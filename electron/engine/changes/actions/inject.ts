@@ -37,7 +37,7 @@ export async function injectFault(port: FaultAccess, run: OperationRun, injectio
   const { clusterId, nature, ttlMs, holders } = injection;
   const faultId = newId('f');
   run.announce([...holders.map((holder) => stepOf(port, injection, holder)), ...injection.proofs]);
-  port.ledger.begin({ ...nature, faultId, clusterId, ttlMs });
+  port.ledger.begin({ ...nature, faultId, clusterId, ttlMs, operationId: run.operationId });
   try {
     await injectOnAll(port, run, { faultId, injection });
     const outcome = await injection.proven(faultId);

@@ -33,6 +33,7 @@ export type FaultTraits = Readonly<
 >;
 
 export interface NewFault extends FaultTraits {
+  readonly operationId?: string;
   readonly faultId: string;
   readonly clusterId: string;
   readonly nowUnixMs: number;
@@ -53,6 +54,7 @@ export function newFault(fault: NewFault): KnownFault {
       ...(fault.actsIn && { actsIn: fault.actsIn }),
       ...(fault.shutsOutClients && { shutsOutClients: true }),
       title: fault.title,
+      ...(fault.operationId && { operationId: fault.operationId }),
       injectedAtUnixMs: fault.nowUnixMs,
       healsAtUnixMs: fault.nowUnixMs + fault.ttlMs,
       endedAtUnixMs: null,
