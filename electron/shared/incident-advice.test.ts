@@ -45,3 +45,16 @@ it('gives the same advice for several hosts once, but keeps the command for each
   expect(merged(({ hostName }) => `Check the log on ${hostName}.`)).toEqual(['Check the log on db1, db10 and db2.']);
   expect(merged(({ hostName }) => `Run \`ssh ${hostName}\`.`)).toHaveLength(3);
 });
+
+it.each([
+  ['a node that is still down', { explains: false, remedies: [{ kind: 'startNode', node: 'node-2' }] }],
+  ['a further cause', {}],
+])('advises on %s only if the main cause has no next step', (_, more) => {
+  const other = { cause: 'nodeStopped', nodeIds: ['n-2'], nextStep: 'Start node-2.', ...more };
+  const stepsWith = (nextStep?: string) => {
+    const causes = [{ cause: 'failover', nodeIds: ['n-1'], nextStep }, other];
+    return mainAdviceIn({ causes } as unknown as IncidentExplanation).map((one) => one.nextStep);
+  };
+  expect(stepsWith()).toEqual(['Start node-2.']);
+  expect(stepsWith('Wait.')).toEqual(['Wait.']);
+});

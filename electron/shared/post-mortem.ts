@@ -72,10 +72,14 @@ export function incidentFindingsByRole({
   };
 }
 
-/** Without a main cause, all next steps: a leak that has done no harm yet is not a cause, but it has a next step. */
+/**
+ * The main cause's next steps. Failing those, all others: a leak that has done no harm yet is not a cause, but it has a
+ * next step, and so has a node that is still down.
+ */
 export function mainAdviceIn(explanation: IncidentExplanation): CauseFinding[] {
-  const { reasons, todo } = incidentFindingsByRole(explanation);
-  return todo.filter(({ cause }) => cause === (reasons[0]?.cause ?? cause));
+  const { reasons, stillDown, todo } = incidentFindingsByRole(explanation);
+  const main = todo.filter(({ cause }) => cause === reasons[0]?.cause);
+  return main.length > 0 ? main : [...new Set([...todo, ...stillDown])];
 }
 
 /** How long an incident has lasted. Its row in a list and its post-mortem both show this. */

@@ -23,17 +23,24 @@ import { Advice } from './advice.tsx';
 const MAX_CLIENTS = 3;
 const reading = <BusyIndicator>Reading the nodes' flight records…</BusyIndicator>;
 
-/** For the incident that the cluster's header describes: the header's cause and buttons. */
-export function OpenIncidentAnswers(props: { cluster: ClusterView; explanation: IncidentExplanation | null }) {
-  const { cluster, explanation } = props;
+/** For the incident that the cluster's header describes: the header's cause, and its step if it has one. */
+export function OpenIncidentAnswers(props: {
+  explanation: IncidentExplanation | null;
+  members: readonly MembershipPeriod[];
+  cluster: ClusterView;
+}) {
+  const { explanation, members, cluster } = props;
   const { cause, nextStep, actions, runbook } = useRecommendedAction(cluster);
+  const hasStep = nextStep !== null || actions.length > 0;
+  const advice = explanation && !hasStep ? mainAdviceIn(explanation) : [];
   return (
     <Answers
       happened={<TextWithInlineCode text={cause ?? cluster.health.detail} />}
       affected={explanation ? <Affected explanation={explanation} /> : reading}
     >
       {nextStep !== null && <TextWithInlineCode text={nextStep} />}
-      {nextStep === null && actions.length === 0 && <p>Synod has no advice yet. Read the evidence and the logs.</p>}
+      {!hasStep && advice.length === 0 && <p>Synod has no advice yet. Read the evidence and the logs.</p>}
+      <Advice findings={advice} members={members} cluster={cluster} />
       <div className="flex flex-wrap items-center gap-x-2 gap-y-1.5">
         <RemedyButtons actions={actions} />
         {runbook !== undefined && <RunbookLink runbook={runbook} isShort />}

@@ -1,28 +1,37 @@
 /** The evidence for a period's causes, and what is missing from it. Each takes one line until it is expanded. */
 import { ChartLine, Hand, ScrollText } from 'lucide-react';
 import type { CauseEvidence, IncidentExplanation } from '../../../electron/contract/causes.ts';
+import type { MembershipPeriod } from '../../../electron/contract/history.ts';
+import type { ClusterView } from '../../../electron/contract/model.ts';
 import { incidentFindingsByRole, mainAdviceIn } from '../../../electron/shared/post-mortem.ts';
 import { periodQueryParams, fixedPeriodChoice, type PeriodChoice } from '../../live/period-choice.ts';
 import { urlWithQuery } from '../../route/router.ts';
 import { Collapsible } from '../../ui/collapsible.tsx';
-import { TextWithInlineCode } from '../../ui/prose.tsx';
 import { useIncidentSelection } from './address.ts';
+import { Advice } from './advice.tsx';
 
 const icons = { chart: ChartLine, journal: ScrollText, audit: Hand };
 
-export function IncidentEvidence({ explanation }: { explanation: IncidentExplanation }) {
+export function IncidentEvidence(props: {
+  explanation: IncidentExplanation;
+  members: readonly MembershipPeriod[];
+  cluster: ClusterView | null;
+}) {
+  const { explanation, members, cluster } = props;
   const { sentence, causes, ruledOut, notKnown } = explanation;
   const { reasons, todo } = incidentFindingsByRole(explanation);
   // Each next step appears once: those of the main cause at the top, the others with their evidence.
   const told = new Set(mainAdviceIn(explanation).map(({ nextStep }) => nextStep));
-  const untold = causes.filter(({ isConsequence, nextStep }) => !isConsequence && !told.has(nextStep));
-  const advised = new Set(new Map(untold.map((one) => [one.nextStep, one])).values());
+  const untold = causes.filter(({ isConsequence, nextStep }) => !isConsequence && nextStep && !told.has(nextStep));
+  const advised = new Map(
+    Array.from(Map.groupBy(untold, ({ cause }) => cause).values(), (same) => [same.at(-1), same]),
+  );
   return (
     <div className="name -my-1 flex flex-wrap gap-x-4 [overflow-wrap:anywhere] *:has-[[aria-expanded=true]]:w-full">
       <Collapsible title="Evidence">
         <p className="mb-2">{sentence}</p>
         {causes.map((cause) => (
-          <div key={cause.text} className="mb-2">
+          <div key={cause.text} className="mb-2 grid gap-1">
             <p className="text-dim">
               <b className="font-medium text-text">{cause.title}:</b> {cause.text}
               {cause.explains === false &&
@@ -32,7 +41,7 @@ export function IncidentEvidence({ explanation }: { explanation: IncidentExplana
                   : ' (occurred in this period, but was not the cause)')}
             </p>
             <EvidenceLinks evidence={cause.evidence} />
-            {advised.has(cause) && cause.nextStep && <TextWithInlineCode text={cause.nextStep} />}
+            <Advice findings={advised.get(cause) ?? []} members={members} cluster={cluster} />
           </div>
         ))}
         {ruledOut.length > 0 && <h3 className="mt-2 font-semibold">Ruled out</h3>}

@@ -87,11 +87,11 @@ export function PostMortemView(props: {
           </HeadlineMetricRow>
         )}
         {isInHeader ? (
-          <OpenIncidentAnswers cluster={cluster} explanation={explanation} />
+          <OpenIncidentAnswers explanation={explanation} members={members} cluster={cluster} />
         ) : (
           explanation && <ExplainedAnswers explanation={explanation} members={members} cluster={cluster} />
         )}
-        {explanation && <IncidentEvidence explanation={explanation} />}
+        {explanation && <IncidentEvidence explanation={explanation} members={members} cluster={cluster} />}
       </div>
       {props.children}
       <div className="grid auto-cols-fr grid-flow-col items-start gap-2.5 empty:hidden">
