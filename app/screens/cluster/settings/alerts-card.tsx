@@ -9,6 +9,7 @@ import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { alertDeliveryAdvice } from '../../../../electron/shared/delivery-advice.ts';
 import { incidentsStore, incidentUrl } from '../../../live/incidents/incidents.ts';
 import { engineCalls } from '../../../state/calls.ts';
+import { useEngineConnected } from '../../../state/connection.ts';
 import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -107,9 +108,15 @@ function Firing({ cluster: { alerts, clusterId, nodes, health }, isSent }: { clu
     isSent && alerts?.firing
       ? alerts.firing.map((one) => ({ ...one, note: one.isSilenced ? ', silenced' : '', href: undefined }))
       : open.map((one) => ({ ...one, sinceUnixMs: one.beganAtUnixMs, note: '', href: incidentUrl(one) }));
+  if (!useEngineConnected() || (firing.length === 0 && health.level === 'unknown'))
+    return <li className={row}>It is unknown what is firing.</li>;
   if (firing.length === 0)
     return (
-      <li className={row}>{health.level === 'unknown' ? 'It is unknown what is firing.' : 'Nothing is firing.'}</li>
+      <li className={row}>
+        {health.level === 'ok'
+          ? 'Nothing is firing.'
+          : `The cluster has a problem, but no alert has fired for it. ${health.headline}`}
+      </li>
     );
   return firing.map(({ key, level, title, sinceUnixMs, note, href }) => (
     <li key={key} className={row} data-testid="firing">
