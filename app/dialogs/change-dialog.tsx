@@ -17,7 +17,7 @@ import { FailureNote } from '../ui/failure-note.tsx';
 import { TextField } from '../ui/field.tsx';
 import { type FormFields, useForm } from '../ui/use-form.ts';
 import { type ChangeLabel, useChangeMutation } from './background-failures.ts';
-import { operationToReport, StartedOperationView } from './operation-progress.tsx';
+import { setReported, StartedOperationView } from './operation-progress.tsx';
 
 /** What the operator is asked. A preview may override each of these. */
 interface Terms {
@@ -139,7 +139,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   const isOver = props.closesOnSuccess === true && operation?.state === 'succeeded' && !operation.remedies?.length;
   useLayoutEffect(() => {
     if (!isOver) return;
-    operationToReport.set(operationId);
+    if (operationId !== null) setReported(operationId, true);
     onClose();
   }, [isOver, onClose, operationId]);
   const isFormOnly = preview?.button !== undefined && !hasLeftForm;

@@ -176,14 +176,19 @@ export function StepStateIcon({ state, className }: { state: OperationStep['stat
 /** Operations that a dialog shows. The tray does not show them a second time. */
 export const watchedOperations = createStore<ReadonlySet<string>>(new Set());
 
-/** The operation whose result the tray shows, because no dialog does. */
-export const operationToReport = createStore<string | null>(null);
+/** The operations whose results the tray shows, because no dialog does. Oldest first. */
+export const operationsToReport = createStore<readonly string[]>([]);
+
+export function setReported(operationId: string, isReported: boolean): void {
+  const others = operationsToReport.get().filter((id) => id !== operationId);
+  operationsToReport.set(isReported ? [...others, operationId] : others);
+}
 
 /** Marks an operation as watched while the component is mounted. */
 export function useWatchedOperation(operationId: string): void {
   useEffect(() => {
     watchedOperations.set(new Set([...watchedOperations.get(), operationId]));
-    if (operationToReport.get() === operationId) operationToReport.set(null);
+    setReported(operationId, false);
     return () => watchedOperations.set(new Set([...watchedOperations.get()].filter((id) => id !== operationId)));
   }, [operationId]);
 }

@@ -1,4 +1,4 @@
-/** Running operations, one line each, below the screen, and for a moment the last result. The audit log has all results. */
+/** Running operations, one line each, below the screen, and then their results. The audit log has all results. */
 import { X } from 'lucide-react';
 import { useEffect } from 'react';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
@@ -10,7 +10,8 @@ import {
 } from '../dialogs/background-failures.ts';
 import {
   OperationProgressBar,
-  operationToReport,
+  operationsToReport,
+  setReported,
   StepStateIcon,
   watchedOperations,
 } from '../dialogs/operation-progress.tsx';
@@ -29,7 +30,10 @@ export function OperationTray() {
   const snapshot = useStore(fleetStore);
   const watched = useStore(watchedOperations);
   const late = useStore(backgroundFailures);
-  const running = useOperations().filter(isOperationRunning);
+  const unwatched = useOperations().filter(({ operationId }) => !watched.has(operationId));
+  const ended = useStore(operationsToReport).flatMap((id) =>
+    unwatched.filter((one) => one.operationId === id && !isOperationRunning(one)),
+  );
   return (
     <section
       aria-label="Operations"
@@ -40,16 +44,16 @@ export function OperationTray() {
       {late.map((failure) => (
         <LateResult key={failure.id} {...failure} />
       ))}
-      <LastResult />
-      {running
-        .filter(({ operationId }) => !watched.has(operationId))
-        .map((operation) => (
-          <Progress
-            key={operation.operationId}
-            operation={operation}
-            cluster={snapshot?.clusters.find(({ clusterId }) => clusterId === operation.clusterId) ?? null}
-          />
-        ))}
+      {ended.map((operation) => (
+        <Result key={operation.operationId} operation={operation} />
+      ))}
+      {unwatched.filter(isOperationRunning).map((operation) => (
+        <Progress
+          key={operation.operationId}
+          operation={operation}
+          cluster={snapshot?.clusters.find(({ clusterId }) => clusterId === operation.clusterId) ?? null}
+        />
+      ))}
     </section>
   );
 }
@@ -57,7 +61,7 @@ export function OperationTray() {
 function Progress({ operation, cluster }: { operation: Operation; cluster: ClusterView | null }) {
   const { operationId, title, state, steps } = operation;
   const step = steps.find((one) => one.state === 'running')?.step;
-  useEffect(() => operationToReport.set(operationId), [operationId]);
+  useEffect(() => setReported(operationId, true), [operationId]);
   return (
     <article className="flex items-center gap-3 border-line bg-panel px-5 py-1.5 not-first:border-t">
       <StepStateIcon state={state} className="size-4" />
@@ -83,13 +87,11 @@ function Progress({ operation, cluster }: { operation: Operation; cluster: Clust
   );
 }
 
-/** The result of an operation that ended without an open dialog. */
-function LastResult() {
-  const [operationId, watched] = [useStore(operationToReport), useStore(watchedOperations)];
-  const operation = useOperations().find((one) => one.operationId === operationId);
-  const isRecent = useDerivedFromNow((now) => now - (operation?.endedAtUnixMs ?? 0) < RESULT_SHOWN_MS);
-  if (operation === undefined || !isRecent || watched.has(operation.operationId)) return null;
-  const { title, state, outcome, failure } = operation;
+/** The result of an operation that ended without an open dialog. A failure stays until it is dismissed. */
+function Result({ operation }: { operation: Operation }) {
+  const { operationId, title, state, outcome, failure, endedAtUnixMs } = operation;
+  const isRecent = useDerivedFromNow((now) => now - (endedAtUnixMs ?? 0) < RESULT_SHOWN_MS);
+  if (!isRecent && state !== 'failed' && state !== 'unknown') return null;
   return (
     <article
       data-testid="operation-result"
@@ -99,7 +101,12 @@ function LastResult() {
       <p className="name min-w-0 flex-1 [overflow-wrap:anywhere]">
         <b className="font-semibold">{title}</b> · <TextWithInlineCode text={outcome ?? failure?.message ?? state} />
       </p>
-      <Button variant="ghost" size="icon" aria-label={`Dismiss ${title}`} onClick={() => operationToReport.set(null)}>
+      <Button
+        variant="ghost"
+        size="icon"
+        aria-label={`Dismiss ${title}`}
+        onClick={() => setReported(operationId, false)}
+      >
         <X aria-hidden className="size-3.5" />
       </Button>
     </article>
