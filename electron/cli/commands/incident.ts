@@ -51,8 +51,15 @@ function refuseTwoForms({ markdown, json }: Form): void {
   if (markdown && json) throw new UsageError('specify either --markdown or --json');
 }
 
-const asMarkdown = (explanation: IncidentExplanation, cluster: string, incident?: Incident) =>
-  postMortemMarkdown(explanation, { cluster, timeZone: localTimeZone(), incident });
+async function asMarkdown(
+  client: EngineClient,
+  explanation: IncidentExplanation,
+  about: { cluster: string; incident?: Incident },
+) {
+  const { members = [] } =
+    (await client.history.coverage()).find((one) => one.clusterId === explanation.clusterId) ?? {};
+  return postMortemMarkdown(explanation, { ...about, members, timeZone: localTimeZone() });
+}
 
 export const incidentCommands = [
   defineCommandGroup('incident', 'list incidents, explain them, and export diagnostic bundles'),
@@ -72,13 +79,13 @@ export const incidentCommands = [
         const name = clusters.find((one) => one.clusterId === clusterId)?.name ?? clusterId;
         return `  ${name}, ${formatZonedTime(fromUnixMs)} to ${formatZonedTime(toUnixMs)}: ${text}`;
       });
+      // The remaining nodes have recorded every outage, so a replacement is no reason for a warning.
+      const isSearched = unsearched.every(({ reason }) => reason === 'removed');
       printResult(given, { incidents, unsearched }, () =>
         joinParagraphs([
           formatTable(incidents, incidentColumns) ??
-            (gaps.length === 0
-              ? 'No incidents are known.'
-              : 'No incidents were found in the periods that could be searched.'),
-          gaps.length === 0 ? [] : ['Incidents may be missing from these periods:', ...gaps],
+            (isSearched ? 'No incidents are known.' : 'No incidents were found in the periods that could be searched.'),
+          isSearched ? (unsearched[0]?.text ?? []) : ['Incidents may be missing from these periods:', ...gaps],
         ]),
       );
     },
@@ -98,10 +105,9 @@ export const incidentCommands = [
       const period = periodFromOptions(given);
       const { clusterId, name, nodes } = await awaitObservedCluster(client, given.cluster);
       const explanation = await client.causes.explain({ clusterId, ...period, timeZone: localTimeZone() });
+      const markdown = given.markdown ? await asMarkdown(client, explanation, { cluster: name }) : null;
       if (given.json || given.markdown || given.details)
-        return printResult(given, explanation, () =>
-          given.markdown ? asMarkdown(explanation, name) : incidentDetails(explanation),
-        );
+        return printResult(given, explanation, () => markdown ?? incidentDetails(explanation));
       const incidents = (await client.incidents.list({ clusterId })).filter((one) =>
         concernsCluster(one, clusterId, nodes),
       );
@@ -205,7 +211,11 @@ async function show(client: EngineClient, id: string, options: Form): Promise<vo
     null;
   if (options.markdown) {
     if (!explanation) throw new UsageError(`the flight records contain no data for incident ${id}. Omit --markdown`);
-    return printResult(options, {}, () => asMarkdown(explanation, cluster?.name ?? explanation.clusterId, incident));
+    const markdown = await asMarkdown(client, explanation, {
+      cluster: cluster?.name ?? explanation.clusterId,
+      incident,
+    });
+    return printResult(options, {}, () => markdown);
   }
   const { events = [], actions = [], notes = [] } = period ? await client.incidents.happenings(period) : {};
   const renewal = isToRenew ? [certificateRenewalRemedy(cluster.name, cluster.keys)] : [];
