@@ -79,8 +79,11 @@ function Live({ operation }: { operation: Operation }) {
   return (
     <div className="grid gap-3" data-testid="drill-live">
       <HeadlineMetricRow isCurrent={second - atUnixMs < CURRENT_MS} knownAtUnixMs={atUnixMs} hasNotesBelow>
-        <HeadlineMetric term="Time left" note={`${pluralizeWithCommas(stepsLeft, 'step')} to go`}>
-          {waitsLeftMs > 0 ? `at least ${formatCountdown(waitsLeftMs)}` : 'no more waits'}
+        <HeadlineMetric
+          term="Time left"
+          note={`${pluralizeWithCommas(stepsLeft, 'step')} ${waitsLeftMs > 0 ? 'to go' : 'of no fixed length to go'}`}
+        >
+          {waitsLeftMs > 0 ? `at least ${formatCountdown(waitsLeftMs)}` : 'unknown'}
         </HeadlineMetric>
         <HeadlineMetric term="Longest write downtime" note={`last write ${formatDuration(live.gapMs)} ago`}>
           {formatDuration(live.writeGapMs)}
