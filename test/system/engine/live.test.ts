@@ -156,7 +156,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     const operation = await run({ kind: 'failover', clusterId, target: target.nodeId });
     expect(operation.outcome).toMatch(
       new RegExp(
-        `^${target.name} is the leader now\\. It took over from node-\\d(; writes paused for| within) \\d+ ms`,
+        `^${target.name} is the leader now\\. It took over from node-\\d(; there was no leader for| within) \\d+ ms`,
       ),
     );
     const after = await whole();

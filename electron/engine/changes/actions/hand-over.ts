@@ -67,7 +67,7 @@ export async function runFailover(
   // Use the gap only if it ended with the target's ballot. After a failed attempt, the old leader led again in between.
   const gapMs = change?.ballot === ballot ? change.gapMs : null;
   const measured =
-    gapMs !== null ? `; writes paused for ${gapMs} ms` : tookMs !== null ? ` within ${Math.ceil(tookMs)} ms` : '';
+    gapMs !== null ? `; there was no leader for ${gapMs} ms` : tookMs !== null ? ` within ${Math.ceil(tookMs)} ms` : '';
   return `${target.name} is the leader now. It took over from ${leader.name}${measured}.`;
 }
 
