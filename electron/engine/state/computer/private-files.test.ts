@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -54,6 +54,14 @@ describe.skipIf(process.platform === 'win32')('private files', () => {
     expect(statSync(path).mode & 0o777).toBe(0o700);
     expect(wide(path)).toEqual([]);
     folder.release();
+  });
+
+  it.skipIf(process.geteuid?.() !== 0)("root changes nothing in another user's state directory", () => {
+    const path = join(dir, 'state');
+    mkdirSync(path, { mode: 0o755 });
+    chownSync(path, 65_534, 65_534);
+    expect(() => openStateFolder(path, 0)).toThrow('belongs to user 65534');
+    expect([readdirSync(path), statSync(path).mode & 0o777]).toEqual([[], 0o755]);
   });
 
   it.skipIf(process.platform !== 'linux')('a place where nothing can be made is a failure, and soon', () => {

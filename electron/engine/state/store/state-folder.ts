@@ -3,13 +3,12 @@
  * uses it at a time. The lock is SQLite's lock on `engine.lock`. The operating system releases it when the process
  * ends, even if the engine is killed.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import * as z from 'zod';
 import { tryOrNull } from '../basics/attempt.ts';
 import { errorReason } from '../computer/error-text.ts';
-import { keepFolderOwner } from '../computer/folder-owner.ts';
 import { makePrivateFile, makePrivateFolder } from '../computer/private-files.ts';
 import { FailureError, isDiskFull } from '../failures/failure.ts';
 
@@ -24,16 +23,27 @@ export interface StateFolder {
 
 /** Creates the folder with mode 0700 and locks it. Throws FailureError `stateFolderInUse` or `stateFolderUnusable`. */
 export function openStateFolder(path: string, nowUnixMs: number): StateFolder {
+  refuseRootInFolderOfUser(path);
   prepare(path);
   const ownerFile = join(path, 'engine.json');
   const lock = lockFolder(path, ownerFile);
   writeFileSync(ownerFile, `${JSON.stringify({ pid: process.pid, startedAtUnixMs: nowUnixMs })}\n`, { mode: 0o600 });
-  const handBack = keepFolderOwner(path, { except: ['lab', 'engine.sock'] });
-  const release = () => {
-    handBack();
-    lock.close();
-  };
-  return { path, file: (...names) => join(path, ...names), release };
+  return { path, file: (...names) => join(path, ...names), release: () => lock.close() };
+}
+
+/**
+ * The user could not read the files that root creates. Root cannot safely give them away either, or even write them:
+ * the user can replace any name in the folder with a link.
+ */
+function refuseRootInFolderOfUser(path: string): void {
+  if (process.geteuid?.() !== 0) return;
+  const owner = tryOrNull(() => statSync(path).uid) ?? 0;
+  if (owner === 0) return;
+  throw new FailureError({
+    kind: 'stateFolderUnusable',
+    message: `The state directory ${path} belongs to user ${owner}, who could not read the files that root creates there. Nothing was changed.`,
+    nextStep: `Run the command as that user, for example with \`sudo -u '#${owner}'\`, or choose another directory.`,
+  });
 }
 
 function prepare(path: string): void {
