@@ -1,9 +1,14 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { requireConsent, confirmPreview, type ConsentOptions, type ConsentRequest } from './consent.ts';
 
 /** `answer` null: there is no terminal. */
-const person = vi.hoisted(() => ({ answer: null as string | null }));
-vi.mock('./output.ts');
+const person = vi.hoisted(() => ({ answer: null as string | null, isStdoutRedirected: false }));
+vi.mock('./output.ts', () => ({
+  isTerminal: () => !person.isStdoutRedirected,
+  isShortForm: () => false,
+  columnsOf: () => 80,
+  print: () => {},
+}));
 vi.mock('./terminal.ts', () => ({
   isAtTerminal: () => person.answer !== null,
   confirm: () => person.answer === 'yes',
@@ -40,6 +45,12 @@ it.for<[ConsentRequest, ConsentOptions, string | null, RegExp]>([
     (error: Error) => `${error.constructor.name} ${error.message}`,
   );
   expect(refusal ?? 'runs').toMatch(expected);
+});
+
+it.for(['plan', 'adoption'] as const)('does not ask about a %s that was redirected to a file', async (mode) => {
+  Object.assign(person, { answer: 'yes', isStdoutRedirected: true });
+  onTestFinished(() => void (person.isStdoutRedirected = false));
+  await expect(requireConsent({}, { mode })).rejects.toThrow(/--yes$/);
 });
 
 it('asks for no repair if the refusal says all', async () => {

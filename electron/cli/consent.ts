@@ -19,7 +19,7 @@ import {
 } from './context.ts';
 import { remedyHintsFor } from './hints.ts';
 import type { OutputLines } from './lines.ts';
-import { isShortForm } from './output.ts';
+import { isShortForm, isTerminal } from './output.ts';
 import { addNotes } from './report.ts';
 import { confirm, confirmName, isAtTerminal } from './terminal.ts';
 
@@ -40,6 +40,8 @@ interface Mode {
   readonly otherwise: 'refuse' | 'warn' | 'show';
   /** The words before the command that gives consent. */
   readonly lead?: string;
+  /** Redirecting stdout is a way to get only the preview, so the command then does not ask. */
+  readonly needsStdout?: true;
 }
 
 /** The consent modes differ because scripts rely on each command's behaviour in earlier releases. */
@@ -50,8 +52,8 @@ const modes = {
   downgrade: { by: ['allowDowngrade'], otherwise: 'refuse', lead: 'Upgrade this console. To downgrade instead' },
   preview: { by: ['yes', 'confirm'], otherwise: 'show' },
   members: { by: ['yes'], otherwise: 'show' },
-  plan: { by: ['yes'], otherwise: 'show' },
-  adoption: { by: ['yes'], otherwise: 'show', lead: 'Nothing was adopted. To adopt the cluster' },
+  plan: { by: ['yes'], otherwise: 'show', needsStdout: true },
+  adoption: { by: ['yes'], otherwise: 'show', lead: 'Nothing was adopted. To adopt the cluster', needsStdout: true },
   file: { by: ['yes', 'plan'], otherwise: 'show' },
   // Omitting a line from the cluster file is enough to delete a node, so require `--confirm` rather than `--yes`.
   deletingFile: { by: ['confirm'], otherwise: 'show' },
@@ -83,10 +85,11 @@ export function hasConsent(given: ConsentOptions, { mode = 'question', names = [
 export async function requireConsent(given: ConsentOptions, matter: ConsentRequest): Promise<void> {
   if (hasConsent(given, matter)) return;
   const { mode = 'question', what, names = [], pinned } = matter;
-  const { by, otherwise, lead = 'Nothing was changed. To run it' }: Mode = modes[mode];
+  const { by, otherwise, needsStdout, lead = 'Nothing was changed. To run it' }: Mode = modes[mode];
   matter.show?.();
   // Do not ask in a `show` mode with --json: the preview has already been printed as the command's only result.
-  const asks = !(otherwise === 'show' && given.json) && isAtTerminal();
+  const onlyShows = (otherwise === 'show' && given.json) || (needsStdout && !isTerminal('stdout'));
+  const asks = !onlyShows && isAtTerminal();
   if (asks && (await saysYes(matter))) return;
   const consent: OptionOverrides =
     names.length > 0 && by.includes('confirm') ? { '--confirm': names.join() } : { [flags[by[0]]]: true };

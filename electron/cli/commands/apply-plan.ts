@@ -2,6 +2,7 @@
 import type { ClusterPlan } from '../../contract/clusters.ts';
 import { consentToRestarts } from '../../contract/consent.ts';
 import type { ClusterView, Operation } from '../../contract/model.ts';
+import { hasRestarts } from '../../contract/plan.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import {
   confirmDowngrade,
@@ -27,7 +28,7 @@ export async function agreeToPlan(given: ApplyOptions, cluster: ClusterView, pla
   if (asks)
     await requireConsent(given, {
       mode: 'plan',
-      question: `Apply ${plan.settingChanges?.length === 1 ? 'this change' : 'these changes'}?`,
+      question: questionAbout(cluster, plan),
       show: () =>
         printResult(given, { changes: plan.changes, plan }, () => ({
           ...reportPlan(plan, votersOf(cluster)),
@@ -38,6 +39,13 @@ export async function agreeToPlan(given: ApplyOptions, cluster: ClusterView, pla
   // The person has just seen the plan's consequences, and has agreed to exactly that plan.
   const consent = asks ? consentToRestarts(cluster, plan) : await confirmPlan(given, cluster, plan);
   return { plan: asks ? plan.hash : (given.plan ?? null), consent, acceptDowngrade };
+}
+
+/** The answer also accepts an outage, so the question names it. */
+function questionAbout(cluster: ClusterView, plan: ClusterPlan): string {
+  const needsEveryVoter = consentToRestarts(cluster)?.outage ?? votersOf(cluster) < 3;
+  const outage = plan.stopsWrites || (hasRestarts(plan) && needsEveryVoter) ? ', although writes will stop' : '';
+  return `Apply ${plan.settingChanges?.length === 1 ? 'this change' : 'these changes'}${outage}?`;
 }
 
 type Agreed = Partial<Awaited<ReturnType<typeof agreeToPlan>>>;
