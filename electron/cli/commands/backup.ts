@@ -188,17 +188,18 @@ async function configure(given: CommandArgs<typeof configureOptions> & { cluster
   const change = await changeOf(given, settings.store);
   const hasChange = Object.keys(change).length > 0;
   const wanted = { heartbeatMs, electionTimeoutMs, settings: given.backupEvery };
-  const changeInterval =
-    given.backupEvery &&
-    (await prepareSettingsChange(given, client, { cluster, wanted, followsOtherChange: hasChange }));
+  if (given.apply && hasChange)
+    throw new UsageError(
+      '--apply is only for --backup-every. The other options take effect immediately, so give them in a separate command without --apply',
+    );
+  const changeInterval = given.backupEvery && (await prepareSettingsChange(given, client, { cluster, wanted }));
   if (!hasChange) {
     if (!changeInterval)
       throw new UsageError(`specify at least one option. Backups of ${name} are ${describeBackupSettings(settings)}`);
     const { result, report } = await changeInterval();
     return printResult(given, result, () => report);
   }
-  if (!changeInterval) await printPlannedSteps(given, client, { ...change, kind: 'backupSettings', clusterId });
-  // The interval comes last, so that the first scheduled backup already has the new encryption and destination.
+  await printPlannedSteps(given, client, { ...change, kind: 'backupSettings', clusterId });
   const { operationId } = await client.backups.configure({ ...change, clusterId, why: given.why ?? null });
   const operation = await followOperation(client, operationId);
   const interval = changeInterval && (await changeInterval());

@@ -29,11 +29,7 @@ type SettingsChanger = () => Promise<{ result: object; report: Report }>;
 export async function prepareSettingsChange(
   given: Given,
   client: EngineClient,
-  {
-    cluster,
-    wanted,
-    followsOtherChange = false,
-  }: { cluster: ClusterView; wanted: WantedSettings; followsOtherChange?: boolean },
+  { cluster, wanted }: { cluster: ClusterView; wanted: WantedSettings },
 ): Promise<SettingsChanger> {
   const { clusterId, name } = cluster;
   const { why } = given;
@@ -55,8 +51,7 @@ export async function prepareSettingsChange(
   const agreed = await agreeToPlan(given, cluster, plan, () => describePlanChanges(plan));
   return async () => {
     const saved = await save();
-    // Another change on the hosts gives the plan another hash.
-    const applied = await runApply(client, { ...agreed, ...(followsOtherChange && { plan: null }), name, why });
+    const applied = await runApply(client, { ...agreed, name, why });
     return { result: { ...saved, ...applied }, report: reportApplied(applied.operation, settingChanges) };
   };
 }

@@ -50,6 +50,7 @@ export const clusterConfigureCommand = defineCommand('cluster configure <cluster
       );
     const isOfProxy = (flag: string) => flag.startsWith('--proxy');
     if (flags.every(isOfProxy)) {
+      if (given.apply) throw new UsageError('proxy settings take effect immediately, without a question. Omit --apply');
       const proxy = await proxyIn(given, found.proxy);
       await printPlannedSteps(given, client, { kind: 'alertSettings', clusterId, changes: [{ kind: 'proxy', proxy }] });
       return followAndPrintOperation(

@@ -9,6 +9,8 @@ import { CTRL_C, synodAtTerminal } from './at-terminal.ts';
 
 const place = mkdtempSync(join(tmpdir(), 'sy-chg-'));
 const commands = commandsIn(place);
+/** The cluster has one node. */
+const QUESTION = 'Apply this change, although writes will stop? [yes/no] ';
 const LONG = { timeout: 120_000 };
 
 async function run(line: string, code = 0) {
@@ -37,7 +39,7 @@ test('saves nothing without consent', LONG, async () => {
   });
   await run('cluster configure orders --backup-every 1h --yes', 2);
   const declining = atTerminal('cluster configure orders --backup-every 1h --apply');
-  await declining.answer('Apply this change? [yes/no] ', 'no\r');
+  await declining.answer(QUESTION, 'no\r');
   expect((await declining.ended).code).toBe(2);
   await run('cluster plan orders');
   expect(await newest(1)).toMatchObject([{ title: 'Create orders', why: 'first' }]);
@@ -45,7 +47,7 @@ test('saves nothing without consent', LONG, async () => {
 
 test('asks once at a terminal, and records the old and the new value', LONG, async () => {
   const changing = atTerminal('cluster configure orders --backup-every 1h --apply --why hourly');
-  await changing.answer('Apply this change? [yes/no] ', 'yes\r');
+  await changing.answer(QUESTION, 'yes\r');
   const { code, shown } = await changing.ended;
   expect(code, shown).toBe(0);
   expect(shown).toMatch(/backup-every: 6h -> 1h\r\nThe node on host-1 restarts. Writes stop during each restart./);
@@ -56,8 +58,10 @@ test('asks once at a terminal, and records the old and the new value', LONG, asy
   ]);
 });
 
-test('sets the backup interval together with the retention', LONG, async () => {
-  await run('backup configure orders --backup-every 2h --keep 3d --apply --yes');
+test('applies the backup interval only in a command of its own', LONG, async () => {
+  await run('backup configure orders --backup-every 2h --keep 3d --apply --yes', 2);
+  await run('backup configure orders --keep 3d');
+  await run('backup configure orders --backup-every 2h --apply --yes');
   await run('cluster plan orders');
   expect((await newest(3)).map(({ title }) => title)).toEqual([
     'Apply to orders (backup-every: 1h -> 2h)',
@@ -69,7 +73,7 @@ test('sets the backup interval together with the retention', LONG, async () => {
 test('records an apply that Ctrl-C has stopped as cancelled', LONG, async () => {
   await run('cluster configure orders --heartbeat 60');
   const applying = atTerminal('cluster apply orders');
-  await applying.answer('Apply this change? [yes/no] ', 'yes\r');
+  await applying.answer(QUESTION, 'yes\r');
   await applying.answer('Apply to orders (', CTRL_C);
   const { shown } = await applying.ended;
   expect(shown).not.toContain('aborted');
