@@ -54,3 +54,11 @@ export const membershipPreviewSchema = changePreviewSchema.extend({
   consent: consentSchema.optional(),
 });
 export type MembershipPreview = z.infer<typeof membershipPreviewSchema>;
+
+/** The warnings that no longer apply once the change is complete. `node`: the name of the node that it affects. */
+export function warningsDuringChange(quorums: readonly QuorumAtStage[], node: string | undefined): string[] {
+  const during = quorums.find(({ when }) => when === 'during');
+  if (during === undefined || during.tolerates > 0) return [];
+  if (during.tolerates === 0) return ['During the change, no failure is tolerated.'];
+  return [`Writes stop while ${node} is down: ${during.working} of ${during.voters} voters would work.`];
+}

@@ -1,6 +1,6 @@
 /** Changes the members of a cluster, after a preview. */
 import type { FleetSnapshot } from '../../contract/fleet.ts';
-import type { MembershipChange } from '../../contract/members.ts';
+import { type MembershipChange, warningsDuringChange } from '../../contract/members.ts';
 import type { ClusterView } from '../../contract/model.ts';
 import { describeToleratedLosses } from '../../contract/survival.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
@@ -9,9 +9,10 @@ import { defineCommand, type CommandArgs, type OptionValues } from '../command.t
 import { confirmPreview, checkConfirmedName } from '../consent.ts';
 import { UsageError } from '../context.ts';
 import { findHost } from '../find.ts';
-import { followAndPrintOperation } from '../follow.ts';
+import { followOperation, printOperationOutcome } from '../follow.ts';
 import { awaitObservedCluster } from '../observed.ts';
 import { portOption, auditReasonOption, yesOption } from '../options.ts';
+import { withdrawNotes } from '../report.ts';
 import { describeQuorum } from './plan-text.ts';
 
 const notes = `
@@ -131,9 +132,8 @@ async function changeMembers(
   });
   // The preview has shown both the deletion and the outage, so one confirmation covers them.
   const accepted = { confirmName: deleted?.name ?? null, acceptOutage: preview.stopsWrites, consent: preview.consent };
-  await followAndPrintOperation(
-    given,
-    client,
-    client.clusters.changeMembers({ change, ...accepted, why: given.why ?? null }),
-  );
+  const { operationId } = await client.clusters.changeMembers({ change, ...accepted, why: given.why ?? null });
+  const operation = await followOperation(client, operationId);
+  withdrawNotes(warningsDuringChange(preview.quorums, changed?.name));
+  printOperationOutcome(given, operation);
 }

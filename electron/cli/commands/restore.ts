@@ -213,16 +213,17 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
       checkConfirmedName(given, name);
       const without = (given.without?.split(',') ?? []).map((node) => findNodeOrFormerMember(cluster, node).nodeId);
       const preview = await withWaitIndicator('reading the disks', client.recoveries.preview({ clusterId, without }));
-      // The short form shows the loss below the title of the preview, or else below the outcome.
+      // The loss comes first, even if an option gives consent. The short form has the nodes below the steps.
       const isShort = isShortForm() && !given.json;
-      if (preview.refusals.length === 0 && (hasConsent(given) || !given.json) && !isShort)
-        printProse(describeLoss(preview), hasConsent(given) ? 'stderr' : 'stdout');
+      const nodes = [formatTable(preview.nodes, recoveredNodeColumns) ?? [], ''];
+      if (preview.refusals.length === 0 && (hasConsent(given) || !given.json))
+        printProse([isShort ? [] : nodes, describeLoss(preview)], hasConsent(given) ? 'stderr' : 'stdout');
       const what = `This gives up the other nodes of ${name}, and any data that exists only on those nodes.`;
       await confirmPreview(given, preview, {
         what,
         names: [name],
         refusalsAdvise: true,
-        more: isShort ? ['', describeLoss(preview)] : [],
+        more: isShort ? ['', nodes] : [],
       });
       const acceptDowngrade = await confirmDowngrade(given, preview);
       const started = client.recoveries.run({
@@ -237,7 +238,6 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
         why: given.why ?? null,
       });
       await followAndPrintOperation(given, client, started, { clusterId, preview });
-      if (isShort && hasConsent(given)) printProse(accountLines(preview));
     },
   }),
 ];
@@ -272,7 +272,7 @@ async function restoreInPlace(
     'comparing with the cluster',
     client.restores.preview({ clusterId, ...wanted }),
   );
-  if (hasConsent(given) && preview.refusals.length === 0 && !isShortForm('stderr')) printNote(...preview.facts);
+  if (hasConsent(given) && preview.refusals.length === 0) printNote(...preview.facts);
   const what = `This replaces the data of ${name}.`;
   await confirmPreview(given, preview, { more: preview.facts, what, names: [name], pinned });
   const order = { clusterId, ...wanted, consent: preview.consent, confirmName: name, why: given.why ?? null };
@@ -298,11 +298,7 @@ function describeSetAside({ generations, unknownOn }: OldGenerationData, cluster
   return unknown.length === 0 ? ['No data is set aside.'] : [...unknown, 'No other host has data set aside.'];
 }
 
-function describeLoss(preview: RecoveryPreview): OutputLines {
-  const account = accountLines(preview);
-  return [formatTable(preview.nodes, recoveredNodeColumns) ?? [], '', account.length === 0 ? [] : [account, '']];
-}
-
-function accountLines({ account }: RecoveryPreview): string[] {
-  return (account?.entries ?? []).flatMap(({ label, text, details }) => [`${label}: ${text}`, ...indented(details)]);
+function describeLoss({ account }: RecoveryPreview): OutputLines {
+  const lines = (account?.entries ?? []).map(({ label, text, details }) => [`${label}: ${text}`, indented(details)]);
+  return lines.length === 0 ? [] : [lines, ''];
 }

@@ -167,7 +167,7 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
     await statusIs(/^Ready for writes/);
     const { lines } = await record('cluster replace-node orders node-3 db4 --yes');
     expect(lines[0]).toMatch(/^node-4 on db4 has replaced node-3/);
-    expect(lines.join()).not.toMatch(/SSH|skipped/);
+    expect(lines.join()).not.toMatch(/SSH|skipped|During the change/);
     const failed = await record('cluster remove-node orders node-3 --yes', { code: 1 });
     await record('host remove db3 --gone --confirm db3');
     expect(failed.lines.slice(0, 5).join('\n')).toMatch(/^synod: .*refused\.\s+host: +db3 .*step: +Connect\s+next: /s);
@@ -179,8 +179,9 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
       /^taken +cluster +revision +size +backup$/,
     );
     const restored = await record('cluster restore orders.backup --into orders --confirm orders', { varies: true });
-    expect(restored.lines[0]).toMatch(/^orders serves the backup/);
-    expect(restored.lines.length).toBeLessThanOrEqual(6);
+    const outcomeAt = restored.lines.findIndex((line) => line.startsWith('orders serves the backup'));
+    expect(restored.lines.slice(0, Math.max(outcomeAt, 0)).join(' ')).toMatch(/would change.*Users and roles/);
+    expect(restored.lines.length - outcomeAt).toBeLessThanOrEqual(6);
     const { lines } = await record('cluster destroy orders', { answers: { 'to confirm: ': 'orders' } });
     expect(lines.length).toBeLessThanOrEqual(6);
   });

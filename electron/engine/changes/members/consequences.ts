@@ -3,7 +3,7 @@ import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/con
 import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Labels } from '../../../contract/labels.ts';
-import type { MembershipChange, QuorumAtStage } from '../../../contract/members.ts';
+import { type MembershipChange, type QuorumAtStage, warningsDuringChange } from '../../../contract/members.ts';
 import { type ClusterStatus, isServing, memberById } from '../../monitoring/status/cluster-status.ts';
 import { emptyLeaderSiteWarning } from '../../monitoring/status/leader-site.ts';
 import { lostQuorumAdvice } from '../../monitoring/status/lost-quorum.ts';
@@ -204,14 +204,8 @@ function besideMaintenance(
 function warningsOf(input: MembershipChangeContext, quorums: readonly QuorumAtStage[]): Advice[] {
   const { status, member, change, hosts } = input;
   const [now] = quorums;
-  const during = quorums.find(({ when }) => when === 'during');
   const after = quorums.find(({ when }) => when === 'after');
-  const warnings: Advice[] = [];
-  if (during && during.tolerates < 0)
-    warnings.push(
-      `Writes stop while ${member?.name} is down: ${during.working} of ${during.voters} voters would work.`,
-    );
-  else if (during && during.tolerates === 0) warnings.push('During the change, no failure is tolerated.');
+  const warnings: Advice[] = warningsDuringChange(quorums, member?.name);
   if (after && now && after.tolerates < now.tolerates)
     warnings.push(
       `Afterwards ${after.tolerates === 0 ? 'no failure is' : after.tolerates === 1 ? '1 failure is' : `${after.tolerates} failures are`} tolerated.`,
