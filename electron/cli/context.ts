@@ -252,13 +252,15 @@ function withKnownRemedies(data: unknown): unknown {
   return { ...data, remedies: data.remedies.filter((remedy) => remedySchema.safeParse(remedy).success) };
 }
 
-export function printFailure({ message, host, step, command, exitCode, stderr, nextStep }: Failure): void {
+export function printFailure({ nodeErrors, host, step, command, exitCode, stderr, nextStep, ...full }: Failure): void {
+  const message = nodeErrors && isShortForm('stderr') ? full.message.replace(` ${nodeErrors}`, '') : full.message;
   const where = fieldLines({ host, step });
   const remote = verbatim(fieldLines({ command, 'exit code': exitCode, stderr: stderr?.trim() }));
   const next = fieldLines({ next: nextStep });
   const details = isShortForm('stderr') ? [where, next, remote] : [where, remote, next];
   withdrawNotesStatedIn([message, where]);
   printProse([labelledLines('synod: ', withActualCommandName(message)), details], 'stderr');
+  if (message !== full.message) printNote("To see each node's error, add --verbose.");
 }
 
 function fieldLines(fields: Readonly<Record<string, string | number | null | undefined>>): string[] {

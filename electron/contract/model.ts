@@ -68,6 +68,8 @@ export const failureSchema = z.object({
   /** An unknown kind from another release is kept unchanged, and matches no known kind. */
   kind: z.string() as z.ZodType<FailureKind, FailureKind>,
   message: z.string(),
+  /** The part of the message that lists each node's error. The short form at a terminal omits it. */
+  nodeErrors: z.string().optional(),
   host: z.string().nullable(),
   step: z.string().nullable(),
   command: z.string().nullable(),

@@ -120,10 +120,15 @@ function* attempts({ routes, isWorking }: NodesToAsk, failed: readonly Failed[])
   if (slow) yield { route: slow.route, timeouts: SLOW_TIMEOUTS };
 }
 
+function withReasons(outcome: string, reasons: readonly string[], ...rest: string[]) {
+  const nodeErrors = `${reasons.join('; ')}.`;
+  return { message: [outcome, nodeErrors, ...rest].join(' '), nodeErrors };
+}
+
 function onlySilence({ cluster, unchanged = UNCHANGED }: NodesToAsk, reasons: readonly string[]): FailureError {
   return new FailureError({
     kind: 'noAnswer',
-    message: `No node of ${cluster} responded in time. ${reasons.join('; ')}. ${unchanged}`,
+    ...withReasons(`No node of ${cluster} responded in time.`, reasons, unchanged),
     ...asNextStep(advice(NO_NODE_RESPONSE_ADVICE, { kind: 'showStatus', cluster })),
   });
 }
@@ -131,7 +136,7 @@ function onlySilence({ cluster, unchanged = UNCHANGED }: NodesToAsk, reasons: re
 function noAnswer({ cluster, unchanged = UNCHANGED }: NodesToAsk, reasons: readonly string[]): FailureError {
   return new FailureError({
     kind: 'noAnswer',
-    message: `No node of ${cluster} can respond on behalf of the cluster. ${reasons.join('; ')}. ${unchanged}`,
+    ...withReasons(`No node of ${cluster} can respond on behalf of the cluster.`, reasons, unchanged),
     nextStep:
       'A majority of the nodes must be working, and this computer must be able to reach their client ports or their hosts. You can still read the local data of a single node.',
   });
@@ -149,7 +154,7 @@ function silentNode(reasons: readonly string[]): FailureError {
 function unknownChange(cluster: string, reasons: readonly string[], nextStep: string): FailureError {
   return new FailureError({
     kind: 'changeUnknown',
-    message: `No node of ${cluster} confirmed the change: it may have been made, or may still be made. ${reasons.join('; ')}.`,
+    ...withReasons(`No node of ${cluster} confirmed the change: it may have been made, or may still be made.`, reasons),
     nextStep,
   });
 }

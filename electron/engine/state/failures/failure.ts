@@ -28,6 +28,7 @@ function completed(facts: FailureFacts): Failure {
   return {
     kind: facts.kind,
     message: facts.message,
+    ...(facts.nodeErrors !== undefined && { nodeErrors: facts.nodeErrors }),
     host: facts.host ?? null,
     step: facts.step ?? null,
     command: facts.command ?? null,

@@ -1,0 +1,124 @@
+/** What a person at a terminal sees before a change runs, and what is left on the screen afterwards. */
+import { tmpdir } from 'node:os';
+import { afterEach, expect, it, vi } from 'vitest';
+import { askNodes } from '../../engine/changes/kv/ask-nodes.ts';
+import { EtcdCallError } from '../../engine/hosts/etcd/call-error.ts';
+import { EtcdClient } from '../../engine/hosts/etcd/client.ts';
+import type { MemberRoute } from '../../engine/hosts/registry/client-routes.ts';
+import { printFailure, toCliFailure } from '../context.ts';
+import { createCliProgram } from '../program.ts';
+
+const screen = vi.hoisted(() => [] as string[]);
+const voter = { standing: 'voter', nodeId: 'n-00000001', name: 'node-1' };
+const cluster = {
+  clusterId: 'c-00000001',
+  name: 'orders',
+  lifecycle: 'provisioned',
+  generationNumber: 1,
+  nodes: [voter],
+  leaving: [],
+  quorum: { voters: 1, size: 1 },
+};
+const preview = { title: 'Change', runs: ['Stop the nodes.'], warnings: [], refusals: [] };
+const hosts = [{ host: 'db1', hints: [], steps: [{ kind: 'service', change: 'restart', diff: null }] }];
+const start = () => {
+  screen.push('started');
+  return { operationId: 'o-00000001' };
+};
+const client = {
+  fleet: { get: () => ({ clusters: [cluster], hosts: [{ name: 'db4', hostId: 'h-00000004' }] }) },
+  clusters: {
+    plan: () => ({ ...preview, name: 'orders', changes: 1, hash: 'abcd', hosts, settingChanges: ['quota'] }),
+    previewMembers: () => ({
+      ...preview,
+      warnings: ['During the change, no failure is tolerated.', 'There is no systemd.'],
+      quorums: [{ when: 'during', voters: 3, size: 2, working: 2, tolerates: 0 }],
+    }),
+    changeMembers: start,
+  },
+  restores: { preview: () => ({ ...preview, facts: ['Leases end.'] }), run: start },
+  recoveries: {
+    preview: () => ({
+      ...preview,
+      nodes: [],
+      account: { entries: [{ label: 'Lost', text: '2 writes', details: [] }] },
+    }),
+    run: start,
+  },
+  operations: { watch: () => [{ state: 'succeeded', outcome: 'Done.', steps: [] }] },
+};
+
+vi.mock('../context.ts', async (real) => ({
+  ...(await real<object>()),
+  withEngine: (_: unknown, work: (client: object) => unknown) => work(client),
+}));
+vi.mock('../output.ts', async (real) => ({
+  ...(await real<object>()),
+  isTerminal: () => true,
+  isShortForm: () => true,
+  print: (lines: unknown) => screen.push(...([lines].flat(9) as string[]).filter((line) => line !== '')),
+}));
+vi.mock('../terminal.ts', () => {
+  const decline = (question: string) => void screen.push(question);
+  return { isAtTerminal: () => true, confirm: decline, confirmName: decline };
+});
+vi.mock('../progress.ts', async (real) => ({
+  ...(await real<object>()),
+  withWaitIndicator: (_: string, result: unknown) => result,
+  showProgress: () => () => {},
+}));
+vi.mock('../observed.ts', () => ({ awaitObservedCluster: () => cluster }));
+
+const give = (line: string) =>
+  createCliProgram('0', {}).parseAsync(['--state', tmpdir(), ...line.split(' ')], { from: 'user' });
+
+afterEach(() => {
+  screen.splice(0);
+  process.exitCode = undefined;
+});
+
+it.for([
+  [1, 1, 'Apply this change, although writes will stop?'],
+  [3, 2, 'Apply this change?'],
+] as const)('with %i voters and a quorum of %i, asks "%s"', async ([voters, size, question]) => {
+  cluster.quorum = { voters, size };
+  await give('cluster configure orders --quota 2GiB --apply');
+  expect(screen).toContain(question);
+});
+
+it.for([
+  'backup configure orders --backup-every 1h --encrypt-to off --apply',
+  'backup configure orders --encrypt-to off --apply',
+  'cluster configure orders --proxy off --apply',
+])('refuses to make a change that it would not show: %s', async (line) => {
+  await expect(give(line)).rejects.toThrow(/take effect immediately.*--apply/);
+});
+
+it.for([
+  ['recover', 'Lost: 2 writes'],
+  ['undo-restore', 'Leases end.'],
+])('%s --confirm shows the loss before it starts', async ([command, loss]) => {
+  await give(`cluster ${command} orders --confirm orders`);
+  expect(screen).toEqual([loss, 'started', 'Done.']);
+});
+
+it('begins the preview of a recovery with the loss', async () => {
+  await give('cluster recover orders');
+  expect(screen[0]).toBe('Lost: 2 writes');
+});
+
+it("without a quorum, gives the next step instead of each node's error", async () => {
+  const refuse = () => Promise.reject(new EtcdCallError('notSent', 'ECONNREFUSED'));
+  vi.spyOn(EtcdClient, 'openChannel').mockReturnValue({ unary: refuse, stream: vi.fn(), close: () => {} });
+  const nodes = { cluster: 'orders', routes: [{ member: { name: 'node-1' } } as MemberRoute] };
+  const failure = toCliFailure(await askNodes(nodes, (node) => node.put('a', 'b')).catch((error: unknown) => error));
+  printFailure(failure);
+  expect(screen[0]).toBe('synod: No node of orders can respond on behalf of the cluster. Nothing was changed.');
+  expect(screen[1]).toMatch(/^ +next: /);
+  expect(failure.message).toContain('node-1: ECONNREFUSED');
+});
+
+it('after a replacement, keeps only the notes that still apply', async () => {
+  await give('cluster replace-node orders node-1 db4 --yes');
+  expect(screen).toEqual(['started', 'Done.', 'note: There is no systemd.']);
+});
