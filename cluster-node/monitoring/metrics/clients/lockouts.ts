@@ -93,7 +93,7 @@ export class ClientLockoutTracker {
     for (const [key, { client, streak, failure, isPartial }] of this.#troubled) {
       const areEnough = failure !== 'rejected' || streak.read(nowMs).failures >= PERSISTENT_REJECTIONS.count;
       if (streak.isStale(nowMs)) this.#troubled.delete(key);
-      else if (isUnanswered(failure) ? streak.goesOn(nowMs) : isPartial && areEnough && streak.persists(nowMs))
+      else if (isUnanswered(failure) ? streak.goesOn(nowMs) : isPartial && areEnough && streak.keepsRecurring(nowMs))
         failing.push({ client: clientName(client), failure });
     }
     failing.sort((a, b) => Number(isUnanswered(a.failure)) - Number(isUnanswered(b.failure)));

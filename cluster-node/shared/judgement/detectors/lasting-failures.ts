@@ -69,7 +69,7 @@ export class FailureStreak {
   }
 
   /** Whether they last despite successes. No success proves that they have ended, so they end when one is overdue. */
-  persists(nowMs: number): boolean {
+  keepsRecurring(nowMs: number): boolean {
     const { failures, lastedMs, failedMsAgo, longestPauseMs } = this.read(nowMs);
     return arePersistent(failures, lastedMs) && failedMsAgo <= Math.max(UNBROKEN_MS, BACK_OFF_FACTOR * longestPauseMs);
   }
