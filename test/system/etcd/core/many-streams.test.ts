@@ -102,8 +102,12 @@ test('watchers that read nothing give way when they take the room of calls', asy
 test('one connection carries 5,000 watch streams and calls beside them, and outlives their cancellation', async () => {
   const { put, watch, watchers } = await connected();
   const kept = watch();
-  const many = Array.from({ length: 5000 }, watch);
-  await watchers(5001);
+  const many: (typeof kept)[] = [];
+  // Node's client closes its own session once it has 10,000 frames to send.
+  while (many.length < 5000) {
+    many.push(...Array.from({ length: 2500 }, watch));
+    await watchers(many.length + 1);
+  }
   expect(await put().status).toBe(0);
   await until('the event', () => many.every(({ revisions }) => revisions.length === 1), WAIT_MS);
   for (const { stream } of many) stream.close(http2.constants.NGHTTP2_CANCEL);
