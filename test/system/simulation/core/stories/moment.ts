@@ -48,7 +48,7 @@ describe('a restore to a moment', () => {
       source: { kind: 'backup', path, name },
     });
     expect(facts[0]).toMatch(
-      new RegExp(`revision ${revisionOf(2)} of main, written at \\S+Z\\. It was the latest revision at`),
+      new RegExp(`revision ${revisionOf(2)} of main, written at [\\d: -]+ UTC\\. It was the latest revision at`),
     );
     await ann.done(ann.restore({ kind: 'backup', path, name }));
     expect(await stage.get(2, 'k')).toBe('2');
