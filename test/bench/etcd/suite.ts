@@ -30,6 +30,8 @@ import { markdownOf, type Measurement, type Results, resultsSchema } from './res
 import { type Contestant, measureRound } from './round.ts';
 import { rows as allRows } from './rows.ts';
 
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
+
 type Options = ReturnType<typeof parseOptions>;
 
 export async function benchEtcd(args: readonly string[]): Promise<void> {
@@ -50,10 +52,9 @@ export async function compareClusters(options: Options): Promise<Results> {
   };
   await buildLoad();
   for (let round = 1; round <= options.rounds; round++) {
-    await using cleanup = new AsyncDisposableStack();
-    using interruption = onInterruption(cleanup, options.out);
-    for await (const measurement of measureRound(contestants, { ...options, round, cleanup })) {
-      await interruption.exit;
+    await using running = new InterruptibleRound(options.out);
+    for await (const measurement of measureRound(contestants, { ...options, round, cleanup: running.cleanup })) {
+      await running.exit;
       results.measurements.push(measurement);
       writeFileSync(options.out, JSON.stringify(results));
       process.stderr.write(progressOf(measurement));
@@ -62,18 +63,31 @@ export async function compareClusters(options: Options): Promise<Results> {
   return results;
 }
 
-/** After a signal, `exit` closes the clusters and ends the process. */
-function onInterruption(cleanup: AsyncDisposableStack, out: string): Disposable & { exit?: Promise<void> } {
-  const signals = ['SIGINT', 'SIGTERM'] as const;
-  const interruption: ReturnType<typeof onInterruption> = {
-    [Symbol.dispose]: () => signals.forEach((signal) => process.off(signal, interrupt)),
-  };
-  function interrupt(): void {
-    process.stderr.write(`Interrupted. To print the results so far: npm run bench -- etcd --show ${out}\n`);
-    interruption.exit ??= cleanup.disposeAsync().finally(() => process.exit(130));
+/** Closes a round's clusters at its end or after a signal, even if the signal arrives while they are being closed. */
+class InterruptibleRound {
+  readonly cleanup = new AsyncDisposableStack();
+  /** After a signal, this ends the process. */
+  exit: Promise<void> | undefined;
+  readonly #interrupt: () => void;
+  #closing: Promise<void> | undefined;
+
+  constructor(out: string) {
+    this.#interrupt = () => {
+      process.stderr.write(`Interrupted. To print the results so far: npm run bench -- etcd --show ${out}\n`);
+      this.exit ??= this.#close().finally(() => process.exit(130));
+    };
+    for (const signal of SIGNALS) process.on(signal, this.#interrupt);
   }
-  for (const signal of signals) process.on(signal, interrupt);
-  return interruption;
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#close();
+    await this.exit;
+    for (const signal of SIGNALS) process.off(signal, this.#interrupt);
+  }
+
+  #close(): Promise<void> {
+    return (this.#closing ??= this.cleanup.disposeAsync());
+  }
 }
 
 function contestantsOf({ alone, beside = [] }: Options): [Contestant, ...Contestant[]] {
