@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { SurveyedNode } from './find-disks.ts';
@@ -22,6 +24,8 @@ interface Situation {
   readonly without?: readonly string[];
   readonly hasStoodDown?: boolean;
   readonly formerUpTo?: number;
+  /** The samples show that a client has written to the new generation. */
+  readonly isWritten?: boolean;
 }
 
 function nodesIn({ answer, emptied, formerUpTo = 40, hasStoodDown = false }: Situation): SurveyedNode[] {
@@ -43,12 +47,27 @@ function routesOf(situation: Situation) {
   const { cluster = begun, answer, serving = [], without = [] } = situation;
   const nodes = nodesIn(situation);
   const continues = [1, 2].every((slot) => answer.includes(slot) && !without.includes(`n-${slot}`));
-  const refusals = unfinishedReseedRefusals({ cluster: cluster as StoredCluster, nodes, serving, without }, continues);
+  const whole = clusterStatusOf(observedExample({ voters: 3 }));
+  const members = whole.members.map((one) => ({
+    ...one,
+    sample: one.sample && { ...one.sample, generation: 2, hasServed: true },
+  }));
+  const status = { ...whole, members: situation.isWritten ? members : [] };
+  const refusals = unfinishedReseedRefusals(
+    { cluster: cluster as StoredCluster, nodes, status, serving, without },
+    continues,
+  );
   return (
     remediesOf(refusals).remedies?.map(({ kind, command }) => (command?.kind === 'recover' ? command.without : kind)) ??
     null
   );
 }
+
+it('a recovery beside an interrupted restore advises to abandon it only until a client has written', () => {
+  const cluster = { ...begun, order: { ...order, command: { kind: 'restore' } } };
+  expect(routesOf({ cluster, answer: [1, 2] })).toEqual(['continueChange', 'abandonChange']);
+  expect(routesOf({ cluster, answer: [1, 2], isWritten: true })).toEqual(['continueChange']);
+});
 
 describe('a recovery beside an interrupted one', () => {
   it('finishes it while the others are still lost', () => {

@@ -2,7 +2,7 @@
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { isSameReseedCommand } from '../../../contract/reseed-command.ts';
 import {
-  describeUnfinishedReseed,
+  assessUnfinishedReseed,
   unfinishedGenerationAdvice,
   unfinishedReseed,
   nodesAwaitingDataRollback,
@@ -13,24 +13,24 @@ import type { SurveyedNode } from './find-disks.ts';
 import { abandonRecoveryAdvice } from './majority-lost.ts';
 import { isGenerationUnused, type SurvivingData } from './remains.ts';
 
-type Facts = Pick<SurvivingData, 'cluster' | 'nodes'> &
+type Facts = Pick<SurvivingData, 'cluster' | 'nodes' | 'status'> &
   Pick<PortProbeResults, 'serving'> & { readonly without: readonly string[] };
 
 /** `continues`: the recovery would only finish an interrupted recovery. Empty: it may run. */
 export function unfinishedReseedRefusals(facts: Facts, continues: boolean): Advice[] {
-  const { cluster, nodes, without } = facts;
+  const { cluster, nodes, status, without } = facts;
   const { command, stage } = unfinishedReseed(cluster) ?? {};
-  const blocking = command ? unfinishedGenerationAdvice(cluster) : null;
-  if (command && blocking !== null) {
+  const said = [assessUnfinishedReseed({ ...status, cluster })?.said ?? []].flat();
+  if (command && unfinishedGenerationAdvice(cluster) !== null) {
     const isSame = isSameReseedCommand(command, { kind: 'recover', without: [...without] }) && stage !== 'abandoning';
     // Allow a different recovery if the begun generation has lost a node: it then cannot be abandoned, and may be
     // impossible to finish.
     const hasLostNode = nodes.some((node) => !node.member.isLeaving && (isUnread(node) || !node.isWritable));
-    if (!isSame && !(stage === 'begun' && hasLostNode)) return [blocking];
+    if (!isSame && !(stage === 'begun' && hasLostNode)) return said;
   }
   const canBePutBack = ({ member, trouble, isWritable }: SurveyedNode) =>
     nodesAwaitingDataRollback(cluster).includes(member.nodeId) && trouble === null && isWritable;
-  if (nodes.some(canBePutBack)) return [describeUnfinishedReseed(cluster) ?? []].flat();
+  if (nodes.some(canBePutBack)) return said;
   if (!isGenerationUnused(cluster, nodes)) return [];
   if (continues) return returned(facts);
   // The generation cannot be abandoned without its lost node, and its other nodes must not replace a serving cluster.

@@ -104,7 +104,9 @@ export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
  * What the status advises, and why an abandonment is refused (null: it is not). Unlike `describeUnfinishedReseed`, this
  * uses the samples, which show a write shortly before the store records it.
  */
-export function assessUnfinishedReseed(status: ClusterStatus): { said: Advice; refusal: Advice | null } | null {
+export function assessUnfinishedReseed(
+  status: Pick<ClusterStatus, 'cluster' | 'members' | 'quorumSize'>,
+): { said: Advice; refusal: Advice | null } | null {
   const { cluster, members, quorumSize } = status;
   const [found, said] = [unfinishedReseed(cluster), describeUnfinishedReseed(cluster)];
   if (found === null || said === null) return null;
