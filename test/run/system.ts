@@ -44,5 +44,5 @@ if (saveCosts) {
   const files = command.args.length === 0 ? systemFiles : [...chosen];
   const results = new TreeResults(root);
   if (again) results.forgetPasses(files);
-  await testRun(() => runSystemTests(results, files, ['--project=system']));
+  await testRun((cleanUp) => runSystemTests(results, files, { options: ['--project=system'], cleanUp }));
 }

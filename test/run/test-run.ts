@@ -18,8 +18,14 @@ export const say = (line: string): void => void process.stdout.write(`${line}\n`
 
 let isInterrupted = false;
 
-/** Runs `tests`, which says whether all have passed. Then cleans up and exits, also after a signal. */
-export async function testRun(tests: () => Promise<boolean>): Promise<never> {
+/** Removes what the tests have left, and says whether that has succeeded. No test can run afterwards. */
+export type CleanUp = () => Promise<boolean>;
+
+/**
+ * Runs `tests`, which says whether all have passed. Then cleans up and exits, also after a signal. `tests` cleans up
+ * itself if its verdict must cover that.
+ */
+export async function testRun(tests: (cleanUp: CleanUp) => Promise<boolean>): Promise<never> {
   const interrupted = new Promise<number>((resolve) => {
     const interrupt = (signal: keyof typeof constants.signals) => {
       isInterrupted = true;
@@ -32,16 +38,18 @@ export async function testRun(tests: () => Promise<boolean>): Promise<never> {
     say(`The tests cannot make their temporary folder: ${message}. Set TMPDIR to a folder that you can write to.`);
     return process.exit(1);
   });
-  const cleanUp = isLinux ? startSweeper(folder) : async () => (rmSync(folder, { recursive: true, maxRetries: 3 }), 0);
+  const cleanUp = isLinux
+    ? startSweeper(folder)
+    : async () => (rmSync(folder, { recursive: true, force: true, maxRetries: 3 }), true);
   const electron = findElectron();
   Object.assign(process.env, {
     TMPDIR: folder,
     PATH: `${join(root, 'node_modules/.bin')}${delimiter}${process.env['PATH']}`,
     ...(electron && { ELECTRON_OVERRIDE_DIST_PATH: electron }),
   });
-  const exitCode = await Promise.race([interrupted, tests().then((hasPassed) => (hasPassed ? 0 : 1))]);
+  const exitCode = await Promise.race([interrupted, tests(cleanUp).then((hasPassed) => (hasPassed ? 0 : 1))]);
   if (isInterrupted) say('\nInterrupted. Removing what the tests have started …');
-  process.exit(Math.max(exitCode, await cleanUp()));
+  process.exit(Math.max(exitCode, (await cleanUp()) ? 0 : 1));
 }
 
 async function makeFolder(): Promise<string> {
@@ -53,8 +61,7 @@ async function makeFolder(): Promise<string> {
   return folder;
 }
 
-/** The returned function ends the run, and gives the sweeper's exit code. */
-function startSweeper(folder: string): () => Promise<number> {
+function startSweeper(folder: string): CleanUp {
   const runId = newRunId();
   const words = [join(import.meta.dirname, 'sweeper.ts'), String(runId), String(process.pid), folder];
   // Detached, so that a signal for the whole process group spares it.
@@ -68,7 +75,7 @@ function startSweeper(folder: string): () => Promise<number> {
   return async () => {
     sweeper.stdin.destroy();
     await exited;
-    return sweeper.exitCode ?? 1;
+    return sweeper.exitCode === 0;
   };
 }
 

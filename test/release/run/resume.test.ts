@@ -62,6 +62,29 @@ describe('the system tests', () => {
     expect(exitCode).toBe(1);
   });
 
+  it.for([
+    ['fails', 'meets its trouble'],
+    ['throws', 'unhandled error: database is not open'],
+  ])('keep the failure of a file that %s and is then interrupted', async ([trouble, detail]) => {
+    const { pid, ended } = start('system', { TROUBLE: trouble, NEVER_ENDS: '1' });
+    await until('the failure', () => new TreeResults(tree).summarize([TROUBLED]).failures.length > 0);
+    process.kill(-pid, 'SIGINT');
+    await ended;
+    const { printed, exitCode } = await run('system');
+    expect(printed).toMatch(new RegExp(`FAIL ${TROUBLED}: ${detail}.*passed when it was run again`));
+    expect(exitCode).toBe(1);
+  });
+
+  it.for([
+    ['a crash of vitest', 'kills vitest', 'sample.ts: vitest failed before this file had ended'],
+    ['a failed clean-up', 'litters', 'FAIL clean-up: the tests may have left processes or files behind'],
+  ])('keep %s, although the rerun passes', async ([, trouble, line]) => {
+    expect((await run('system', { TROUBLE: trouble })).exitCode).toBe(1);
+    const { printed, exitCode } = await run('system');
+    expect(printed).toContain(`${line} (passed when it was run again)`);
+    expect(exitCode).toBe(1);
+  });
+
   it('do not remember a skipped file as passed, even if skips are allowed', async () => {
     expect((await run('system', { TROUBLE: 'skips', [ALLOW_SKIPS]: '1' })).exitCode).toBe(0);
     const { printed, exitCode } = await run('system', { TROUBLE: 'skips' });
@@ -101,6 +124,12 @@ describe('the release run', () => {
       'Verdict: PASSED. This tree can be released.',
       0,
     ]);
+  });
+
+  it('fails if its clean-up fails, and so does its rerun', async () => {
+    const failed = ['Verdict: FAILED. This tree cannot be released.', 1];
+    expect((await lastLines('release', 'litters')).slice(-2)).toEqual(failed);
+    expect((await lastLines('release')).slice(-2)).toEqual(failed);
   });
 
   it.for([

@@ -20,12 +20,12 @@ if (!isLinux) command.error('The release tests need Linux.');
 const { again } = command.parse().opts<{ again?: true }>();
 const chosen = stages.filter(({ name }) => command.args.length === 0 || command.args.includes(name));
 
-await testRun(async () => {
+await testRun(async (cleanUp) => {
   const results = new TreeResults(root);
   if (!(await runScript(BUILD))) {
     say('Verdict: FAILED. This tree cannot be built.');
     return false;
   }
   if (again) results.forgetPasses(chosen.flatMap(({ steps }) => steps));
-  return runRelease(results, stages, chosen);
+  return runRelease(results, stages, { chosen, cleanUp });
 });

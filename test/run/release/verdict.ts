@@ -1,7 +1,7 @@
 /** Runs the stages of a release, and closes with one line for each and one verdict. */
-import { countsOf, noticeLines, problemLines } from '../results/resume.ts';
+import { countsOf, noticeLines, problemLines, recordCleanUp } from '../results/resume.ts';
 import type { Summary, TreeResults } from '../results/tree-results.ts';
-import { say } from '../test-run.ts';
+import { type CleanUp, say } from '../test-run.ts';
 
 export interface Stage {
   readonly name: string;
@@ -21,7 +21,7 @@ type StageOutcome = 'passed' | 'FAILED' | 'not run' | 'not needed';
 export async function runRelease(
   results: TreeResults,
   stages: readonly Stage[],
-  chosen: readonly Stage[],
+  { chosen, cleanUp }: { readonly chosen: readonly Stage[]; readonly cleanUp: CleanUp },
 ): Promise<boolean> {
   for (const stage of chosen) {
     const pending = results.pending(stage.steps);
@@ -31,7 +31,9 @@ export async function runRelease(
     if (detail === null) await stage.resume(results);
     else results.add(...pending.map((name) => ({ name, outcome: 'notRun' as const, detail })));
   }
-  const all = results.summarize(stages.flatMap(({ steps }) => steps));
+  const ofCleanUp = await recordCleanUp(results, cleanUp);
+  const ofStages = results.summarize(stages.flatMap(({ steps }) => steps));
+  const all = { ...ofStages, failures: [...ofStages.failures, ...ofCleanUp] };
   for (const line of ['', ...problemLines(all), ...noticeLines(results, all), '']) say(line);
   const width = Math.max(...stages.map(({ name }) => name.length));
   const outcomes = new Set<StageOutcome>();
@@ -43,7 +45,7 @@ export async function runRelease(
     say(`${name.padEnd(width)}  ${outcome.padEnd(10)}  ${detail}`);
     outcomes.add(outcome);
   }
-  const isFailed = outcomes.has('FAILED');
+  const isFailed = all.failures.length > 0;
   const isComplete = !outcomes.has('not run') && !results.isIncomplete;
   if (isFailed) say('Verdict: FAILED. This tree cannot be released.');
   else if (!isComplete)

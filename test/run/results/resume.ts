@@ -1,5 +1,5 @@
 /** Runs the steps that have not passed on this tree yet, and describes what is known about all steps. */
-import { runScript, say, VITEST } from '../test-run.ts';
+import { type CleanUp, runScript, say, VITEST } from '../test-run.ts';
 import { type Result, resultSchema } from './result.ts';
 import type { Summary, TreeResults } from './tree-results.ts';
 
@@ -16,10 +16,27 @@ export async function resumeTestFiles(
     say(`${files.length - pending.length} of ${files.length} files have passed on this tree. --again runs them again.`);
   const [last] = pending.slice(-1);
   if (last === undefined) return;
-  const onMessage = (message: unknown) => results.add(resultSchema.parse(message));
+  const reported: Result[] = [];
+  const onMessage = (message: unknown) => {
+    const result = resultSchema.parse(message);
+    reported.push(result);
+    results.add(result);
+  };
   const hasPassed = await runScript([...VITEST, ...options, ...pending], { env, onMessage });
-  if (!hasPassed && results.pending(pending).length === 0)
+  if (hasPassed || reported.some(({ outcome }) => outcome === 'failed')) return;
+  const unfinished = pending.find((file) => !reported.some(({ name }) => name === file));
+  if (unfinished !== undefined)
+    results.add({ name: unfinished, outcome: 'failed', detail: 'vitest failed before this file had ended' });
+  else if (reported.every(({ outcome }) => outcome === 'passed'))
     results.add({ name: last, outcome: 'failed', detail: 'vitest failed after all files had passed' });
+}
+
+/** Cleans up, and returns the failures to do so on this tree. They count like those of any other step. */
+export async function recordCleanUp(results: TreeResults, cleanUp: CleanUp): Promise<Summary['failures']> {
+  const name = 'clean-up';
+  if (await cleanUp()) results.add({ name, outcome: 'passed', detail: '' });
+  else results.add({ name, outcome: 'failed', detail: 'the tests may have left processes or files behind' });
+  return results.summarize([name]).failures;
 }
 
 /** The exit code is the result, unless the script reports one itself. */

@@ -23,6 +23,9 @@ const stages: Stage[] = [
 ];
 const chosen = stages.filter(({ name }) => names.length === 0 || names.includes(name));
 
-await testRun(() =>
-  command === 'system' ? runSystemTests(results, files, options) : runRelease(results, stages, chosen),
-);
+await testRun((sweep) => {
+  const cleanUp = async () => (await sweep()) && trouble !== 'litters';
+  return command === 'system'
+    ? runSystemTests(results, files, { options, cleanUp })
+    : runRelease(results, stages, { chosen, cleanUp });
+});
