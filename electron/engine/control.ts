@@ -177,7 +177,7 @@ export function composeControlPlane(outside: EngineEnvironment) {
     auditCopies.start();
     commands.start();
   };
-  /** Ends all work and closes the connections. Afterwards nothing uses the store. */
+  /** Ends all work and closes the connections. Background work that outlasts `PARTING_MS` is logged and left running. */
   const close = async (): Promise<void> => {
     // Do not await the operations yet: some wait for calls that end only when the connections close below.
     const ended = operations.close();

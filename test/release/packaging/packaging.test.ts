@@ -165,7 +165,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     it('an ordinary user starts the window and creates a cluster, which outlives an upgrade', async () => {
       await system.run('setsid Xvfb :1 -nolisten tcp >/dev/null 2>&1 &');
       await until('the display', () => system.run('test -S /tmp/.X11-unix/X1'));
-      // Saves the blank first start on this display, which test/system/desktop/graphics.test.ts covers.
+      // Saves the blank first start on this display, which test/release/desktop/graphics.test.ts covers.
       await system.asUser(`mkdir -p ~/.cache/synod; printf ${electronVersion} >~/.cache/synod/draws-without-driver`);
       await system.asUser('setsid synod start >/tmp/home/window.log 2>&1 & echo $! >/tmp/home/window.pid');
       await until('the window', () => system.asUser('xdotool search --onlyvisible --name Synod'), 90_000);
