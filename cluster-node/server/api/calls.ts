@@ -3,7 +3,7 @@
  */
 import type { BinaryWriter } from '@bufbuild/protobuf/wire';
 import { encodeProtobufMessage } from '../../shared/basics/encode-message.ts';
-import { NestingError } from '../../shared/contract/common/nesting-error.ts';
+import { NestingError } from '../../shared/basics/nesting-error.ts';
 import type { ResponseHeader } from '../../shared/contract/etcd/rpc.ts';
 import { type EtcdError, etcdErrors, grpcCode } from '../../kv/errors.ts';
 import { GrpcError, MalformedRequestError } from './grpc-frame.ts';

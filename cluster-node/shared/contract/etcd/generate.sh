@@ -9,7 +9,7 @@ protoc --plugin=protoc-gen-ts_proto=../../../../node_modules/.bin/protoc-gen-ts_
 # ts-proto stops at 100 messages within each other and has no option for it. Each of etcd's 128 nested transactions takes two.
 sed -i.old 's/previousRecursionDepth >= 100/previousRecursionDepth >= 300/' rpc.ts kv.ts
 sed -i.old -e 's/globalThis.Error("protobuf decode recursion/NestingError("protobuf decode recursion/' -e '/^import { BinaryReader/a\
-import { NestingError } from "../common/nesting-error.ts";' rpc.ts kv.ts
+import { NestingError } from "../../basics/nesting-error.ts";' rpc.ts kv.ts
 # Each decoded message would allocate an empty array for every field of bytes.
 sed -i.old -e 's/new Uint8Array(0)/NO_BYTES/g' -e '/^export const protobufPackage/a\
 const NO_BYTES = new Uint8Array(0);' rpc.ts kv.ts
