@@ -39,3 +39,10 @@ it('keeps a time in one piece', () => {
 it('keeps the space at the end of a question', () => {
   expect(wrapLine('Writes stop. Do it? [yes/no] ', 20)).toEqual(['Writes stop. Do it?', '[yes/no] ']);
 });
+
+it.each([
+  '  SYNOD_STATE=/tmp/synod-demo-a1b2c3/state synod cluster status',
+  '  ETCDCTL_API=3 etcdctl --endpoints https://127.0.0.1:2379,https://127.0.0.1:2380 --cacert /tmp/ca.pem endpoint status',
+])('keeps a command together with its variables: %s', (command) => {
+  expect(wrapLine(command, 40)).toEqual([command]);
+});

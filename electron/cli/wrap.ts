@@ -4,8 +4,10 @@
 const LEAD = /^ *(?:[-✓] |\d+\. |[\d-]{10} [\d:]{8} \S+  |[A-Za-z][a-z ]{0,9}: +)?/;
 /** A command ends with its sentence or its line. The quoted words in it may contain anything. */
 const ARGUMENTS = String.raw`(?:'[^']*'|"[^"]*"|(?![.,;)]+(?: |$)).)*\S*`;
+/** Assignments before a program belong to its command. */
+const VARIABLES = String.raw`(?:[A-Z][A-Z_]*=(?:'[^']*'|\S*) )*`;
 /** Synod's own command anywhere, and the programs that its messages advise, after a colon or at the start. */
-const PROGRAM = String.raw`(?:npm run )?synod (?=[a-z-])|(?<=^ *|: +)(?:sudo|ssh[\w-]*|etcdctl|eval|export|systemctl|journalctl|loginctl|chmod|chown|mkdir|rm|nft|ufw|firewall-cmd|apt|apt-get|dnf|timedatectl|openssl|curl) `;
+const PROGRAM = String.raw`${VARIABLES}(?:npm run )?synod (?=[a-z-])|(?<=^ *|: +)${VARIABLES}(?:sudo|ssh[\w-]*|etcdctl|eval|export|systemctl|journalctl|loginctl|chmod|chown|mkdir|rm|nft|ufw|firewall-cmd|apt|apt-get|dnf|timedatectl|openssl|curl) `;
 const QUOTED = String.raw`\(?(?:\x60[^\x60]*\x60|"synod [^"]*")\S*`;
 /** A number stays with its unit. */
 const QUANTITY = String.raw`\S*\d (?:m?s|min|h|%|[KMGT]i?B)(?![\w-])\S*`;
