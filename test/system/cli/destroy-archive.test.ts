@@ -1,5 +1,5 @@
 /** `cluster destroy` deletes no write that the archive lacks, unless the operator accepts that. */
-import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, mkdtempSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
@@ -49,7 +49,7 @@ it('names the missing revisions while the share is away, and takes a backup if t
   await put('first');
   const last = await put('second');
   const refusal = await synod('cluster destroy orders --confirm orders', 1);
-  expect(refusal).toMatch(new RegExp(`lossNotAccepted.*Revisions \\d+ to ${last} are not archived.*--accept-loss`));
+  expect(refusal).toMatch(new RegExp(`lossNotAccepted.*Revisions \\d+ to ${last} may be unarchived.*--accept-loss`));
   await synod('status orders --exit-code');
 
   mkdirSync(store);
@@ -73,6 +73,16 @@ it('knows the last revision of a stopped cluster, and leaves it stopped', async 
   expect(await restorableRevision(store)).toBe(last);
 });
 
+it('leaves a backup that can be restored, although the earlier backups are damaged', async () => {
+  const store = await createWithArchive('damaged', 'host-1');
+  await put('last');
+  for (const file of globSync('*.backup', { cwd: store })) truncateSync(join(store, file), 600);
+  expect(await synod('cluster destroy damaged --confirm damaged')).not.toContain('not verified');
+  await synod(`cluster restore ${store} --at latest --name back --hosts host-1`);
+  expect(await synod('kv get last')).toContain('paid');
+  await synod('cluster destroy back --confirm back');
+});
+
 it('does not check a cluster that has backups but archives no log', async () => {
   const store = join(folder, 'plain');
   mkdirSync(store);
@@ -87,6 +97,6 @@ it('destroys a cluster whose share is gone if the loss is accepted, and says wha
   rmSync(await createWithArchive('lost', 'host-1'), { recursive: true });
   const last = await put('last');
   expect(await synod('cluster destroy lost --confirm lost --accept-loss')).toMatch(
-    new RegExp(`Warning: Revisions? .*${last} (is|are) not archived`),
+    new RegExp(`Warning: Revisions? .*${last} may be unarchived`),
   );
 });

@@ -58,7 +58,7 @@ it('names the missing revisions, and deletes the data only when their loss is ac
     await shown.at('preview-run').click();
   };
   await run();
-  await shown.shown(dialog, new RegExp(`${revision} (is|are) not archived[^]*Nothing was deleted`));
+  await shown.shown(dialog, new RegExp(`${revision} may be unarchived[^]*Nothing was deleted`));
   await shown.button('Try again…').click();
   await dialog.getByLabel(/^Delete the data even if/).check();
   await run();

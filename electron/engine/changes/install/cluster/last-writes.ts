@@ -54,8 +54,8 @@ export class LastWrites {
   #unstopped: readonly StoredMember[] = [];
   #archive: ArchiveEnd = { revision: 0 };
   #isStopped = false;
-  /** The last backup went to a host's own disk, for example to an empty mount point. */
-  #isOnOwnDisk = false;
+  /** The backup that the nodes have just taken and verified. It may have gone to an empty mount point. */
+  #lastBackup: { readonly isOnOwnDisk: boolean } | null = null;
 
   /** `isResumed`: an interrupted destruction may have stopped the nodes. */
   constructor(work: Work, { isResumed }: { isResumed: boolean }) {
@@ -77,7 +77,8 @@ export class LastWrites {
     const extent = this.#meetsEveryQuorum([...this.#ended])
       ? `The archive in ${location} has every write, up to revision ${this.revision}.`
       : `The archive in ${location} has the writes up to revision ${this.revision}. Warning: The nodes did not record their last revision, so writes that they accepted while they stopped may not be archived.`;
-    return this.#isOnOwnDisk ? `${extent} Warning: ${describeLocalDiskRisk(location)}` : extent;
+    if (this.#lastBackup === null) return `${extent} Its files were listed, but not verified.`;
+    return this.#lastBackup.isOnOwnDisk ? `${extent} Warning: ${describeLocalDiskRisk(location)}` : extent;
   }
 
   /** The nodes were stopped, and have not all been started again. */
@@ -104,17 +105,17 @@ export class LastWrites {
       await this.askNodes();
     }
     if (this.revision === null) throw this.#refusal('Start the nodes');
-    // A stop would only interrupt the clients if its result cannot be read back.
     await this.#read();
-    if (this.#archive.unreadable === undefined || this.revision === FIRST_REVISION) {
+    const isEmpty = this.revision === FIRST_REVISION;
+    const { working, quorumSize } = this.#work.deps.nodes.status(this.#work.cluster.clusterId);
+    const isServing = !this.#isStopped && working.length >= quorumSize;
+    // A listing cannot show that a file is damaged. The nodes verify a new backup, which needs no earlier file.
+    if (isServing && !isEmpty) await this.#backUp();
+    if (isServing || isEmpty || this.#archive.unreadable === undefined) {
       if ((await this.stopAndCompare()) === null) return;
     }
     await this.#start();
-    await this.#backUp().catch((cause: unknown) => {
-      this.#work.run.signal.throwIfAborted();
-      const fix = this.#active.size === 0 ? 'Start the nodes' : 'Fix the cause';
-      throw this.#refusal(fix, `A last backup failed: ${failureOf(cause).message}`);
-    });
+    await this.#backUp();
     if ((await this.stopAndCompare()) === null) return;
     await this.#start();
     throw this.#refusal(this.#archive.unreadable === undefined ? 'Stop the clients that still write' : 'Fix the cause');
@@ -169,9 +170,9 @@ export class LastWrites {
     if (last === null)
       return `Too few nodes of ${cluster.name} report their last revision to tell whether ${archive} has the last writes.`;
     if (last === FIRST_REVISION || (archived >= last && unreadable === undefined)) return null;
-    const missing = archived + 1 === last ? `Revision ${last} is` : `Revisions ${archived + 1} to ${last} are`;
-    if (unreadable === undefined) return `${missing} missing from ${archive}.`;
-    const known = archived < last ? `${missing} not archived` : `Revision ${last} cannot be read back`;
+    const missing = archived + 1 === last ? `Revision ${last}` : `Revisions ${archived + 1} to ${last}`;
+    if (unreadable === undefined) return `${missing} ${archived + 1 === last ? 'is' : 'are'} missing from ${archive}.`;
+    const known = archived < last ? `${missing} may be unarchived` : `Revision ${last} cannot be read back`;
     return `${known}, because ${archive} cannot be read: ${unreadable}.`;
   }
 
@@ -183,11 +184,18 @@ export class LastWrites {
     });
   }
 
+  /** Throws FailureError `lossNotAccepted`. */
   async #backUp(): Promise<void> {
     const { deps, cluster, run } = this.#work;
-    const tester = chooseBackupTester(deps.nodes.status(cluster.clusterId));
-    const { isOnOwnDisk = false } = await requestBackup(deps, tester, { run, cluster: cluster.name });
-    this.#isOnOwnDisk = isOnOwnDisk;
+    try {
+      const tester = chooseBackupTester(deps.nodes.status(cluster.clusterId));
+      const { isOnOwnDisk = false } = await requestBackup(deps, tester, { run, cluster: cluster.name });
+      this.#lastBackup = { isOnOwnDisk };
+    } catch (cause) {
+      run.signal.throwIfAborted();
+      const fix = this.#active.size === 0 ? 'Start the nodes' : 'Fix the cause';
+      throw this.#refusal(fix, `A last backup failed: ${failureOf(cause).message}`);
+    }
   }
 
   async #start(): Promise<void> {
