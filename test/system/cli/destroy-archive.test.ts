@@ -79,7 +79,7 @@ it('leaves a backup that can be restored, although the earlier backups are damag
   for (const file of globSync('*.backup', { cwd: store })) truncateSync(join(store, file), 600);
   expect(await synod('cluster destroy damaged --confirm damaged')).not.toContain('not verified');
   await synod(`cluster restore ${store} --at latest --name back --hosts host-1`);
-  expect(await synod('kv get last')).toContain('paid');
+  expect(await synod('kv get last')).toContain(btoa('paid'));
   await synod('cluster destroy back --confirm back');
 });
 
