@@ -32,7 +32,6 @@ const onlyInTheConsole: Readonly<Record<string, string>> = {
   'console.about': 'about the engine behind the window',
   'drills.grammar': 'completion in the editor',
   'drills.live': 'charts of a running drill; the command prints its steps',
-  'history.coverage': 'the lines of the charts; the command line has history.catalogue',
   'history.faults': 'shades the charts',
   'history.marks': 'labels the charts; the command line has the audit',
   'incidents.journal': 'the merged journal of a period; the command line has it in a bundle',
