@@ -15,7 +15,7 @@ import { baseCall } from './call.ts';
 import { jsonDiffSchema } from './json-diff.ts';
 import { healthSchema } from './diagnoses.ts';
 import { hostIdSchema, nodeIdSchema } from './model.ts';
-import type { TableColumns } from './tables.ts';
+import type { TableColumns } from './table-columns.ts';
 
 export const healthReasonSchema = z.object({
   level: z.enum(['warn', 'bad']),

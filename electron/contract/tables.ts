@@ -1,4 +1,4 @@
-/** Tables as data, shared by the console and the command line. The console may render a cell differently. */
+/** The columns of the tables that both the console and the command line show. */
 import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { ListedCertificate } from './access.ts';
 import { certificateLabel, certificateStateLabels } from './access-words.ts';
@@ -8,12 +8,7 @@ import { describeAuthor } from './authors.ts';
 import { type DrillOutcome, type DrillExpectation, expectationLabel, expectationTitle } from './drills.ts';
 import type { KeySize, KeySizes } from './key-search.ts';
 import type { RecoveredNode } from './recovery.ts';
-
-/** null: unknown. */
-export type TableCell = string | number | null;
-
-/** Each column's title, and how it reads its cell from a row. */
-export type TableColumns<Row, Shown = TableCell> = Record<string, (row: Row) => Shown>;
+import type { TableColumns } from './table-columns.ts';
 
 export const utcDay = (unixMs: number): string => new Date(unixMs).toISOString().slice(0, 10);
 export const formatInSeconds = (ms: number): string => `${(ms / 1000).toFixed(3)} s`;

@@ -7,7 +7,7 @@ import { explainIncidentRequestSchema } from './causes.ts';
 import { drillInputSchema, MAX_SIMULATED_NODES } from './drills.ts';
 import { nameSchema } from './model.ts';
 import { parseDurationInput } from './quantities.ts';
-import type { TableCell, TableColumns } from './tables.ts';
+import type { TableCell, TableColumns } from './table-columns.ts';
 
 export const MAX_WHAT_IF_VARIANTS = 8;
 

@@ -4,7 +4,8 @@
  */
 import { type ReactNode } from 'react';
 import type { ClusterAdoption } from '../../../electron/contract/adoption.ts';
-import { adoptedNodeColumns, type TableColumns } from '../../../electron/contract/tables.ts';
+import type { TableColumns } from '../../../electron/contract/table-columns.ts';
+import { adoptedNodeColumns } from '../../../electron/contract/tables.ts';
 import { useHosts } from '../../live/fleet.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { HostReachability } from '../../ui/condition.tsx';

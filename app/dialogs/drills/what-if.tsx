@@ -4,7 +4,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { X } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { useState } from 'react';
-import { type TableColumns } from '../../../electron/contract/tables.ts';
+import type { TableColumns } from '../../../electron/contract/table-columns.ts';
 import {
   type WhatIfVariantResult,
   whatIfResultColumns,

@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react';
 import type { MembershipPreview, QuorumAtStage } from '../../../electron/contract/members.ts';
 import { describeToleratedLosses } from '../../../electron/contract/survival.ts';
-import { type TableColumns } from '../../../electron/contract/tables.ts';
+import type { TableColumns } from '../../../electron/contract/table-columns.ts';
 import { cn } from '../../ui/class-names.ts';
 import { RefusalsAndWarnings } from '../../ui/objections.tsx';
 import { Table } from '../../ui/table.tsx';

@@ -2,7 +2,8 @@
 import { type ClusterTrust, type StoredCa, caKeyTypes, type TrustChange } from '../../contract/cas.ts';
 import { consentToRestarts } from '../../contract/consent.ts';
 import type { ClusterView } from '../../contract/model.ts';
-import { type TableColumns, certificateColumns, utcDay } from '../../contract/tables.ts';
+import type { TableColumns } from '../../contract/table-columns.ts';
+import { certificateColumns, utcDay } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatSynodCommand } from '../rerun-command.ts';
 import { defineCommand, type CommandArgs, defineCommandGroup, type OptionValues } from '../command.ts';

@@ -4,7 +4,7 @@ import { upperFirst } from '../../../cluster-node/shared/contract/common/wording
 import { stampAuthorText, NOT_RECORDED_LABEL, stampReasonText } from '../../contract/change-list.ts';
 import { keyBytes } from '../../contract/key-text.ts';
 import type { ArchiveAccess, MissingHistory } from '../../contract/kv.ts';
-import type { TableColumns } from '../../contract/tables.ts';
+import type { TableColumns } from '../../contract/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatZonedTime } from '../../shared/times.ts';
 import { formatRerunCommand } from '../rerun-command.ts';

@@ -9,7 +9,8 @@ import {
   LATE_WRITES_EXPLANATION,
   type DrillPrediction,
 } from '../../contract/drills.ts';
-import { type TableColumns, expectationColumns, formatInSeconds, drillStepColumns } from '../../contract/tables.ts';
+import type { TableColumns } from '../../contract/table-columns.ts';
+import { expectationColumns, formatInSeconds, drillStepColumns } from '../../contract/tables.ts';
 import { JUNIT_HEAD, toJunitXml, type SkippedDrill } from '../../engine/drills/report/junit.ts';
 import { errorReason } from '../../engine/state/computer/error-text.ts';
 import { writeWholeFileSync } from '../../engine/state/computer/whole-file.ts';

@@ -9,7 +9,8 @@ import {
   wasMemberDuring,
 } from '../../contract/history.ts';
 import type { Period } from '../../contract/period.ts';
-import { auditColumns, type TableColumns } from '../../contract/tables.ts';
+import type { TableColumns } from '../../contract/table-columns.ts';
+import { auditColumns } from '../../contract/tables.ts';
 import { defineCommand, defineCommandGroup } from '../command.ts';
 import { printNote, printResult, UsageError } from '../context.ts';
 import { clusterIdsContaining } from '../find.ts';

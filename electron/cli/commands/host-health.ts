@@ -14,7 +14,7 @@ import {
   type HostHealth,
   type HostHealthSummary,
 } from '../../contract/host-health.ts';
-import type { TableColumns } from '../../contract/tables.ts';
+import type { TableColumns } from '../../contract/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { defineCommand } from '../command.ts';
 import { type GlobalOptions, printNote, printResult, UsageError, withEngine, withReadOnlyEngine } from '../context.ts';

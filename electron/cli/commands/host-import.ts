@@ -5,7 +5,7 @@ import { type InventoryHost, parseInventoryLabelMap } from '../../contract/inven
 import { formatLabels } from '../../contract/labels.ts';
 import type { SshConfigHost } from '../../contract/login.ts';
 import type { Failure, HostView } from '../../contract/model.ts';
-import type { TableColumns } from '../../contract/tables.ts';
+import type { TableColumns } from '../../contract/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import {
   hasNewLabels,

@@ -5,7 +5,7 @@ import { hostNetworkFields, hostNetworkFieldTexts } from '../../contract/host-ne
 import { type Labels, labelKeySchema, labelOf, parseLabelList, formatLabels } from '../../contract/labels.ts';
 import { rebootWaitBounds } from '../../contract/maintenance.ts';
 import type { HostView } from '../../contract/model.ts';
-import type { TableColumns } from '../../contract/tables.ts';
+import type { TableColumns } from '../../contract/table-columns.ts';
 import { isSameOsInstallation } from '../../engine/state/computer/identity.ts';
 import { defineCommand, defineCommandGroup } from '../command.ts';
 import { requireConsent, printPlannedSteps, checkConfirmedName } from '../consent.ts';

@@ -14,7 +14,7 @@ import {
   type Symptom,
 } from '../../contract/incidents.ts';
 import { parseDurationInput } from '../../contract/quantities.ts';
-import type { TableColumns } from '../../contract/tables.ts';
+import type { TableColumns } from '../../contract/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { describeIncidentDuration, postMortemMarkdown } from '../../shared/post-mortem.ts';
 import { formatZonedTime, parseTimeInput } from '../../shared/times.ts';

@@ -7,7 +7,7 @@ import {
   type ValueDiff,
   describeEmptyDiff,
 } from '../../contract/key-history.ts';
-import type { TableColumns } from '../../contract/tables.ts';
+import type { TableColumns } from '../../contract/table-columns.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatRerunCommand } from '../rerun-command.ts';
 import { defineCommand } from '../command.ts';

@@ -2,7 +2,7 @@
 import { fromJsonDiffs } from '../../contract/json-diff.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import type { ClusterView, HostView } from '../../contract/model.ts';
-import type { TableColumns } from '../../contract/tables.ts';
+import type { TableColumns } from '../../contract/table-columns.ts';
 import { defineCommand } from '../command.ts';
 import { type GlobalOptions, printNote, printResult, withReadOnlyEngine } from '../context.ts';
 import { type OutputLines, joinParagraphs } from '../lines.ts';

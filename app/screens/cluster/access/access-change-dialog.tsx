@@ -10,7 +10,7 @@ import {
   ROOT_USER_AND_ROLE_NAME,
 } from '../../../../electron/contract/access.ts';
 import { callerVerdictLabels } from '../../../../electron/contract/access-words.ts';
-import type { TableColumns } from '../../../../electron/contract/tables.ts';
+import type { TableColumns } from '../../../../electron/contract/table-columns.ts';
 import { ChangeDialog, type TargetCluster } from '../../../dialogs/change-dialog.tsx';
 import { ChangeStepList } from '../../../dialogs/ordered-steps.tsx';
 import { engineCalls, refreshQueries } from '../../../state/calls.ts';

@@ -11,7 +11,7 @@ import { describeClientLimitEffect } from '../../../../cluster-node/shared/contr
 import { activeClientLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import type { ClientTrafficQuery, ClientTrafficReport } from '../../../../electron/contract/clients.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import type { TableColumns } from '../../../../electron/contract/tables.ts';
+import type { TableColumns } from '../../../../electron/contract/table-columns.ts';
 import {
   type ClientReportTable,
   prefixSizesTable,

@@ -4,12 +4,8 @@ import { ChevronRight, Folder, RotateCw } from 'lucide-react';
 import { type ComponentProps, type ReactNode, useState } from 'react';
 import { formatBytes, pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { KeySizes } from '../../../../electron/contract/key-search.ts';
-import {
-  type TableColumns,
-  type KeySizeRow,
-  keySizeColumns,
-  keySizeRows,
-} from '../../../../electron/contract/tables.ts';
+import type { TableColumns } from '../../../../electron/contract/table-columns.ts';
+import { type KeySizeRow, keySizeColumns, keySizeRows } from '../../../../electron/contract/tables.ts';
 import { linkToKey } from '../../../route/data-places.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';

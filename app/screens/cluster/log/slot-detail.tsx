@@ -14,7 +14,7 @@ import {
   upperFirst,
 } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { SlotCell, SlotDetail } from '../../../../electron/contract/slots.ts';
-import type { TableColumns } from '../../../../electron/contract/tables.ts';
+import type { TableColumns } from '../../../../electron/contract/table-columns.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';

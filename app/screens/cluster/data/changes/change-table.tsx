@@ -7,7 +7,7 @@ import {
   NOT_RECORDED_LABEL,
   stampReasonText,
 } from '../../../../../electron/contract/change-list.ts';
-import type { TableColumns } from '../../../../../electron/contract/tables.ts';
+import type { TableColumns } from '../../../../../electron/contract/table-columns.ts';
 import { linkToKey } from '../../../../route/data-places.ts';
 import { cn } from '../../../../ui/class-names.ts';
 import { Table } from '../../../../ui/table.tsx';
